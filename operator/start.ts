@@ -63,7 +63,7 @@ export async function startOperator(
       },
       random,
       onStreamError: (message) => {
-        log.warn({ message }, 'hub change stream interrupted; reconnecting')
+        log.warn({ message }, 'lost the stream of changes from the hub; reconnecting')
       },
     },
     () => clock.now(),

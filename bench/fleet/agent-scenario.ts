@@ -54,7 +54,7 @@ export class Agents {
     const { events } = this.#testbed.crowds
     for (; this.#nextEvent < events.length; this.#nextEvent++) {
       const event = events[this.#nextEvent]
-      if (event?.kind === 'serves') this.#served.add(event.node)
+      if (event?.kind === 'serving') this.#served.add(event.node)
     }
     return this.#served.size
   }
@@ -95,7 +95,7 @@ export class Agents {
     const { crowds, install } = this.#testbed
     const before = await takeSnapshot(install, this.#testbed.recorder)
     await install.restart('hub')
-    await this.#waitForEvent((events) => events.kind === 'heard', crowds.events.length)
+    await this.#waitForEvent((events) => events.kind === 'desired', crowds.events.length)
     await this.#waitUntilUpdated()
     const after = await takeSnapshot(install, this.#testbed.recorder)
     // The hub is a new process, so its CPU time counts from zero.
@@ -118,7 +118,7 @@ export class Agents {
   }
 
   async #waitForVersion(version: number): Promise<void> {
-    await this.#waitForEvent(({ kind, number }) => kind === 'serves' && number === version, 0)
+    await this.#waitForEvent(({ kind, number }) => kind === 'serving' && number === version, 0)
     await this.#waitUntilUpdated()
   }
 

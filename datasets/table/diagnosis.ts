@@ -25,7 +25,7 @@ export interface Diagnosis {
 }
 
 /** The first matching pattern applies. */
-const KINDS: readonly (readonly [form: RegExp, trouble: Diagnosis])[] = [
+const KINDS: readonly (readonly [form: RegExp, diagnosis: Diagnosis])[] = [
   [/^$/, { what: 'is empty', remedies: [NUMBER, MISSING] }],
   [MISSING_MARKER, { what: 'is a missing-value marker, not a number', remedies: [NUMBER, MISSING] }],
   [

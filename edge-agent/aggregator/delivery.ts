@@ -120,7 +120,7 @@ export class Delivery {
 
   #describeFailure({ number: round }: Round, error: unknown): Problem {
     const message = getErrorMessage(error)
-    this.#context.logger.warn({ round, error: message }, 'failed to deliver round sum; retrying')
+    this.#context.logger.warn({ round, error: message }, 'failed to deliver the zone sum; retrying')
     const own = toRequestError(error, `the edge controller of ${this.#context.zone}`)
     if (own.kind === 'diskFull' || own.reason === CONTROLLER_KILLED)
       return { reason: own.reason, message: own.message }
@@ -170,7 +170,7 @@ export class Delivery {
       await dropCommittedBytes(this.#campaign, batch, spares)
       await outgoing.dropBytes()
     }
-    logger.info({ round: number, ...result }, 'round sum delivery finished')
+    logger.info({ round: number, ...result }, 'finished delivering the zone sum')
     this.#campaign.changed()
   }
 
@@ -258,7 +258,7 @@ export class Delivery {
         random,
         backoff,
         onRetry: (error, waitMs) => {
-          logger.warn({ error: error.message, waitMs }, 'failed to upload round sum; retrying')
+          logger.warn({ error: error.message, waitMs }, 'failed to upload the zone sum; retrying')
           this.#setProblem({ reason: 'ParentUnreachable', message: error.message })
         },
       },

@@ -70,7 +70,7 @@ function createCampaign(situation: Situation): CampaignView {
     presence: {
       get: () => ({ kept: updates }),
       trainsFrom: () => 0,
-      getRoute: () => ({ to: zone ? (zone.isThere ? 'controller' : 'nobody') : 'here' }),
+      getRoute: () => ({ to: zone ? (zone.isThere ? 'controller' : 'nowhere') : 'here' }),
       getZone: () => zone && { name: 'east', epoch: zone.epoch },
       getControllerRound: () => (zone?.isThere ? current : undefined),
       hasController: () => zone?.isThere ?? false,
@@ -186,7 +186,14 @@ const CASES: readonly Case[] = [
     ...{ counted: { 5: ['b', 'c'], 6: ['a'] }, from: 5, want: 7 },
   },
   { name: 'FedBuff: uses the next round after a commit', rule: FED_BUFF, is: 'committed', from: 5, want: 6 },
-  { name: 'FedBuff: places an update in the last round once the previous round is committed', rule: FED_BUFF, current: 8, is: 'committed', from: 8, want: 9 },
+  {
+    name: 'FedBuff: places an update in the last round once the previous round is committed',
+    rule: FED_BUFF,
+    current: 8,
+    is: 'committed',
+    from: 8,
+    want: 9,
+  },
   {
     ...{
       name: 'FedBuff: places an update in its own round when maxStaleness is 0',

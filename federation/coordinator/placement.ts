@@ -50,7 +50,7 @@ export interface RoundView {
 export interface PresenceView {
   get(node: string): { readonly kept: readonly KeptUpdate[] }
   trainsFrom(node: string): number
-  getRoute(node: string): { readonly to: 'here' | 'controller' | 'nobody' }
+  getRoute(node: string): { readonly to: 'here' | 'controller' | 'nowhere' }
   getZone(node: string): { readonly name: string; readonly epoch: number } | undefined
   /** The round that the node's edge controller reports it is collecting. */
   getControllerRound(node: string): number | undefined

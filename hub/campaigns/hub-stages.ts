@@ -126,7 +126,7 @@ export class HubStages implements Stages {
       const { signal, uid } = campaign
       const compiled = await raceAbort(compiler.compile(blobs.path(digest), settings, signal), signal)
       for (const warning of compiled.warnings ?? [])
-        this.#context.logger.warn({ campaign: uid, warning }, 'training compiled with a warning')
+        this.#context.logger.warn({ campaign: uid, warning }, 'compiled the training graphs with a warning')
       return compiled
     } catch (error) {
       campaign.signal.throwIfAborted()

@@ -40,7 +40,7 @@ export class NodeView {
     if (!envelopes) return true
     const ignored = recovery.inventory.set(this.#node, envelopes)
     if (ignored > 0)
-      logger.warn({ node: this.#node, ignored }, 'ignoring versions on node with invalid signatures')
+      logger.warn({ node: this.#node, ignored }, "ignoring a node's model versions: invalid signatures")
     for (const { key } of recovery.inventory.listByNode(this.#node)) recovery.queueReconcile(key)
     return true
   }

@@ -144,7 +144,10 @@ export async function skipAwaited(context: VersionsContext, model: Model, awaite
   await setStable(model, stable.version, refused)
   model.history.update({ awaited: undefined })
   const { namespace, name } = model.plan
-  context.logger.warn({ namespace, name, skipped: awaited, stable: stable.version }, 'skipped a lost version')
+  context.logger.warn(
+    { namespace, name, skipped: awaited, stable: stable.version },
+    'skipped recovery of a lost model version',
+  )
 }
 
 /** Recomputes the history fields that derive from the versions and the rollout. */

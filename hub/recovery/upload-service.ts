@@ -36,7 +36,10 @@ export function createRecoveryService(context: UploadContext): RecoveryServer {
           await storeVersion(context, version, { first, next })
           recovery.finishUpload(node)
         } catch (error) {
-          logger.warn({ err: error, node, model: version.key }, 'failed to receive a lost version')
+          logger.warn(
+            { err: error, node, model: version.key },
+            'failed to receive a lost model version from a node',
+          )
           recovery.finishUpload(node, toRequestError(error).message)
           throw error
         }

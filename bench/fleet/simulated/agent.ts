@@ -53,11 +53,11 @@ export class Agent {
         keepOpenThrottled({
           ...stream,
           onMessage: (message) => {
-            emit({ kind: 'heard', node, number: 0, detail: '' })
+            emit({ kind: 'desired', node, number: 0, detail: '' })
             stream.onMessage(message)
           },
           onRetry: (error, waitMs) => {
-            emit({ kind: 'trouble', node, number: 0, detail: `agent: ${error.message}` })
+            emit({ kind: 'error', node, number: 0, detail: `agent: ${error.message}` })
             stream.onRetry(error, waitMs)
           },
         }),
@@ -90,7 +90,7 @@ export class Agent {
       const digest = await AGENT_LIMITER.run(async () => this.#load(manifest.digest, signal))
       const noFailure = { failureReason: '', failureMessage: '', failedVersion: 0 }
       served.push({ namespace, name, version, digest, ...noFailure, details: healthyDetails(version) })
-      this.#options.emit({ kind: 'serves', node: this.#options.node, number: version, detail: '' })
+      this.#options.emit({ kind: 'serving', node: this.#options.node, number: version, detail: '' })
     }
     this.#served = served
     return true

@@ -58,7 +58,7 @@ export class Kubelets {
       .catch((error: unknown) => {
         const detail = `kubelet: ${String(error)}`
         const node = toPodView(pod).node
-        this.#options.crowds.events.push({ kind: 'trouble', node, number: 0, detail, atMs: Date.now() })
+        this.#options.crowds.events.push({ kind: 'error', node, number: 0, detail, atMs: Date.now() })
       })
       .finally(() => {
         this.#inFlight -= 1

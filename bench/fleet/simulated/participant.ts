@@ -59,11 +59,11 @@ export class Participant {
       },
       onMessage: (assignment) => {
         this.#receive(assignment).catch((error: unknown) => {
-          if (!this.#abort.signal.aborted) this.#emit('trouble', 0, String(error))
+          if (!this.#abort.signal.aborted) this.#emit('error', 0, String(error))
         })
       },
       onRetry: (error) => {
-        this.#emit('trouble', 0, `stream: ${error.message}`)
+        this.#emit('error', 0, `stream: ${error.message}`)
       },
       signal: this.#abort.signal,
       random: Math.random,
@@ -105,12 +105,12 @@ export class Participant {
       {
         ...{ http: this.#http, signal: this.#abort.signal, random: Math.random },
         onRetry: (error) => {
-          this.#emit('trouble', round, `upload: ${error.message}`)
+          this.#emit('error', round, `upload: ${error.message}`)
         },
       },
     )
     if (outcome.kind === 'accepted') this.#emit('accepted', round)
-    else this.#emit('trouble', round, `update ${outcome.kind}: ${outcome.detail}`)
+    else this.#emit('error', round, `update ${outcome.kind}: ${outcome.detail}`)
   }
 
   async #evaluate({ round, parameters }: EvaluateAssignment): Promise<void> {
@@ -132,7 +132,7 @@ export class Participant {
         return String(error)
       })
       if (status === 200) return
-      this.#emit('trouble', 0, `blob: ${status}`)
+      this.#emit('error', 0, `blob: ${status}`)
       await sleep(500, undefined, { signal })
     }
   }

@@ -36,7 +36,7 @@ export class WorkerPool {
   summarizeErrors(from: number): string[] {
     const counts = new Map<string, number>()
     for (const { kind, detail } of this.events.slice(from))
-      if (kind === 'trouble') counts.set(detail, (counts.get(detail) ?? 0) + 1)
+      if (kind === 'error') counts.set(detail, (counts.get(detail) ?? 0) + 1)
     return [...counts].toSorted(([, a], [, b]) => b - a).map(([message, count]) => `${count} × ${message}`)
   }
 

@@ -139,7 +139,7 @@ async function hubEnvironment({
 }
 
 async function sharedEnvironment(server: ApiServer, account: string): Promise<Record<string, string>> {
-  const groups = ['system:serviceaccounts', `${ACCOUNTS}s`, 'system:authenticated']
+  const groups = ['system:serviceaccounts', `system:serviceaccounts:${NAMESPACE}`, 'system:authenticated']
   return {
     POD_NAMESPACE: NAMESPACE,
     TRIBUTARY_LOG_LEVEL: 'warn',

@@ -25,7 +25,7 @@ const never = new AbortController().signal
 
 export const KINDS = {
   'a new version': { before: 2, after: 3, prepared: false },
-  'a version of an EdgeModel that was made anew': { before: 2, after: 4, prepared: false },
+  'a version of a recreated EdgeModel': { before: 2, after: 4, prepared: false },
   'a version that waited': { before: 2, after: 3, prepared: true },
   'the version before': { before: 2, after: 1, prepared: false },
 } as const

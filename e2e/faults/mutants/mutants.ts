@@ -26,7 +26,7 @@ const FINALIZERS = 'operator/runtime/finalizers.ts'
 
 export const MUTANTS: readonly Mutant[] = [
   {
-    name: 'pods are named by chance',
+    name: 'pods get random names',
     scenario: 'campaign',
     plans: ['delay at ADDED Pod'],
     edits: [
@@ -38,7 +38,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'pods are created on the event of the beginning only',
+    name: 'pods are created only on the start event',
     scenario: 'campaign',
     plans: ['500 at POST pods', 'reset at POST pods'],
     edits: [
@@ -56,7 +56,7 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [{ file: ACT, from: 'name: action.name }, { uid: action.uid })', to: 'name: action.name })' }],
   },
   {
-    name: 'effects come before the status',
+    name: 'actions run before the status is written',
     scenario: 'campaign',
     plans: [],
     edits: [
@@ -68,7 +68,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'the finalizer of a FederatedRound goes before its data in the hub',
+    name: 'a FederatedRound loses its finalizer before the hub deletes its data',
     scenario: 'campaign',
     plans: [],
     edits: [
@@ -85,7 +85,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'the finalizer of an EdgeModel goes before its data in the hub',
+    name: 'an EdgeModel loses its finalizer before the hub deletes its data',
     scenario: 'model',
     plans: [],
     edits: [
@@ -97,7 +97,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'the finalizer is set after the hub has heard',
+    name: 'the finalizer is added after the hub gets the plan',
     scenario: 'replaced',
     plans: [],
     edits: [
@@ -121,7 +121,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a pass that failed is forgotten',
+    name: 'a failed reconcile is not retried',
     scenario: 'campaign',
     plans: ['500 at PATCH edgemodels', '500 at PATCH federatedrounds/digits #', '500 at DELETE pods'],
     edits: [
@@ -133,7 +133,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'what vanished while the watch was away stays in the cache',
+    name: 'objects deleted during a watch outage stay in the cache',
     scenario: 'repaired',
     plans: ['drop at DELETED Pod'],
     edits: [
@@ -145,7 +145,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a list after the first is not looked at',
+    name: 'relists are ignored',
     scenario: 'campaign',
     plans: ['drop at MODIFIED FederatedRound', 'drop at MODIFIED EdgeModel', 'drop at ADDED'],
     edits: [
@@ -157,7 +157,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a watch that failed is not taken up again',
+    name: 'a failed watch is not restarted',
     scenario: 'campaign',
     plans: ['drop at MODIFIED FederatedRound', 'drop at ADDED'],
     edits: [
@@ -169,13 +169,13 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'the status is written at every pass',
+    name: 'the status is written on every reconcile',
     scenario: 'profile',
     plans: [],
     edits: [{ file: APPLY, from: 'if (equalValues(status, observed.status ?? {})) return observed', to: '' }],
   },
   {
-    name: 'the status is written whatever changed meanwhile',
+    name: 'the status is written without a version check',
     scenario: 'profile',
     plans: [],
     edits: [
@@ -199,7 +199,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'the read before the removal of a finalizer is believed',
+    name: 'a stale read is trusted when a finalizer is removed',
     scenario: 'campaign',
     plans: ['older at GET federatedrounds', 'oldest at GET federatedrounds', 'absent at GET'],
     edits: [
@@ -216,7 +216,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'any answer to the removal of a finalizer is good enough',
+    name: 'errors from removing a finalizer are ignored',
     scenario: 'campaign',
     plans: ['500 at PATCH federatedrounds/digits #', 'reset at PATCH federatedrounds/digits #'],
     edits: [
@@ -228,13 +228,13 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a round is let go whatever pods the cache does not show yet',
+    name: 'a round is finalized although the cache lacks some pods',
     scenario: 'replaced',
     plans: ['delay at ADDED Pod'],
     edits: [{ file: DELETION, from: "[{ kind: 'expectNoPods' }, ", to: '[' }],
   },
   {
-    name: 'a round is let go although the deletion of its pods was refused',
+    name: 'a round is finalized although deleting its pods failed',
     scenario: 'replaced',
     plans: ['500 at DELETE pods', '409 at DELETE pods'],
     edits: [
@@ -247,7 +247,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a hub that does not answer has forgotten everything',
+    name: 'an unreachable hub is treated as empty',
     scenario: 'campaign',
     plans: ['refuse at getCampaign'],
     edits: [
@@ -264,7 +264,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'the epoch of an edge controller is told after its pod is made',
+    name: 'an edge controller pod is created before its epoch is sent',
     scenario: 'zones',
     plans: [],
     edits: [
@@ -276,7 +276,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a training pod that failed is left as it is',
+    name: 'a failed training pod is not replaced',
     scenario: 'repaired',
     plans: [],
     edits: [{ file: DECIDE, from: " || (phase === 'Failed' && (reason === '' || !isFresh))", to: '' }],

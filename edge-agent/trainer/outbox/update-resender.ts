@@ -106,7 +106,7 @@ export class UpdateResender {
     const newest = await outbox.newest()
     if (newest?.round === round) {
       await unsettled.store({ update: newest, path: outbox.path(newest) }).catch((error: unknown) => {
-        log.info({ round, error: String(error) }, 'failed to copy requested update from the outbox')
+        log.info({ round, error: String(error) }, 'failed to prepare an update for resending')
       })
     }
     return await unsettled.find(round)

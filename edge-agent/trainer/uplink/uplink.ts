@@ -184,7 +184,7 @@ export class Uplink implements Sender {
     const before = this.#connection
     this.#ready.close()
     this.#connection = this.#connect()
-    this.#options.log.info({ parent: this.#describeParent() }, 'parent changed')
+    this.#options.log.info({ parent: this.#describeParent() }, 'switched upstream server')
     before.over.abort(new Error('the parent changed'))
     before.http.destroy()
   }

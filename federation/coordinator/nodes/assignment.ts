@@ -35,7 +35,7 @@ function assignWork(campaign: Campaign, node: string): Assignment {
   if (campaign.survey && !campaign.start) return assignSurvey(campaign, campaign.survey, node)
   const route = campaign.presence.getRoute(node)
   if (route.to === 'here') return assignRound(campaign, node)
-  if (route.to === 'nobody' || isAheadOfController(campaign, node)) return idle('WaitingForController')
+  if (route.to === 'nowhere' || isAheadOfController(campaign, node)) return idle('WaitingForController')
   return { kind: { $case: 'parent', value: route.parent } }
 }
 

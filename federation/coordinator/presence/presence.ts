@@ -38,7 +38,7 @@ export type NodeRoute =
   | { readonly to: 'here' }
   | { readonly to: 'controller'; readonly parent: Parent }
   /** The lost edge controller will be replaced, so the node waits for its successor. */
-  | { readonly to: 'nobody' }
+  | { readonly to: 'nowhere' }
 
 export class Presence {
   readonly controllers: EdgeControllers
@@ -73,7 +73,7 @@ export class Presence {
     if (!zone || this.controllers.hasFallenBack(node, zone)) return { to: 'here' }
     const parent = this.controllers.getEndpoint(zone)
     if (parent) return { to: 'controller', parent }
-    return { to: zone.replacedWhenLost ? 'nobody' : 'here' }
+    return { to: zone.replacedWhenLost ? 'nowhere' : 'here' }
   }
 
   /** The node's state as last reported by its edge controller, if any. */
