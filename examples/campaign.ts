@@ -65,8 +65,10 @@ export async function runBaselines(
   ]
   const { signal } = new AbortController()
   const results: BaselineResult[] = []
-  for await (const result of simulateBaselines(baselines, { ...campaign, spec, tables, test, signal }))
+  for await (const result of simulateBaselines(baselines, { ...campaign, spec, tables, test, signal })) {
+    if ('error' in result) throw new Error(`baseline ${result.name} failed: ${result.error}`)
     results.push(result)
+  }
   return results
 }
 

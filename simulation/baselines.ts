@@ -12,6 +12,7 @@ import type { Table } from '#datasets/read.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import type { CompiledModel } from '#training/index.ts'
 import { simulateCampaign, type RunPlan } from './engine/engine.ts'
@@ -51,11 +52,11 @@ const NAME = 'baseline'
 const MAX_THREADS = 4
 const INSTANT = { secondsPerStep: 0, bytesPerSecond: Infinity, rows: 0, absences: () => NO_OUTAGE }
 
-/** Runs one baseline per thread and yields the results in order. Throws if a baseline fails. */
+/** Runs one baseline per thread and yields the results in order. A failed baseline yields its error. */
 export async function* simulateBaselines(
   baselines: readonly Baseline[],
   input: BaselineInput,
-): AsyncGenerator<BaselineResult> {
+): AsyncGenerator<BaselineResult | { readonly name: string; readonly error: string }> {
   const { spec, model, compiled, tables, entry, signal } = input
   const { spans: _unsplit, ...test } = input.test
   const scratch = await chooseScratchDir(estimateModelCopies(spec, tables.size), model.length)
@@ -81,9 +82,15 @@ export async function* simulateBaselines(
   try {
     for (let first = 0; first < baselines.length; first += threads) {
       const batch = baselines.slice(first, first + threads)
-      const runs = batch.map((one) => runBaseline(one, spec, { ...shared, directory: join(root, one.name) }))
-      await Promise.allSettled(runs)
-      yield* runs
+      const runs = batch.map((one) =>
+        runBaseline(one, spec, { ...shared, directory: join(root, one.name) }).catch((error: unknown) => ({
+          name: one.name,
+          error: getErrorMessage(error),
+        })),
+      )
+      const results = await Promise.all(runs)
+      signal.throwIfAborted()
+      yield* results
     }
   } finally {
     await pool.close()
@@ -98,10 +105,8 @@ async function runBaseline(baseline: Baseline, spec: FederatedRoundSpec, shared:
   const plan = { ...shared, ...buildObjects(spec, baseline), log: pino({ level: 'silent' }) }
   const { round, rounds, events } = await simulateCampaign({ ...plan, onRound: () => undefined })
   const last = rounds.at(-1)
-  if (!last || round.status?.phase !== 'Completed') {
-    const warnings = events.filter(({ type }) => type === 'Warning').map(({ note }) => note)
-    throw new Error([`baseline ${baseline.name} failed`, ...warnings].join('\n'))
-  }
+  if (!last || round.status?.phase !== 'Completed')
+    throw new Error(events.find(({ type }) => type === 'Warning')?.note ?? 'no round completed')
   const parameters = await readFile(new BlobStore(join(plan.directory, 'hub')).path(last.parameters))
   await rm(plan.directory, { recursive: true })
   const metrics = rounds.map(({ test }) => test?.['accuracy'] ?? test?.['loss'] ?? NaN)
@@ -117,6 +122,7 @@ function buildObjects({ rounds, training, evaluation }: FederatedRoundSpec, { de
     ...{ modelRef: { name: NAME }, dataset: NAME, participants: { profiles: [NAME] }, rounds },
     training: { ...training, schedule: undefined, classWeights: undefined, memoryLimit: undefined },
     evaluation: { ...evaluation, ...own.evaluation },
+    completion: { maxAttempts: 1 },
   })
   return {
     round: toManifest('FederatedRound', spec),

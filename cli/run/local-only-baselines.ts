@@ -47,8 +47,10 @@ export async function printLocalBaselines(
   const input = { spec, model: scaled, compiled, tables, test, entry, signal }
   const baselines = [...tables.keys()].map((name) => ({ name, devices: [name] }))
   print('\nBaseline, each device training only on its own rows:')
-  for await (const { name, metrics } of simulateBaselines(baselines, input))
-    print(`  ${name}: ${formatMetric(metrics.at(-1) ?? Number.NaN, spec)}`)
+  for await (const result of simulateBaselines(baselines, input))
+    print(
+      `  ${result.name}: ${'error' in result ? `failed: ${result.error}` : formatMetric(result.metrics.at(-1) ?? NaN, spec)}`,
+    )
 }
 
 function formatMetric(value: number, { training: { loss } }: FederatedRoundSpec): string {

@@ -1,0 +1,46 @@
+import { readFileSync } from 'node:fs'
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { Table } from '#datasets/read.ts'
+import { simulateBaselines } from './baselines.ts'
+import { compileCampaign } from './compile.ts'
+import { readColumns } from './fleet/tables.ts'
+
+const model = readFileSync(new URL('../examples/traffic/model.onnx', import.meta.url))
+const spec = FederatedRoundSpec.parse({
+  modelRef: { name: 'model' },
+  dataset: 'data',
+  rounds: 2,
+  participants: { profiles: ['gateway'] },
+  training: { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD', learningRate: 10 } },
+})
+
+async function makeTable(columns: number, scale: number): Promise<Table> {
+  await using dir = await mkdtempDisposable(join(tmpdir(), 'baselines-'))
+  const names = Array.from({ length: columns }, (_, column) => `x${column}`)
+  const rows = Array.from({ length: 60 }, (_, row) => [...names.map(() => (1 + (row % 2)) * scale), row % 2])
+  const file = join(dir.path, 'rows.csv')
+  await writeFile(file, [[...names, 'label'], ...rows].map((cells) => `${cells.join()}\n`).join(''))
+  return await readColumns(file, { labelColumns: ['label'] })
+}
+
+it('reports a baseline that diverges, and still runs the others', async () => {
+  const compiled = await compileCampaign(spec, model)
+  const columns = compiled.manifest.input.shape.slice(1).reduce((a, b) => a * b)
+  const test = await makeTable(columns, 1)
+  const tables = new Map([
+    ['huge', await makeTable(columns, 1e18)],
+    ['plain', test],
+  ])
+  const baselines = [...tables.keys()].map((name) => ({ name, devices: [name] }))
+  const input = { spec, model, compiled, tables, test, signal: new AbortController().signal }
+  const results = []
+  for await (const result of simulateBaselines(baselines, input)) results.push(result)
+  expect(results).toMatchObject([
+    { name: 'huge', error: expect.stringMatching(/NaN|finite|diverged/) as string },
+    { name: 'plain', metrics: { length: 2 } },
+  ])
+})
