@@ -66,7 +66,7 @@ export default defineConfig({
           name: 'e2e',
           include: suffixed('e2e'),
           exclude: EXCLUDED,
-          // No two files share a cluster, and they spend most of their time waiting.
+          // Test files can run in parallel, because they do not share a cluster and spend most of their time waiting.
           maxWorkers: 2,
           sequence: { groupOrder: 2 },
           testTimeout: minutes(20),

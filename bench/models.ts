@@ -32,7 +32,7 @@ export function twoLayerNetwork(seed: number): Uint8Array {
   return denseModel([784, 200, 200, 10], seed)
 }
 
-/** Two 5×5 convolutions of 32 and 64 channels, each with Relu and 2×2 max pooling, 512 units, 10 classes. */
+/** Two 5×5 convolutions (32 and 64 channels, Relu, 2×2 max pooling), a 512-unit dense layer and 10 outputs. */
 export function convolutionalNetwork(seed: number): Uint8Array {
   const builder = new ModelBuilder(seed)
   const block = (value: string, channels: readonly [number, number]): string => {
@@ -51,7 +51,7 @@ export function convolutionalNetwork(seed: number): Uint8Array {
   )
 }
 
-/** An LSTM of 128 units that reads 28 rows of 28 values, 10 classes. */
+/** An LSTM with 128 units. It reads 28 rows of 28 values and predicts one of 10 classes. */
 export function recurrentNetwork(seed: number): Uint8Array {
   const builder = new ModelBuilder(seed)
   const rows = builder.add('Transpose', ['x'], { perm: ints([1, 0, 2]) })

@@ -1,4 +1,5 @@
-// Tests TLS and tokens on the agent's port: the chart's mounts, and the Secret that the operator copies for collectors.
+// Tests TLS and tokens on the agent's port. Covers the chart's mounts and the Secret that the operator copies for
+// collectors.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Registry } from 'prom-client'
@@ -38,7 +39,7 @@ describe('agent TLS and tokens in the chart', () => {
     { name: 'tls', agent: { tls }, scheme: 'HTTPS', keys: ['tls.crt', 'ca.crt'] },
     { name: 'tokens', agent: { tokens }, scheme: undefined, keys: ['inference'] },
   ])(
-    'mounts $name into the agent, and only $keys into the operator',
+    'mounts $name into the agent, but gives the operator only the keys $keys',
     async ({ name, agent, scheme, keys }) => {
       const objects = await renderChart({ hub, agent })
       const volume = { name: `agent-${name}`, secret: { secretName: `our-${name}`, defaultMode: 0o440 } }

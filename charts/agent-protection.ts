@@ -1,4 +1,4 @@
-// TLS and bearer tokens on the agent's port: mounts their Secrets into the agent, and some keys into the operator.
+// Mounts the TLS and token Secrets that protect the agent's port. The operator gets only some of their keys.
 import { variable } from './common.ts'
 import { onlyIf, text } from './helm.ts'
 

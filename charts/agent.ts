@@ -1,6 +1,6 @@
-// The two agent DaemonSets; neither needs a Service or cluster DNS. The fetcher has the token and downloads models to a
-// host directory. The server has no token volume, which needs the API server, so platforms that cache pods can start it
-// offline. Both run as root without capabilities, because the kubelet creates directories owned by root.
+// The two agent DaemonSets. The fetcher has the token and downloads models to a host directory. The server has no token
+// volume, so it can start offline on platforms that cache pods. Neither needs a Service or cluster DNS. Both run as
+// root without capabilities, because the kubelet creates directories owned by root.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { agentProtection, HAS_TLS } from './agent-protection.ts'
@@ -23,7 +23,7 @@ import { TemplateChart } from './template-chart.ts'
 
 const STORE_DIR = '/var/lib/tributary'
 
-/** Reads a key of the ConfigMap that the operator creates on first start; the pod waits until it exists. */
+/** Reads a key of the ConfigMap that the operator creates on first start. The pod waits for that ConfigMap. */
 const fromTrustConfigMap = (name: string, key: string): k8s.EnvVar => ({
   name,
   valueFrom: { configMapKeyRef: { name: CREATED_BY_OPERATOR.trust, key } },

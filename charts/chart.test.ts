@@ -69,7 +69,7 @@ describe('the committed chart', () => {
 })
 
 describe('chart values schema', () => {
-  it('has no value that is unused by the templates', () => {
+  it('has only values that a template uses', () => {
     const inUse = pathsInUse()
     const unread = leaves.filter((leaf) => !inUse.some((path) => `${leaf}.`.startsWith(`${path}.`)))
     expect(unread).toEqual([])
@@ -151,7 +151,7 @@ describe('chart RBAC', () => {
     ])
   })
 
-  it("limits the operator's writes to custom resources to finalizers, status and retraining campaigns", () => {
+  it('lets the operator write only finalizers, status and retraining campaigns among the custom resources', () => {
     const kinds = /federatedrounds|edgemodels|deviceprofiles/
     const ofOperator = granted.filter((grant) => grant.includes('tributary-operator'))
     expect(ofOperator.filter((grant) => kinds.test(grant)).sort()).toEqual([

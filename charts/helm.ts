@@ -1,4 +1,4 @@
-// Converts cdk8s manifests to Helm templates, using placeholder strings that are printed as template actions.
+// Converts cdk8s manifests to Helm templates. Placeholder strings in a manifest become template actions.
 import { stringify } from 'yaml'
 import type { ValuePath } from './values.ts'
 

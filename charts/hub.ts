@@ -107,7 +107,7 @@ const authorities = {
   }),
 }
 
-/** Mounts an optional Secret: without it the hub starts and only exports wait. `at` is a unique volume index. */
+/** Mounts an optional Secret. If it is missing, the hub starts, but exports wait. `at` is the volume index. */
 const credentials = (name: string, path: ValuePath, at: number): Record<string, unknown> => ({
   [`/spec/template/spec/volumes/${at}`]: onlyIf(`.Values.${path}`, {
     name,

@@ -88,7 +88,7 @@ describe('rendered chart', () => {
     },
   )
 
-  it('runs the agent in a pod with only the Pod Security violations listed in NOTES.txt', async () => {
+  it("limits the agent's Pod Security violations to those listed in NOTES.txt", async () => {
     for (const workload of ['agent', 'agent-fetcher'] as const)
       expect(await createPod(workload, NAMESPACE)).toBeUndefined()
     const rejection = (await createPod('agent', 'strict')) ?? ''
@@ -227,7 +227,7 @@ describe('an installed chart', () => {
     await kubectl(['patch', 'persistentvolumeclaim', claim, `--namespace=${NAMESPACE}`, `--patch=${patch}`])
     const ref = [statefulSet, `--namespace=${NAMESPACE}`]
     await kubectl(['delete', 'statefulset', ...ref, '--cascade=orphan', '--wait=false'])
-    // No garbage collector runs here to orphan the pods and remove the finalizer.
+    // Stand in for the garbage collector, which would orphan the pods and remove the finalizer but does not run here.
     await kubectl([
       'patch',
       'statefulset',
@@ -245,7 +245,7 @@ describe('an installed chart', () => {
   })
 })
 
-/** Creates the hub's PVC as a provisioner would have bound it, with a storage class that allows expansion. */
+/** Creates the hub's PVC in the Bound state, as a provisioner would. Its storage class allows expansion. */
 async function createBoundClaim(): Promise<void> {
   const storageClassName = 'growing'
   await kubectl(['apply', '--filename=-'], {

@@ -1,5 +1,5 @@
 // Generates a template with the defaults of all values added after the first release. Templates must apply these
-// themselves, because `helm upgrade --reuse-values` uses the installed chart's values.yaml.
+// defaults, because `helm upgrade --reuse-values` reads the values.yaml of the installed chart.
 import { stringify } from 'yaml'
 import { Values } from './values.ts'
 
@@ -9,7 +9,8 @@ const IMAGE = ['repository', 'tag', 'digest', 'pullPolicy']
 const POD = ['resources', 'nodeSelector', 'tolerations', 'affinity', 'podAnnotations', 'serviceAccount']
 
 /**
- * Values of 0.1.0 by parent path; never extend. If one is missing, the user set it to `null`, so it must stay unset.
+ * The values of release 0.1.0, by parent path. Never extend this list. If a listed value is missing, the user removed
+ * it with `null`, so it must stay unset.
  */
 const FIRST_RELEASE: Record<string, readonly string[] | undefined> = {
   '': ['imagePullSecrets', 'logLevel', 'global'],

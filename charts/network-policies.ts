@@ -1,4 +1,4 @@
-// Optional NetworkPolicies for the operator and the hub. Policies do not apply to agents and collectors (host network).
+// Optional NetworkPolicies for the operator and the hub. Agents and collectors on the host network are exempt.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { HEALTH_PORT, HUB_PORT, metadata, selectorLabels } from './common.ts'
@@ -16,7 +16,7 @@ const metrics = onlyIf('.Values.networkPolicy.metricsFrom', {
   ports: [tcp(HEALTH_PORT)],
 })
 
-/** Allowed by port only: no selector matches the API server or a node-local DNS cache on every network plugin. */
+/** Match by port only, because no selector for the API server or node-local DNS works on every network plugin. */
 const clusterServices = [
   blockFrom('tributary.apiServerRule'),
   { ports: [{ protocol: 'UDP', port: 53 }, tcp(53)] },

@@ -27,17 +27,17 @@ type Rule = k8s.PolicyRule
 
 const operatorClusterRules: Rule[] = [
   { apiGroups: [''], resources: ['nodes'], verbs: ['list', 'watch'] },
-  // Training pods and edge controllers, in the namespaces of their FederatedRounds; never updated after creation.
+  // The operator creates training pods and edge controllers in each campaign's namespace and never updates them.
   { apiGroups: [''], resources: ['pods'], verbs: ['list', 'watch', 'create', 'delete'] },
-  // Collectors, in the namespaces of DeviceProfiles with sensors.
+  // The operator runs collectors in each namespace where a DeviceProfile has sensors.
   { apiGroups: ['apps'], resources: ['daemonsets'], verbs: ['list', 'watch', 'create', 'patch', 'delete'] },
-  // get and patch manage finalizers; nothing else outside status is changed. DeviceProfiles have no finalizer.
+  // The verbs get and patch are only for managing finalizers. DeviceProfiles have no finalizer.
   { apiGroups: [GROUP], resources: withFinalizers, verbs: ['get', 'list', 'watch', 'patch'] },
   // The operator creates copies of campaigns for an EdgeModel's spec.retraining.
   { apiGroups: [GROUP], resources: [CAMPAIGNS], verbs: ['create', 'delete'] },
   { apiGroups: [GROUP], resources: [PROFILES], verbs: ['list', 'watch'] },
   { apiGroups: [GROUP], resources: plurals.map((plural) => `${plural}/status`), verbs: ['patch'] },
-  // get and patch increment the count of a repeated Event.
+  // The verbs get and patch are needed to increment the count of a repeated Event.
   { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create', 'get', 'patch'] },
 ]
 
@@ -78,7 +78,7 @@ const operatorRules: Rule[] = [
 
 const hubClusterRules: Rule[] = [
   { apiGroups: ['authentication.k8s.io'], resources: ['tokenreviews'], verbs: ['create'] },
-  // Initial model versions: spec.source.storageUri configmap://NAME/KEY, in any EdgeModel's namespace.
+  // The hub reads an initial model from configmap://NAME/KEY. The EdgeModel can be in any namespace.
   { apiGroups: [''], resources: ['configmaps'], verbs: ['get'] },
   // Public keys of service account tokens. The hub forwards them to edge controllers, which verify tokens locally.
   { nonResourceUrLs: ['/.well-known/openid-configuration', '/openid/v1/jwks'], verbs: ['get'] },

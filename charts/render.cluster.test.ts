@@ -145,7 +145,7 @@ describe('helm template', () => {
     }
   })
 
-  it('gives every workload its PriorityClass, and none by default', async () => {
+  it('sets a PriorityClass on each workload only if one is configured', async () => {
     const workloads = ['operator', 'hub', 'agent', 'agent-fetcher'] as const
     const classes = (objects: Rendered[]) =>
       workloads.map((name) => getPodSpec(objects, name)['priorityClassName'])
@@ -181,7 +181,7 @@ describe('helm template', () => {
     expect(spec?.template.metadata).toMatchObject({ annotations: fetcher.podAnnotations })
   })
 
-  it('gives the fetcher no resources when they are removed with null', async () => {
+  it('renders the fetcher without resources when its resources value is null', async () => {
     const objects = await renderChart(withAddress({ agent: { fetcher: { resources: null } } }))
     expect(getPodSpec(objects, 'agent-fetcher').containers[0]).not.toHaveProperty('resources')
   })
@@ -308,7 +308,7 @@ describe('NetworkPolicies', () => {
     expect((await renderChart()).map(({ kind }) => kind)).not.toContain('NetworkPolicy')
   })
 
-  it('allows edge nodes, metrics, the API server and DNS', async () => {
+  it('allows traffic for edge nodes, metrics, the API server and DNS', async () => {
     const { operator, hub } = await policies({})
     const metrics = { from: [{ namespaceSelector: {} }], ports: tcp(8080) }
     const toHub = { to: [{ podSelector: hub?.['podSelector'] }], ports: tcp(8443) }
@@ -363,7 +363,7 @@ describe('container configuration', () => {
   })
 
   it.each([0, 5, 2_000_000])(
-    'passes a grace period of %d s for orphaned models to the hub',
+    'passes %d s to the hub as the grace period for orphaned models',
     async (seconds) => {
       const objects = await renderChart(withAddress({ hub: { orphanGraceSeconds: seconds } }))
       const environment = getEnvironment(getPodSpec(objects, 'hub'), provided)

@@ -1,4 +1,4 @@
-// A cdk8s chart that patches placeholders into number, map and list fields after synthesis, which would mangle them.
+// A cdk8s chart that inserts placeholders after synthesis. Synthesis would mangle them in non-string fields.
 import { Chart, JsonPatch, type ApiObject } from 'cdk8s'
 import type { Construct } from 'constructs'
 import { renderTemplate } from './helm.ts'

@@ -11,7 +11,7 @@ import { ADDRESS, CHART, helm, NAMESPACE, renderChart, type Rendered } from './t
 
 const RELEASES = ['9a42cf6', '4c8f96b']
 
-/** Pins the only default that has changed, because --reuse-values correctly keeps the installed one. */
+/** Pins the only value whose default has changed, because --reuse-values correctly keeps the old default. */
 const hub = { address: ADDRESS, resources: { limits: { memory: '2Gi' } } }
 
 /** Only the first test installs the CRDs, which take most of the time. */
@@ -52,13 +52,13 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
     await helm(['uninstall', 'tributary', ...onCluster()])
   })
 
-  it('preserves the installed values and applies defaults for values added since', async () => {
+  it('keeps the installed values and applies the defaults of newer values', async () => {
     const values = { hub, logLevel: 'debug', agent: { port: 9000 } }
     await installRelease(commit, values)
     expect(await upgrade()).toEqual(await renderChart(values))
   })
 
-  it('merges partially set new values with their defaults, also in the next upgrade', async () => {
+  it('fills in the defaults of partly set new values, in this upgrade and the next', async () => {
     const added = {
       operator: { leaderElection: { leaseDurationSeconds: 90 } },
       agent: { tls: { secretName: 'agent-tls' }, fetcher: { resources: { limits: { memory: '99Mi' } } } },
@@ -71,7 +71,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
     expect(await upgrade()).toEqual(expected)
   })
 
-  it('does not restore defaults that the installation removed with null', async () => {
+  it('does not restore a default that the user removed with null at installation', async () => {
     const nodeSelector = { 'node-role.kubernetes.io/edge': null, site: 'a' }
     const values = {
       hub,

@@ -18,7 +18,7 @@ afterAll(async () => {
   await server.stop()
 })
 
-/** No controller aggregates roles here, so this resolves the role's aggregation selector itself. */
+/** No controller aggregates roles here, so this function evaluates the role's aggregation selector. */
 async function getAggregatedRoles(role: string): Promise<string[]> {
   const path = '{.aggregationRule.clusterRoleSelectors[0].matchLabels}'
   const labels = await kubectl(['get', 'clusterrole', role, `--output=jsonpath=${path}`])

@@ -27,7 +27,7 @@ function withoutKubernetes(node: unknown): unknown {
   return Object.fromEntries(entries.map(([keyword, value]) => [keyword, withoutKubernetes(value)]))
 }
 
-/** Users remove a default with `null`. Helm normally drops the key, but with --reuse-values the `null` is validated. */
+/** Users remove a default with `null`. The schema must allow it, because --reuse-values keeps the null key. */
 function makeNullable(schema: JsonSchema, defaults: unknown): JsonSchema {
   const { type, anyOf, enum: choices } = schema as { type?: string; anyOf?: object[]; enum?: unknown[] }
   return {
@@ -59,7 +59,7 @@ export const valuesSchemaFile = (): string =>
 
 const HEADER = ` Values of the tributary chart. Generated from charts/values.ts by \`make generate\`. values.schema.json\n defines the allowed values; unknown keys are rejected.`
 
-/** Renders every value with its default, below a comment with its description. */
+/** Renders every value with its default. A comment above each value gives its description. */
 export function valuesFile(): string {
   const document = new Document(Values.parse({}), { aliasDuplicateObjects: false })
   document.commentBefore = HEADER

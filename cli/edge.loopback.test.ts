@@ -32,7 +32,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-it('defers loading ONNX Runtime until training, then exits mid-training when its parent is killed', async () => {
+it('loads ONNX Runtime only when training starts, and exits if its parent is killed during training', async () => {
   const campaign = await ScriptedCampaign.start({ type: 'Plain' }, undefined, undefined, 2)
   try {
     await writeFile(join(folder, 'rows.csv'), rowsAsCsv(40))

@@ -1,5 +1,5 @@
-// Tests the CRDs on a real API server, the only authority on CEL rules and their cost: installation, defaulting,
-// validation and kubectl output.
+// Tests installation, defaulting, validation and kubectl output of the CRDs. Uses a real API server, because nothing
+// else can judge CEL rules and their cost.
 import { globSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -71,13 +71,13 @@ describe('the CRDs on an API server', () => {
     modelWithRetraining(),
     minimalProfile(),
     profileWithSensor(),
-  ])('apply the same defaults as the zod schema to $kind $metadata.name', async (manifest) => {
+  ])('give $kind $metadata.name the same defaults as the zod schema does', async (manifest) => {
     const { spec } = await applyManifest(manifest)
     expect(spec).toEqual(SHAPES[manifest.kind as keyof typeof SHAPES].parse(manifest.spec))
   })
 
   it.each([minimalRound({}, 'unseen'), minimalModel({}, 'unseen'), minimalProfile({}, 'unseen')])(
-    'default observedGeneration of a new $kind to -1',
+    'set observedGeneration to -1 on a new $kind',
     async (manifest) => {
       expect(await applyManifest(manifest)).toMatchObject({ status: { observedGeneration: -1 } })
     },
@@ -89,7 +89,7 @@ describe('the CRDs on an API server', () => {
     expect(spec).toMatchObject({ template: { resources } })
   })
 
-  it('accept a FedBuff buffer size between minUpdates and perRound, and default maxStaleness', async () => {
+  it('accept a FedBuff buffer size between minUpdates and perRound, and fill in the default maxStaleness', async () => {
     const strategy = { type: 'FedBuff', fedBuff: { bufferSize: 4 } }
     const participants = { profiles: ['gateway'], perRound: 4 }
     const spec = { aggregation: { strategy }, participants, completion: { minUpdates: 4 } }
@@ -100,7 +100,7 @@ describe('the CRDs on an API server', () => {
   })
 
   it.each([1, '50%'])(
-    'accept zones with a quorum of %s, and default the controller settings',
+    'accept zones with a quorum of %s, and fill in the default controller settings',
     async (minUpdates) => {
       const { spec } = await applyManifest(
         minimalRound({ hierarchy: { type: 'Zones', zones: { minUpdates } } }, 'zones'),

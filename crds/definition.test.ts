@@ -36,7 +36,8 @@ const CHECKS: Record<string, (node: SchemaNode) => boolean> = {
     isObject(node['properties']) && 'additionalProperties' in node,
   'exclusiveMinimum is a number': (node) => typeof node['exclusiveMinimum'] === 'number',
   'exclusiveMaximum is a number': (node) => typeof node['exclusiveMaximum'] === 'number',
-  // The API server rounds a fractional bound when the value is an integer: 0 passes a minimum of 0.01.
+  // The API server rounds a fractional bound when it checks an integer. For example, it accepts 0 although the minimum
+  // is 0.01.
   'a bound is a fraction': (node) =>
     ['minimum', 'maximum'].some((bound) => bound in node && !Number.isInteger(node[bound])),
   'no type': (node) => node['type'] === undefined && node['x-kubernetes-int-or-string'] !== true,
@@ -85,7 +86,7 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
     expect(rules.filter(({ message }) => message === undefined || message.length < 15)).toEqual([])
   })
 
-  it('has up-to-date generated YAML committed', () => {
+  it('matches the committed YAML files', () => {
     const committed = readFileSync(
       new URL(`yaml/${customResourceDefinitionFile(kind)}`, import.meta.url),
       'utf8',

@@ -156,7 +156,7 @@ function isSupportedKeyword(node: SchemaNode, [key, value]: [string, unknown]): 
   switch (key) {
     case 'propertyNames': // key schemas of maps
       return typeof value !== 'object'
-    case 'pattern': // dropped next to a format, or when a CEL rule checks the same pattern
+    case 'pattern': // Drop the pattern if the field has a format or a CEL rule checks the same pattern.
       return typeof value !== 'string' || (node['format'] !== 'date-time' && !hasRuleForPattern(node, value))
     case 'anyOf':
       return node['x-kubernetes-int-or-string'] !== true

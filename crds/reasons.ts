@@ -1,10 +1,10 @@
-// Every condition reason that the operator may set. The tables in docs/reference/api.md are generated from it.
+// Every condition reason that the operator may set. This file is the source of docs/reference/api.md's tables.
 
 import { MODEL_REASONS } from './edge-model/reasons.ts'
 import { PROFILE_REASONS } from './device-profile/reasons.ts'
 
 export interface Row {
-  /** The conditions that use this reason, except `Ready`, which can have the reason of any other. */
+  /** The conditions that use this reason. `Ready` is omitted, because it can repeat any other condition's reason. */
   readonly conditions: readonly string[]
   /** The meaning and the remedy. Absent for healthy states. */
   readonly meaning?: string

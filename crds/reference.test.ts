@@ -29,7 +29,7 @@ const pump: Kind = {
 }
 
 describe('field tables in docs/reference/api.md', () => {
-  it('list type, limits, default and description, and keep the surrounding text', () => {
+  it("list each field's type, limits, default and description, and leave the surrounding text unchanged", () => {
     expect(withFields(PAGE, [pump]).split('\n')).toEqual([
       'Above.',
       '<!-- fields Pump.spec -->',
@@ -63,12 +63,12 @@ describe('field tables in docs/reference/api.md', () => {
     expect(withReasons(withFields(page, KINDS), REASONS)).toBe(page)
   })
 
-  it('require markers in the page', () => {
+  it('cannot be generated if the page has no markers', () => {
     expect(() => withFields('# No place', [pump])).toThrow('expected a line "<!-- fields Pump.spec -->"')
   })
 })
 
-it('reason tables list the conditions of each reason and the reasons that need no action', () => {
+it("the reason tables show each reason's conditions and list the reasons that need no action", () => {
   const page = '<!-- reasons Pump -->\nold\n<!-- end -->\n'
   const reasons = {
     Pump: {

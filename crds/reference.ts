@@ -140,7 +140,7 @@ function formatDefault({ default: value }: Field): string {
   return json === '{}' ? '' : `\`${json}\``
 }
 
-/** Strips the default, which has its own column, and references to docs/reference/api.md itself. */
+/** Removes the default value (it has its own column) and any reference to docs/reference/api.md. */
 function formatDescription({ description = '', default: value }: Field): string {
   const text = description
     .replace(` Default: ${String(value)}.`, '')

@@ -91,7 +91,7 @@ describe('docs/reference/api.md', () => {
 
   it.each(readExamples())('has a $kind example that parses without losing fields', ({ kind, spec }) => {
     const read = shapes[kind as keyof typeof shapes].safeParse(spec)
-    const ellipsis = kind === 'EdgeModel' // its digest is shortened to sha256:…
+    const ellipsis = kind === 'EdgeModel' // The EdgeModel example has a shortened digest.
     expect(read.error?.issues.map(({ path }) => path.join('.')) ?? []).toEqual(
       ellipsis ? ['source.digest'] : [],
     )

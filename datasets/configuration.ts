@@ -1,4 +1,4 @@
-// Schema of TRIBUTARY_DATASET. The DeviceProfile supplies the location, the EdgeModel the column selection.
+// Schema of TRIBUTARY_DATASET. The DeviceProfile supplies the location, and the EdgeModel selects the columns.
 import { isAbsolute, normalize, relative } from 'node:path'
 
 import { z } from 'zod'
@@ -28,11 +28,11 @@ export const DatasetConfiguration = z.strictObject({
   featureColumns: z.array(ColumnName).min(1).max(4096).optional(),
   /** Feature columns whose missing values the model imputes. */
   optionalColumns: z.array(ColumnName).max(4096).optional(),
-  /** Category names of each categorical feature. The model receives the index. */
+  /** Category names of each categorical feature. The model receives a category's index, not its name. */
   featureCategories: z.record(ColumnName, z.array(z.string().max(256)).min(2).max(1024)).optional(),
   /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   labelClasses: z.array(ColumnName).min(2).max(1024).optional(),
-  /** Thresholds that bin numeric labels: class 0 at or above the first, class 1 below it, and so on. */
+  /** Thresholds that turn numeric labels into classes. Values at or above the first threshold are class 0. */
   labelLimits: z.array(z.number()).min(1).max(64).optional(),
   /** Forecast horizon: the label is taken this many rows after the last input row. */
   ahead: z.int().min(1).max(100_000).optional(),
@@ -76,7 +76,7 @@ export const DatasetConfiguration = z.strictObject({
   collected: z.literal(true).optional(),
   /** For collected rows: the interval that each row covers, starting at its timestamp. */
   stepSeconds: z.int().min(1).optional(),
-  /** Delayed labels in a sibling file. A sample gets its group's first label within `withinSeconds`. */
+  /** Delayed labels in a sibling file. A sample gets the next label of its group, if it meets the deadline. */
   labelsFrom: z
     .strictObject({
       file: z.string().regex(/^[^/]+$/, 'expected the name of a file'),

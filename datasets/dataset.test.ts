@@ -226,7 +226,7 @@ describe('splitSamples', () => {
     expect(drawSplit(1)).not.toEqual([...Array(20).keys()].map((index) => index + 80))
   })
 
-  it('puts every row with its label into exactly one part', () => {
+  it('assigns each row and its label to exactly one side of the split', () => {
     fc.assert(
       fc.property(splits, ({ count, ...split }) => {
         const { training, heldOut } = splitSamples(createSamples(count), split, 'rows.csv')
@@ -243,7 +243,7 @@ describe('splitSamples', () => {
   })
 
   describe('with windows', () => {
-    /** Each sample spans four rows; one starts at every row. */
+    /** Each sample spans four rows. A new sample starts at every row. */
     const spans = Float64Array.from({ length: 20 }, (_, at) => Math.floor(at / 2) + (at % 2) * 3)
     const tail = { fraction: 0.2, kind: HoldoutSplit.TAIL, seed: 1, spans }
 

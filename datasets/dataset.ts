@@ -35,7 +35,7 @@ export async function readDataset(
   return { ...table, grows, collected: options.collected, extent: { source, ends: grows ? ends : undefined } }
 }
 
-/** Drops a pandas index column that the model does not expect, and collected samples with invalid labels. */
+/** Drops an unexpected pandas index column. Also drops sensor samples whose labels are invalid. */
 export function fitToModel(data: Dataset, manifest: TrainingManifest): Dataset {
   return dropInvalidLabels(
     { ...data, ...dropPandasIndex(data, getSampleSize(manifest.input.shape)) },
@@ -47,7 +47,7 @@ export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: Table
   return { rows: rowsRead, samples: rows, skipped, notes: [...notes] }
 }
 
-/** Drops collected samples with invalid labels, which users cannot fix. Drops none if all are invalid. */
+/** Drops sensor samples with invalid labels, because users cannot fix them. Drops none if all are invalid. */
 export function dropInvalidLabels(data: Dataset, manifest: TrainingManifest): Dataset {
   const { collected, rows, labels, features, spans } = data
   if (!collected) return data
@@ -99,7 +99,7 @@ function checkWidth(table: Table, kind: string, columns: readonly string[], shap
   )
 }
 
-/** Detects transposed windows, which pass the width check because they have the right number of values. */
+/** Detects transposed windows. The width check misses them, because they have the right number of values. */
 function checkOrder(table: Table, shape: readonly number[]): void {
   const { window, featureColumns } = table
   if (!window) return

@@ -150,7 +150,10 @@ it('never quotes the contents of a malformed typed file', async () => {
   expect(rejected).toBeGreaterThan(150)
 })
 
-/** False for notes that quote a `rename` key, which has the marker but comes from a manifest. */
+/**
+ * Returns false for notes that quote a `rename` key. Such a key contains the marker but comes from a manifest, not from
+ * the file.
+ */
 function isAboutFile(note: string): boolean {
   return !note.includes(`is read as "Zoë ${MARKER}"`) && !note.includes(`is read as "${MARKER}"`)
 }

@@ -188,7 +188,7 @@ describe('readTable', () => {
     { name: '1,234 beside decimal points', content: 'a,b,y\n"1,234",1.5,0\n', line: 2, like: '1,234' },
     { name: '1.234 between semicolons', content: 'a;y\n1.234;0\n987;0\n', line: 2, like: '1.234' },
     { name: '1,234 alone', content: 'a;y\n12;0\n1,234;0\n', line: 3, like: '1,234' },
-  ])('rejects $name as an ambiguous thousands separator', async ({ content, line, like }) => {
+  ])('rejects $name because the thousands separator is ambiguous', async ({ content, line, like }) => {
     const want = `line ${line} has a number like ${like}, which may mean 1234 or 1.234`
     expect((await readError(content)).message).toContain(want)
   })
@@ -235,7 +235,7 @@ describe('readTable', () => {
     { name: 'a number beyond float32', cell: '1e39', want: 'is not a number' },
     { name: 'a hexadecimal number', cell: '0x10', want: 'is not a number' },
     { name: 'two numbers', cell: '1 2', want: 'is not a plain number' },
-  ])('rejects a cell containing $name, with its location and a remedy', async ({ cell, want }) => {
+  ])('rejects a cell that contains $name, and reports the location and a remedy', async ({ cell, want }) => {
     const error = await readError(`speed,y\n1,2\n${cell},4\n`)
     expect(error.reason).toBe('DatasetUnreadable')
     expect(error.message).toContain(want)
@@ -332,7 +332,7 @@ describe('readTable', () => {
     })
   })
 
-  it('rejects a truncated compressed file and multiple zstd frames', async () => {
+  it('rejects a truncated compressed file, and a zstd file with several frames', async () => {
     const text = `a,y\n${'1,2\n'.repeat(1000)}`
     const error = await readError(gzipSync(text).subarray(0, -10), { name: 'cut.csv.gz' })
     expect(error.reason).toBe('DatasetUnreadable')

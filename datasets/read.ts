@@ -1,8 +1,7 @@
-// Entry point: reads a data set in any supported format into float32 feature and label matrices, within the size
-// limits. Features are the columns that the model names, in its order, or else every non-label column in file order.
-// Unused columns may contain anything.
-// Errors leave the node, so they identify files, lines and columns by number. They never quote file contents, only
-// names that appear in the manifests.
+// Reads a data set in any supported format into float32 feature and label matrices, and enforces the size limits. The
+// features are the columns that the model names, in the model's order. If it names none, all non-label columns are used
+// in file order. Unused columns may contain anything. Errors leave the node, so they cite files, lines and columns by
+// number. They quote only names from the manifests, never file contents.
 import { redactError } from '#lib/redact-errors.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { Rows } from './table/table.ts'
@@ -29,15 +28,15 @@ export interface TableOptions
     Limits {
   /** The file with the label columns, if it is a separate one. */
   readonly labelsFrom?: LabelsFrom | undefined
-  /** The `ends` of an earlier read to reproduce. Rows appended since are ignored. */
+  /** To reproduce an earlier read, pass its `ends`. Rows appended since then are ignored. */
   readonly ends?: LastRows | undefined
-  /** Called with the rows before they become samples. */
+  /** Receives the rows before they are converted to samples. */
   readonly onRows?: ((rows: Rows) => void) | undefined
 }
 
 export interface Table extends SampleRows {
   readonly ends?: LastRows
-  /** Number of rows before they became samples. */
+  /** Number of rows that were read, before conversion to samples. */
   readonly rowsRead: number
   readonly path: string
   readonly labelColumns: readonly string[]

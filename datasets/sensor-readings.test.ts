@@ -186,12 +186,12 @@ describe('delayed labels', () => {
     expect((await read({ ...otherwise, labelClasses })).labels).toEqual([1, 0, 0, 1, 0])
   })
 
-  it("ignores a label that arrives before the sample's last step ends", async () => {
+  it("ignores a label that arrives before the end of the sample's last time step", async () => {
     storeRows('findings', ['fault'], [4.5, 'a', 1])
     expect((await read({ ...later, stepSeconds: 3600 })).features).toEqual([2, 3])
   })
 
-  it('picks up a label that is six hours late on the next read', async () => {
+  it('uses a label on the next read even if it arrived six hours late', async () => {
     const shift = { labelsFrom: { ...later.labelsFrom, withinSeconds: 8 * 3600 } }
     storeRows('findings', ['fault'], [1, 'a', 0])
     expect(await read(shift)).toMatchObject({ features: [1], labels: [0] })

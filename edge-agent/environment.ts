@@ -1,4 +1,4 @@
-// Reads each command's settings from environment variables, and reports all invalid or missing ones together.
+// Reads a command's settings from environment variables. Reports all invalid or missing variables at once.
 import { type KeyObject, X509Certificate, createPublicKey } from 'node:crypto'
 import { isIP } from 'node:net'
 

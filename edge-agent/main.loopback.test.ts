@@ -60,7 +60,7 @@ describe('train', () => {
 
   const accepted = () => campaign.hub.uploads.get(updatePath(CAMPAIGN, 1, 'edge-a'))?.accepted === true
 
-  it("uploads a killed pod's finished update after a restart, then exits with status 0", async () => {
+  it('uploads a finished update after the pod is killed and restarted, then exits with status 0', async () => {
     campaign.assignTraining()
     campaign.hub.verdict = { status: 503, title: 'Busy', detail: 'not now' }
     const first = await startPod()
@@ -88,7 +88,7 @@ describe('train', () => {
     expect(pod.log()).toContain('was not renewed, and the hub rejects it; exiting')
   })
 
-  it('reports a training job that crashed the process twice and does not retry it', async () => {
+  it('reports a training job as failed, without another retry, after it crashes the process twice', async () => {
     campaign.assignTraining({ training: { ...LOCAL, epochs: 1_000_000 } })
     for (let death = 1; death <= 2; death++) {
       campaign.messages.length = 0
@@ -135,7 +135,7 @@ describe('train', () => {
     expect(await pod.exited).toBe(0)
   })
 
-  it('locks its work directory, and the next pod acquires the lock after a kill', async () => {
+  it('locks its work directory until it is killed, and then lets the next pod take the lock', async () => {
     const first = await startPod()
     await expect.poll(() => campaign.received('hello').length).toBe(1)
     const second = await startPod()
@@ -275,7 +275,7 @@ describe('agent', () => {
     }
   })
 
-  it('exits promptly on SIGTERM, serves without the hub, and reconnects to it', async () => {
+  it('exits promptly on SIGTERM, serves while the hub is down, and reconnects when the hub returns', async () => {
     const port = await findStablePort()
     want(1)
     const first = await startAgent(port)
@@ -300,7 +300,7 @@ describe('agent', () => {
     await expect.poll(async () => await probeServedVersion(port)).toBe(2)
   })
 
-  it('downloads models from the edge controller and falls back to the hub for a corrupt one', async () => {
+  it("downloads models from the edge controller, but from the hub if the controller's copy is corrupt", async () => {
     const controller = await TestHub.start({}, await selfSignedCertificate())
     try {
       const mirror = controller.parent('north', 1)
@@ -325,7 +325,7 @@ describe('agent', () => {
     }
   })
 
-  it('keeps its version and reports VersionRollback when the hub requests an older one', async () => {
+  it('keeps its version and reports VersionRollback when the hub requests an older version', async () => {
     const port = await findStablePort()
     want(2)
     await startAgent(port)

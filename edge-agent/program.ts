@@ -1,5 +1,5 @@
-// Implements the edge commands: `train` for training pods, `serve` and `fetch` for an agent's two pods (`agent` runs
-// both), `aggregate` for edge controllers and `collect` for collectors. Each command imports its modules lazily.
+// Implements the edge commands and imports their modules lazily. Training pods run `train`, edge controllers
+// `aggregate`, and collectors `collect`. An agent's two pods run `serve` and `fetch`; `agent` combines the two.
 import { mkdir } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'

@@ -12,7 +12,7 @@ describe('docs/reference/api.md', () => {
   it.each([
     { part: 'Reasons of a training pod', reasons: FAILURE_REASONS },
     { part: 'Reasons of an agent', reasons: REJECTION_REASONS },
-  ])('lists exactly the reasons and descriptions from the code under "$part"', ({ part, reasons }) => {
+  ])('lists the same reasons and descriptions under "$part" as the code does', ({ part, reasons }) => {
     const section = page.split(/^### /m).find((text) => text.startsWith(part)) ?? ''
     const rows = [...section.matchAll(/^\| `(\w+)` \| (.+) \|$/gm)].map(([, reason, meaning]) => [
       reason,

@@ -1,4 +1,4 @@
-// Maps each worker thread and child process role of the edge program to the module that implements it.
+// Maps each role to the module that implements it. Every worker thread and child process runs one role.
 import type { Roles } from '#lib/process/role.ts'
 
 export const EDGE_ROLES: Roles = {

@@ -1,5 +1,5 @@
-// Exits the process when its command finishes, a signal arrives, the parent's IPC channel closes, or the token expires
-// and only a restart can renew it. A failure is written to the termination log, which appears in the pod's status.
+// Exits the process when its command finishes, a signal arrives or the parent's IPC channel closes. Also exits when an
+// expired token needs a restart. Writes a failure to the termination log, which appears in the pod's status.
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,4 +1,4 @@
-/* Loads an example's campaign and simulates the runs to compare: each node alone, all data pooled, and federated. */
+/* Loads an example's campaign and simulates three setups: each node alone, all data pooled, and federated. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 

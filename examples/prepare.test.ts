@@ -11,7 +11,10 @@ import type { PreparedData, PreparedFile } from './prepared.ts'
 import { DAYS, readSegments } from './traffic/history.ts'
 import { prepare as prepareTraffic } from './traffic/samples.ts'
 
-/** 80 segments, sampled every 20 minutes over the 700 minutes that have both a history and a label. */
+/**
+ * There are 80 segments, and each is sampled every 20 minutes. Only 700 minutes of a day have both a history and a
+ * label.
+ */
 const ROWS_PER_DAY = 80 * 35
 const NODES = ['edge-a', 'edge-b', 'edge-c', 'edge-d']
 
@@ -46,7 +49,7 @@ describe.each(EXAMPLES)('prepare ($name)', ({ name, prepare, columns, label, cla
     data = prepare({ nodes: NODES, outDir: join(folder, name), seed: 1 })
   }, TIMEOUT_MS)
 
-  it('writes only one file per node and one test set', () => {
+  it('writes one file per node, one test set and nothing else', () => {
     const files = readdirSync(join(folder, name), { recursive: true, encoding: 'utf8' }).toSorted()
     expect(files).toEqual([...NODES.flatMap((node) => [node, join(node, 'samples.csv')]), 'test.csv'])
   })

@@ -23,7 +23,7 @@ export interface PreparedData {
   readonly test: PreparedFile
 }
 
-/** An example's directory: next to this file, or under `examples` next to a bundle. */
+/** Returns an example's directory. It is next to this file or, in a bundle, inside the `examples` directory. */
 export function getExampleDir(name: string): string {
   const [here, below] = [import.meta.dirname, join(import.meta.dirname, 'examples')]
   return join(existsSync(below) ? below : here, name)

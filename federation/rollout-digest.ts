@@ -1,4 +1,4 @@
-// Identifies a spec.rollout, so that the operator knows whether the hub's state reflects the current one.
+// Hashes spec.rollout. The operator uses the digest to tell whether the hub's state reflects the current spec.
 import { hash } from 'node:crypto'
 
 export function hashRollout(json: string): string {

@@ -1,5 +1,5 @@
-// Downloads in a corporate network: through a real proxy, from a server with a certificate from a private CA. The
-// client runs in a child process, because Node.js reads its CAs at startup.
+// Tests downloads in a corporate network. They go through a real proxy, and a private CA signs the server's
+// certificate. The client runs in a child process, because Node.js reads its CAs at startup.
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'

@@ -1,5 +1,5 @@
-// Campaigns over real TLS: plan, train, merge, evaluate and publish, including failing participants and hub restarts
-// between steps.
+// Tests whole campaigns over real TLS: planning, training, merging, evaluation and publishing. Also covers failing
+// participants and hub restarts between these stages.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { encodeUpdate } from '#federation/codecs/codec.ts'
 import { updateLayout } from '#federation/codecs/layout.ts'
@@ -82,7 +82,7 @@ describe('campaign', () => {
     stream.cancel()
   })
 
-  it('tells its pods the reason when it finishes', async () => {
+  it('tells its pods why it finished', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     const a = scenario.participant('a')
@@ -107,7 +107,7 @@ describe('campaign', () => {
     expect([(await scenario.blob(first)).status, (await scenario.blob(last)).status]).toEqual([404, 200])
   })
 
-  it('starts the next round from the merged parameters and adds its updates to them', async () => {
+  it("starts the next round from the merged parameters and adds that round's updates to those parameters", async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     await sendBoth()
@@ -131,7 +131,7 @@ describe('campaign', () => {
     expect((await scenario.blob(second?.parametersDigest ?? '')).body).toEqual(floats(3.5, 2, 3, 5))
   })
 
-  it('ends an attempt below quorum, keeps accepted updates, and completes in the next attempt', async () => {
+  it('keeps the accepted updates of an attempt that missed the quorum for the next attempt', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     const [a, b] = [scenario.participant('a'), scenario.participant('b')]
@@ -161,7 +161,7 @@ describe('campaign', () => {
     expect((await scenario.blob(done.current?.parametersDigest ?? '')).body).toEqual(floats(3, 3, 3, 3))
   })
 
-  it('accepts an update that arrives between two attempts and counts it in the second', async () => {
+  it('includes an update that arrives between two attempts in the second attempt', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     const [a, b] = [scenario.participant('a'), scenario.participant('b')]
@@ -280,7 +280,7 @@ describe('campaign', () => {
     await a.waitForIdle('MergeDiverged')
   })
 
-  it("merges with the plan's strategy and rejects a quorum that is too low for it", async () => {
+  it("uses the plan's strategy, and rejects a quorum that is too low for that strategy", async () => {
     await scenario.modelReady()
     const { training } = campaignPlan()
     if (!training) throw new Error('unreachable')
@@ -308,7 +308,7 @@ describe('campaign', () => {
     expect((await scenario.blob(current?.parametersDigest ?? '')).body).toEqual(floats(1, 1, 2, 3))
   })
 
-  it('rejects an undecodable update and merges the decoded values of a valid update', async () => {
+  it('merges the decoded values of a valid update but rejects an update that cannot be decoded', async () => {
     await scenario.modelReady()
     const { training } = campaignPlan()
     if (!training) throw new Error('unreachable')

@@ -91,7 +91,7 @@ class Hub {
     const hub = new Hub(options)
     await hub.#blobs.open()
     await hub.#spares.open()
-    // Campaigns resume as they load. Pause garbage collection, or it would delete the blobs of unloaded campaigns.
+    // Campaigns resume as they load. Pause garbage collection to protect the blobs of campaigns not loaded yet.
     await hub.#blobs.hold(async () => {
       await hub.#models.load()
       await hub.#campaigns.load()

@@ -4,7 +4,7 @@ import { HubMemory } from './memory.ts'
 const MIB = 1024 * 1024
 
 it.each([
-  // A small fleet leaves jobs all but about 192 MiB, as in release 9a42cf6.
+  // With a small fleet, compiler jobs get the whole limit minus about 192 MiB, as in release 9a42cf6.
   { limit: 1024, nodes: 100, connections: 5266, jobs: 832 },
   { limit: 1024, nodes: 10_000, connections: 5266, jobs: 256 },
   { limit: 3072, nodes: 10_000, connections: 19_309, jobs: 1792 },

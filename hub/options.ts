@@ -11,7 +11,7 @@ import type { HubMemory } from './memory.ts'
 import type { ModelSource } from './models/source.ts'
 import type { Exporter } from './export/exported-version.ts'
 
-/** The ping interval plus the ping timeout detect a dead connection within 28 s. */
+/** Used as both the ping interval and the ping timeout, so a dead connection is detected within 28 s. */
 export const DEFAULT_KEEPALIVE_MS = 14_000
 export const DEFAULT_IDLE_MS = 30_000
 export const DEFAULT_ORPHAN_GRACE_MS = 3_600_000
@@ -53,7 +53,7 @@ export interface HubOptions {
   readonly keepaliveMs?: number
   /** Idle timeout of uploads and downloads. Default 30 s. */
   readonly idleMs?: number
-  /** How long nodes keep serving a model whose EdgeModel vanished without a recorded deletion. Default 1 h. */
+  /** How long nodes keep serving a model after its EdgeModel vanishes without a recorded deletion. Default 1 h. */
   readonly orphanGraceMs?: number
 }
 

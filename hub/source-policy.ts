@@ -1,5 +1,5 @@
-// Decides which HTTPS URLs the hub may fetch a model from. Anyone who can create an EdgeModel chooses the URL, and
-// link-local addresses reach cloud metadata services. Opens no connections.
+// Decides which HTTPS URLs the hub may fetch a model from. The URL is untrusted, because any EdgeModel author can set
+// it. Link-local addresses are denied, because they reach cloud metadata services. Opens no connections.
 import { BlockList, isIP, type LookupFunction } from 'node:net'
 
 /** `*`, or https://host[:port][/path], where the host may start with `*.`. */

@@ -1,5 +1,5 @@
-// Starts the hub with its production dependencies: keys from mounted Secrets, TokenReview and ConfigMaps from the API
-// server, and the compiler in child processes.
+// Starts the hub with its production dependencies. Keys come from mounted Secrets. TokenReviews and ConfigMaps come
+// from the API server. The compiler runs in child processes.
 import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -107,7 +107,7 @@ function configureExporter(dir: string | undefined, { send, clock }: HubProcess)
   return createExporter({ credentials: mountedCredentials(dir), send, now: () => clock.now() })
 }
 
-/** Returns undefined unless the API server authenticated the token as a service account, for the hub's audience. */
+/** Returns undefined unless the review confirms a service account token whose audience is the hub. */
 export function toIdentity(review: TokenReviewStatus): ReviewedIdentity | undefined {
   const username = review.user?.username ?? ''
   const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(username)

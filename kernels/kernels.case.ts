@@ -136,7 +136,7 @@ function testGram(kernels: Kernels): void {
       )
     })
 
-    it('gives identical results for a multi-block input and for one call per block', () => {
+    it('gives the same result whether the blocks are passed in one call or one at a time', () => {
       const length = 2 * GRAM_BLOCK + 77
       const wave = (k: number): Float32Array =>
         Float32Array.from({ length }, (_, i) => Math.sin(i * (k + 1)) * 10 ** ((i % 9) - 4))
@@ -214,7 +214,7 @@ function testSorted(kernels: Kernels): void {
       expect([...out]).toEqual([want])
     })
 
-    it('matches a naive implementation for any number of updates and any count', () => {
+    it('matches a naive implementation for any number of updates and any value of `count`', () => {
       fc.assert(
         fc.property(arbitraryUpdates(40), fc.nat(39), (input, a) => {
           const n = input.updates.length
@@ -241,7 +241,7 @@ function testSorted(kernels: Kernels): void {
 
 function testSquares(kernels: Kernels): void {
   describe('addSquares', () => {
-    it('adds each square to the lane for its position', () => {
+    it('adds the square of each element to the lane that its index selects', () => {
       const lanes = new Float64Array(8).fill(1)
       kernels.addSquares(lanes, new Uint8Array(f32(2, 3, 4).buffer), 7)
       expect([...lanes]).toEqual([10, 17, 1, 1, 1, 1, 1, 5])

@@ -3,7 +3,7 @@
 // the conformance tests in kernels.case.ts. All inputs are finite.
 import type { ElementwiseProgram } from './elementwise.ts'
 
-/** Block size of `addGram`. Slices must start at a multiple of it, so that their length does not affect the result. */
+/** Block size of `addGram`. Slices must start at a block boundary, so that slicing does not change the result. */
 export const GRAM_BLOCK = 1024
 /** Number of partial sums per `addGram` block. Value i is added to partial sum i mod 8. */
 export const GRAM_LANES = 8
@@ -23,9 +23,9 @@ export interface Kernels {
    */
   sortedMean(out: Float32Array, updates: readonly Float32Array[], range: SortedRange): void
   /**
-   * Second step of Bulyan: `out[i]` is the mean of the `count` values of `updates[·][i]` nearest to their median (for
-   * an even n, the mean of the two middle values). The value farthest from the median is dropped, the larger one on a
-   * tie, until `count` remain. These are summed in ascending order from +0.
+   * Second step of Bulyan: `out[i]` is the mean of the `count` values of `updates[·][i]` nearest to their median. For
+   * an even n, the median is the mean of the two middle values. Drops the farthest value until `count` remain; a tie
+   * drops the larger value. Sums the rest in ascending order from +0.
    */
   meanAroundMedian(out: Float32Array, updates: readonly Float32Array[], count: number): void
   /**
@@ -47,9 +47,9 @@ export interface Kernels {
   /** `out[i] = base[i] + sums[i] / divisor` in float64, rounded to float32. Inputs are at least as long as `out`. */
   addMean(out: Float32Array, base: Float32Array, mean: WeightedMean): void
   /**
-   * Like `accumulate`, but reads float32 values from open files, starting at byte `offset`, in native code. `buffer` is
-   * scratch space at least as long as `sums`; a larger one lets several files be read per batch. Rejects if a file is
-   * too short. Do not touch the arrays or the files until the promise settles.
+   * Like `accumulate`, but native code reads the float32 values from open files, starting at byte `offset`. `buffer` is
+   * scratch space at least as long as `sums`. A larger buffer fits several files per batch. Rejects if a file is too
+   * short. Do not touch the arrays or the files until the promise settles.
    */
   accumulateFiles?(sums: Float64Array, files: WeightedFiles, buffer: Float32Array): Promise<void>
   /**
@@ -62,7 +62,7 @@ export interface Kernels {
    * invalid or a value is not finite. Do not touch the arrays until the promise settles.
    */
   decodeValues?(into: Float32Array, update: CodedUpdate, blocks: CodedBlocks): Promise<boolean>
-  /** Like `decodeValues`, for one block of integers of one magnitude class. `bytes` needs SPARE_BYTES of padding. */
+  /** Decodes one block of integers that share a magnitude class. `bytes` needs SPARE_BYTES of padding. */
   decodeIntegers?(
     into: Int32Array,
     frequencies: Uint16Array,
@@ -97,7 +97,7 @@ export interface CodedBlocks {
   readonly start: number
 }
 
-/** Padding after a block that kernels may over-read. Its content is irrelevant. */
+/** Kernels may read this many bytes past the end of a block. The content of this padding is irrelevant. */
 export const SPARE_BYTES = 512
 
 export interface WeightedMean {

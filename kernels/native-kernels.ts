@@ -16,7 +16,7 @@ export interface CompiledKernels extends Required<Kernels> {
   readonly variant: string
 }
 
-/** Relative to this file in a checkout, and to the bundle in a release. */
+/** The path is relative to this file in a checkout, or to the bundle in a release. */
 const ADDON = `./native/kernels-${process.arch}.node`
 
 /** Returns the variants that this CPU supports, fastest first. Throws if the add-on is missing. */
@@ -31,7 +31,7 @@ export function limitData(bytes: number): void {
   addon.limitData(bytes)
 }
 
-/** Returns freed memory to the OS. No-op without the add-on; the container images include it. */
+/** Returns freed memory to the OS. Does nothing without the add-on, which the container images include. */
 export function trimMemory(): void {
   try {
     const addon = createRequire(import.meta.url)(ADDON) as { trimMemory: () => void }

@@ -12,7 +12,7 @@ describe('Backoff', () => {
     expect(backoff.next()).toBe(100)
   })
 
-  it('jitters delays over the upper half of each step', () => {
+  it('picks each delay between 50% and 100% of its nominal value', () => {
     expect(new Backoff(() => 0, options).next()).toBe(50)
     expect(new Backoff(() => 0.5, options).next()).toBe(75)
   })
@@ -21,7 +21,7 @@ describe('Backoff', () => {
     const early = { maximumMs: 300, forMs: 1000 }
     const backoff = new Backoff(() => 1, { initialMs: 100, maximumMs: 10_000, early })
     const waits = Array.from({ length: 7 }, () => backoff.next())
-    // 100 + 200 + 300 + 300 is under a second; the next 300 crosses it.
+    // The first four delays add up to 900 ms. The fifth takes the total past one second, which lifts the early cap.
     expect(waits).toEqual([100, 200, 300, 300, 300, 3200, 6400])
     backoff.reset()
     expect(Array.from({ length: 4 }, () => backoff.next())).toEqual([100, 200, 300, 300])

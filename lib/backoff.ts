@@ -1,4 +1,4 @@
-// Capped exponential backoff with jitter, so that clients that lost the same link do not reconnect in lockstep.
+// Capped exponential backoff. Jitter keeps clients from reconnecting all at once after a shared link fails.
 import { sleep } from './sleep.ts'
 
 export interface BackoffOptions {
@@ -17,7 +17,7 @@ export const RECONNECT_BACKOFF: BackoffOptions = {
 
 type Steps = Pick<BackoffOptions, 'initialMs' | 'maximumMs'>
 
-/** Returns 50-100% of a step that doubles with each earlier failure. `random` is uniform in [0, 1). */
+/** Returns 50-100% of a base delay that doubles with each failure. `random` is uniform in [0, 1). */
 export function backoffMs({ initialMs, maximumMs }: Steps, failures: number, random: number): number {
   const step = Math.min(initialMs * 2 ** Math.min(failures, 30), maximumMs)
   return Math.ceil(step * (0.5 + random / 2))

@@ -1,5 +1,5 @@
-// Describes errors without leaking data. An error's message may quote a row, a value or a path, none of which may leave
-// the node. Each function handles one class of errors and strips what their messages may quote.
+// Describes errors without leaking data. An error message may quote a row, a value or a path, and these must not leave
+// the node. Each function handles one class of errors and removes any such quotes.
 import { getSystemErrorMap } from 'node:util'
 import { getErrorMessage } from './errors.ts'
 
@@ -35,7 +35,7 @@ function formatLocation({ message, stack = '' }: Error): string {
 const OPERATOR = /^[^']*\bnode\. Name:'[^']*'/
 const NUMBER = /[+-]?\d[\d.]*(?:[eE][+-]?\d+)?/g
 
-/** ONNX Runtime errors may quote sample values, so this masks all numbers outside the operator's name. */
+/** ONNX Runtime errors may quote sample values, so this masks all numbers except those in the operator's name. */
 export function redactGraphError(error: unknown): string {
   const text = getErrorMessage(error)
   const operator = OPERATOR.exec(text)?.[0] ?? ''

@@ -12,7 +12,7 @@ afterEach(async () => {
   await worker.terminate()
 })
 
-/** @param options source text of further `serveRequests` options */
+/** @param options extra options for `serveRequests`, as source code */
 function start(options = "toFailure: () => Object.assign(new Error('redacted'), { reason: 'Bad' })") {
   const script = `import { once } from 'node:events'
     import { parentPort } from 'node:worker_threads'
@@ -61,7 +61,7 @@ describe('RequestWorker', () => {
     expect(events).toMatchObject(['started', { value: 1 }, { kind: 'failed' }, { value: 3 }])
   })
 
-  it('sends only the result of toFailure when the handler throws, and keeps serving', async () => {
+  it('sends only the result of toFailure when the handler throws, and then serves further requests', async () => {
     start()
     const reply = await worker.request({ kind: 'throw' })
     expect(reply).toEqual({ id: 1, kind: 'failed', message: 'redacted', reason: 'Bad' })
@@ -81,7 +81,7 @@ describe('RequestWorker', () => {
     expect(onExit.mock.calls).toEqual([[new Error(message)]])
   })
 
-  it('sends the reply inside wrap', async () => {
+  it('sends the reply before the `wrap` callback returns', async () => {
     start('wrap: async (respond) => { await respond(); process.exit(1) }')
     expect(await worker.request({ kind: 'echo', value: 1 })).toMatchObject({ value: 1 })
   })

@@ -91,7 +91,7 @@ interface Service<Request, Reply, Progress> {
   handle(request: Request, signal: AbortSignal, report: (progress: Progress) => void): Promise<Reply> | Reply
   /** If absent, an error in `handle` crashes the worker. */
   readonly toFailure?: (error: unknown) => Omit<Failure, 'kind'>
-  /** Wraps the handling of a request and the sending of its reply, for example in a lock. */
+  /** Runs around each request, including the sending of the reply. It can hold a lock, for example. */
   readonly wrap?: (respond: () => Promise<void>) => Promise<void>
 }
 
@@ -115,7 +115,7 @@ export function serveRequests<Request extends Message, Reply extends Message, Pr
         port.postMessage({ ...(await service.handle(request, controller.signal, report)), id })
       } catch (error) {
         if (!service.toFailure) throw error
-        // The failure may be an Error, whose `message` a spread would omit.
+        // The failure may be an Error, and spreading an Error omits its `message`.
         const { message, reason } = service.toFailure(error)
         port.postMessage({ id, kind: 'failed', message, reason })
       }

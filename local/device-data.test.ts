@@ -42,7 +42,7 @@ it.each([
   )
 })
 
-it("creates no symlink in the device's data when a file is inside another data set's directory", () => {
+it("does not write a symlink into the device's data when one data set's directory contains another's file", () => {
   const dataDir = join(root, 'device-1')
   mkdirSync(dataDir)
   writeFileSync(join(dataDir, 'b.csv'), '')

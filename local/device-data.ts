@@ -13,7 +13,7 @@ function findLocalPath(dir: string, { hostPath, files }: DatasetLocation): strin
   return [...candidates, ...(files === undefined ? [] : [dir])].find(existsSync)
 }
 
-/** Name of the test set file next to data/. Collected sensor readings use SQLite, as they do on the devices. */
+/** Name of the test set file next to data/. Sensor readings are stored in SQLite, as on the devices. */
 export const getTestFileName = ({ collected }: Pick<FileDataset, 'collected'>): string =>
   collected ? 'test.sqlite' : 'test.csv'
 

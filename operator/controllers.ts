@@ -1,4 +1,4 @@
-// Runs the leader's controllers, one per kind and one for orphans, triggered by cache changes and hub notifications.
+// Runs the leader's controllers: one per kind and one for orphans. Cache and hub changes trigger them.
 import type { Registry } from 'prom-client'
 import type { Clock } from '#lib/clock.ts'
 import { listCaches } from './runtime/caches.ts'
@@ -45,7 +45,7 @@ export interface OperatorOptions {
 /** Maximum pause between two reconciles of an object that changes constantly. */
 const MAX_COOLDOWN_MS = 250
 
-/** No watch reports that a quota was raised, so a failed reconcile is retried at least this often. */
+/** Failed reconciles are retried at least this often, because no watch event signals a raised quota. */
 const MAX_BACKOFF_MS = 60_000
 
 interface RunningController {
@@ -103,7 +103,7 @@ export async function startControllers(
     orphans: orphans.queue,
   }
   const unsubscribe = wakeOnChanges(caches, queues)
-  // Aborts before leadership ends, because the lease is released only after all work has stopped.
+  // `stop` needs its own signal: the lease is released only after all work has stopped.
   const stopping = new AbortController()
   const watching = options.hub.watch(
     wakeOnHubChanges(caches, queues),

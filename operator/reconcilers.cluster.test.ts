@@ -40,7 +40,7 @@ const POLICIES: Policy[] = [
     ...{ name: 'a ResourceQuota', quote: 'exceeded quota: small', admitted: 1 },
     impose: async (kubectl) => {
       await kubectl(['create', 'quota', 'small', '--hard=pods=1'])
-      // Admission reads the status, which a controller manager would write.
+      // Admission reads the quota's status. No controller manager runs here, so the test writes that status.
       const patch = JSON.stringify({ status: { hard: { pods: '1' }, used: { pods: '0' } } })
       await kubectl(['patch', 'quota', 'small', '--subresource=status', '--type=merge', `--patch=${patch}`])
     },

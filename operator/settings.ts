@@ -38,9 +38,9 @@ const OperatorSettings = z.object({
     .default('/var/lib/tributary-campaigns'),
   /** Port on which the agents listen on their nodes. */
   TRIBUTARY_AGENT_PORT: port.default(8000),
-  /** Set if the agents use TLS. The directory with their tls.crt and ca.crt, which collectors need. */
+  /** Directory with the agents' tls.crt and ca.crt. Collectors need these files if the agents use TLS. */
   TRIBUTARY_AGENT_TLS_FOLDER: z.string().min(1).optional(),
-  /** Set if the agents require tokens. The directory with the token file `inference`, for collectors. */
+  /** Directory with the token file `inference`. Collectors need this file if the agents require tokens. */
   TRIBUTARY_AGENT_TOKENS_FOLDER: z.string().min(1).optional(),
   /** The chart's `collector` values, as JSON. */
   TRIBUTARY_COLLECTOR: z.string().default('{}').transform(parseJson).pipe(CollectorSettings),
@@ -53,7 +53,7 @@ const OperatorSettings = z.object({
   TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS: seconds.default(2),
 })
 
-/** Each must be shorter than the previous one; otherwise there could be two leaders, or none for a long time. */
+/** These times must decrease in order. Otherwise there could be two leaders, or none for a long time. */
 const LEASE_TIMES = [
   'TRIBUTARY_LEASE_DURATION_SECONDS',
   'TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS',

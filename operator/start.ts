@@ -1,4 +1,4 @@
-// Starts the operator in order: keys and certificates (the hub's pod waits for them), leader election, controllers.
+// Starts the operator. Keys and certificates come first, because the hub's pod waits for them.
 import { hostname } from 'node:os'
 import type { Registry } from 'prom-client'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'

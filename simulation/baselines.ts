@@ -1,5 +1,5 @@
-// Simulates baselines, which reuse a campaign's rounds, epochs, loss and optimizer on other samples. They train on the
-// CPU with plain FedAvg, a constant learning rate and equal class weights, and have no delays or outages.
+// Simulates baselines. A baseline trains on other data with a campaign's rounds, epochs, loss and optimizer. It uses
+// the CPU, plain FedAvg, a constant learning rate and equal class weights, and has no delays or outages.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'

@@ -13,7 +13,7 @@ import {
 const EVALUATION_BATCH = 200
 
 export async function compileCampaign(spec: FederatedRoundSpec, model: Uint8Array): Promise<CompiledModel> {
-  // Drop two settings: baselines need no strategy loss term (no global model) and no class weights (no survey).
+  // Baselines have no global model and no survey, so drop the strategy's loss term and the class weights.
   const {
     objective: _ofStrategy,
     classWeights: _ofSurvey,

@@ -35,7 +35,7 @@ export async function listVirtualDevices(folder: string, fleet: Fleet): Promise<
   return Array.from({ length: devices }, (_, index) => `device-${String(index + 1).padStart(digits, '0')}`)
 }
 
-/** Reading the file needs the data set configuration, which is resolved per device, so use a placeholder device. */
+/** Reading the file requires a data set configuration. Only a device has one, so use a placeholder device. */
 async function readDeviceNames(folder: string, path: string, column: string): Promise<string[]> {
   const placeholder = await choosePlaceholderName(folder)
   const campaign = await readCampaignFolder(folder, { virtual: [placeholder] })
@@ -104,7 +104,7 @@ async function partitionSharedData(
     const columns = `the data set has ${labelColumns.length} label columns`
     throw FleetError.of('data.split.type', split.type, `${columns}, so it cannot be split by class; use Even`)
   }
-  // Split among all devices, even those outside this campaign, so that each device has the same rows in every campaign.
+  // Include devices outside this campaign in the split, so that a device has the same rows in every campaign.
   const names = getNodeNames(campaign)
   const random = new Random(fleet.seed, SPLIT_STREAM)
   const parts = partitionRows(split, { count: table.rows, labels: table.labels }, names.length, random)

@@ -60,7 +60,7 @@ async function runSimulation(): Promise<RunResult | undefined> {
   return outcome
 }
 
-it('trains on unscaled sensor values and gives identical parameters when one file uses another CSV dialect', async () => {
+it('trains to identical parameters on unscaled sensor values, even if one file uses another CSV dialect', async () => {
   const first = await runSimulation()
   const { phase, survey } = first?.round.status ?? {}
   expect([phase, survey?.nodes, survey?.samples]).toEqual(['Completed', 4, 192])

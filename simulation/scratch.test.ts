@@ -13,6 +13,6 @@ it('estimates the peak number of model copies from participants and strategy', (
   expect(copies({ aggregation: { strategy: { type: 'Scaffold' } } })).toBe(2040)
 })
 
-it('uses the disk if the copies are too large for the RAM disk', async () => {
+it('uses the regular disk if the model copies do not fit on the RAM disk', async () => {
   expect(await chooseScratchDir(1000, 1_000_000)).toBe(tmpdir())
 })

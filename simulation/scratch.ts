@@ -10,7 +10,7 @@ const MAX_RAM_DISK_BYTES = 128 * 1024 * 1024
 /** Number of model-sized files that the hub keeps at once: merged parameters and strategy state. */
 const HUB_MODEL_COPIES = 40
 
-/** Returns a directory with space for `copies` files of the largest model's size. */
+/** Returns a directory with space for `copies` files of `modelBytes` bytes each. */
 export async function chooseScratchDir(copies: number, modelBytes: number): Promise<string> {
   if (copies * modelBytes > MAX_RAM_DISK_BYTES || !existsSync(RAM_DISK)) return tmpdir()
   const { bavail, bsize } = await statfs(RAM_DISK)

@@ -1,10 +1,10 @@
-// Tagged unions such as losses and codecs, each defined by a table with one row per type. This file derives the schema
-// for configurations and plans from a table; crds/common/unions.ts derives the schema for Kubernetes manifests.
+// Tagged unions, such as losses and codecs. A table with one row per type defines each union. This file turns a table
+// into the schema for configurations and plans. For Kubernetes manifests, see crds/common/unions.ts.
 import { z } from 'zod'
 
 type Shape = z.core.$ZodShape
 
-/** A constraint that bounds cannot express. Plans are checked with `holds`, manifests by the API server with `cel`. */
+/** A constraint that bounds cannot express. `holds` checks plans. The API server checks manifests with `cel`. */
 export interface Rule {
   readonly cel: string
   readonly holds: (value: never) => boolean
@@ -36,7 +36,7 @@ type Input<T extends Table, Common> = {
   [Type in TypeIn<T>]: z.input<Fields<T, Type, Common>>
 }[TypeIn<T>]
 
-/** Builds the plan schema, with each type's parameters and the `common` parameters as siblings of `type`. */
+/** Builds the plan schema. A type's own parameters and the `common` parameters are siblings of `type`. */
 export function choiceSchema<T extends Table, Common = unknown>(
   table: T,
   common?: Common & Shape,

@@ -147,7 +147,7 @@ export const PERSONALIZATIONS = {
 export const Personalization = choiceSchema(PERSONALIZATIONS)
 export type Personalization = z.infer<typeof Personalization>
 
-/** The accelerator to train on. With Auto, each node benchmarks both and picks the faster. */
+/** The device to train on. With Auto, each node benchmarks its CPU and GPU and picks the faster one. */
 export const Device = z.enum(['CPU', 'GPU', 'Auto'])
 export type Device = z.infer<typeof Device>
 
@@ -162,7 +162,7 @@ export const Update = z.enum(['Graph', 'Host'])
 /** The local objective: the plain loss, or the loss plus a term added by a federated strategy. */
 export const Objective = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('Plain') }),
-  /** FedProx, with the received global model as the reference. Also Ditto's personal model, with mu = lambda. */
+  /** FedProx. The reference is the received global model. Ditto's personal model uses this with mu = lambda. */
   z.strictObject({ type: z.literal('Proximal'), mu: z.number().positive() }),
   z.strictObject({ type: z.literal('Scaffold') }),
   z.strictObject({ type: z.literal('FedDyn'), alpha: z.number().positive() }),
@@ -245,11 +245,11 @@ const fields = z.strictObject({
   update: Update.optional(),
   /** Maximum CPU threads for training. The compiler decides how to split the work. */
   threads: Threads.default(1),
-  /** Memory budget, excluding samples, process and runtime code. A model is rejected if no memory plan fits. */
+  /** Memory budget, excluding samples, the process itself and runtime code. A model is rejected if no plan fits. */
   memoryLimitBytes: z.int().min(1).optional(),
   /** The model output to train. Optional if the model has only one. */
   output: z.string().min(1).max(512).optional(),
-  /** Loss weight per class. Balanced must be resolved from the class counts before compiling. */
+  /** Loss weight per class. Before compiling, replace Balanced with weights computed from the class counts. */
   classWeights: z.union([z.literal('Balanced'), ClassWeights]).optional(),
   /** Initializers that are not trained: exact names, or patterns in which `*` matches any characters. */
   frozen: z.array(z.string().min(1).max(256)).max(256).optional(),

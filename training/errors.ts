@@ -1,6 +1,6 @@
 /*
- * ModelError: the model file or configuration is invalid; the message gives field, value and remedy for the user.
- * TrainingDiverged: training failed numerically on valid input.
+ * ModelError means that the model file or configuration is invalid. Its message tells the user the field, the value and
+ * a remedy. TrainingDiverged means that training failed numerically on valid input.
  */
 
 export class ModelError extends Error {

@@ -1,6 +1,6 @@
 /*
- * The graph descriptor (TrainingManifest) of a compiled model. It is plain JSON and contains everything needed to run
- * both graphs without parsing them and to write trained parameters back into the user's model.
+ * The graph descriptor (TrainingManifest) of a compiled model, as plain JSON. With it, a caller can run both graphs
+ * without parsing them, and can write trained parameters back into the user's model.
  */
 import { z } from 'zod'
 
@@ -29,11 +29,11 @@ export const Parameter = z.strictObject({
   offset: z.int().min(0),
   /** True if trained by gradient descent. False for running state, such as BatchNormalization's mean and variance. */
   trainable: z.boolean(),
-  /** The training step output with the new value, or with the gradient if trainable and `update` is Host. */
+  /** The step output that has the new value. If `update` is Host, a trainable parameter's output is its gradient. */
   output: name,
   /** The initializer in the user's model that stores this parameter. */
   initializer: name,
-  /** The uses (node and input index) of a deduplicated initializer that get their own copy when published. */
+  /** The uses (node and input index) of a deduplicated initializer. Publishing gives these uses their own copy. */
   uses: z.array(z.strictObject({ node: z.int().min(0), input: z.int().min(0) })).optional(),
   /** The values never leave the node that trained them (see personalization.ts). */
   local: z.literal(true).optional(),
@@ -42,7 +42,7 @@ export type Parameter = z.infer<typeof Parameter>
 
 /** A weight that is published as weight + scale · up · down. `up` and `down` are parameter names. */
 const AdaptedWeight = Parameter.pick({ name: true, initializer: true, uses: true, shape: true }).extend({
-  /** True if stored as [inputs, outputs], so the product must be transposed before it is added. */
+  /** True if the weight is stored as [inputs, outputs]. The product is then transposed before it is added. */
   transposed: z.boolean(),
   scale: z.number(),
   down: name,
@@ -73,7 +73,7 @@ export type StateTensor = z.infer<typeof StateTensor>
 export const ConstantRole = z.enum(['reference', 'serverControl', 'clientControl', 'dynamicGradient'])
 export type ConstantRole = z.infer<typeof ConstantRole>
 
-/** A graph input that is constant during a round: one parameter's slice of the vector with this role. */
+/** A graph input that is constant during a round. It is one parameter's slice of the vector that `role` names. */
 export const Constant = z.strictObject({ name, role: ConstantRole, parameter: name, shape })
 export type Constant = z.infer<typeof Constant>
 
@@ -88,8 +88,8 @@ export const Label = z.strictObject({
 export type Label = z.infer<typeof Label>
 
 /**
- * The model input; several inputs are concatenated into one row. `shape[0]` is the training batch size, but the
- * evaluation graph takes its own batch size on that axis and the training graph takes all samples.
+ * The model input. Several inputs are concatenated into one row. `shape[0]` is the training batch size. On that axis,
+ * the evaluation graph takes its own batch size, and the training graph takes all samples.
  */
 const Input = z.strictObject({
   name,
@@ -121,7 +121,7 @@ const Common = z.strictObject({
   metrics: z.array(Metric).min(1),
   batchSize: z.int().min(1),
   threads: Threads.default(1),
-  /** Parallel batch shards. Above 1, the graph takes ceil(batchSize / shards) rows and `update` is Host. */
+  /** Parallel batch shards. If above 1, the graph takes ceil(batchSize / shards) rows and `update` is Host. */
   shards: Threads.default(1),
   /** Maximum steps per run of the training graph. With 1, the graph has no loop. */
   stepsPerCall: z.int().min(1),
@@ -134,7 +134,7 @@ const Common = z.strictObject({
   rows: name,
   /** Training graph input [], int64: the number of steps to run. Absent if stepsPerCall is 1. */
   steps: name.optional(),
-  /** Input [batch], or [stepsPerCall, batch] in training: loss weights. 0 marks a padding row (any sample). */
+  /** Loss weight input: [batch], or [stepsPerCall, batch] in training. A weight of 0 marks a padding row. */
   sampleWeight: name,
   /** Graph input [stepsPerCall]. Absent if `update` is Host. */
   learningRate: name.optional(),
@@ -158,7 +158,7 @@ const Common = z.strictObject({
   constants: z.array(Constant),
   /** The training graph's output [steps]: the mean loss of each step's batch. */
   training: z.strictObject({ loss: name }),
-  /** Scalar outputs of the evaluation graph, all sums over the batch weighted by sample_weight. */
+  /** Scalar outputs of the evaluation graph. Each is a sum over the batch, weighted by sample_weight. */
   evaluation: z.strictObject({
     loss: name,
     weight: name,

@@ -19,8 +19,8 @@ describe('exported models', () => {
     const outputs = await predictions(published, golden)
 
     expect(trainableCount).toBe(golden.learning)
-    // The reference is float64, so the tolerances cover float32 rounding: 6e-8 for a loss near 1, more for logits near
-    // 8.
+    // The reference is float64, so the tolerances must cover float32 rounding. That error is about 6e-8 for a loss near
+    // 1, and larger for logits near 8.
     expect(losses.length).toBe(golden.losses.length)
     expect(maxAbsoluteError(losses, golden.losses)).toBeLessThan(5e-7)
     expect(maxAbsoluteError(outputs, golden.outputs)).toBeLessThan(2e-5)

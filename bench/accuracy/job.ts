@@ -48,7 +48,7 @@ interface PeerResult {
   readonly versions: Record<string, string>
 }
 
-/** Runs the job with PyTorch and Flower, exchanging the job and its result as files in `folder`. */
+/** Runs the job with PyTorch and Flower. The job and its result are exchanged through files. */
 export async function runPeer(
   { setting, seed, digits, participants }: Job,
   parameters: Float32Array,

@@ -18,7 +18,7 @@ const SETTINGS: readonly Setting[] = [
   { model: '2NN', distribution: 'non-IID', rounds: 100, epochs: 1, ...SGD, target: 0.75 },
   { model: 'CNN', distribution: 'IID', rounds: 12, epochs: 5, ...SGD, target: 0.93 },
 ]
-/** In the paper, with 60,000 digits: rounds to 97 % (2NN, E=1, B=10, C=0.1) and to 99 % (CNN, E=5, B=10, C=0.1). */
+/** The paper's rounds to target accuracy: 97 % for 2NN (E=1), 99 % for CNN (E=5). Both use B=10 and C=0.1. */
 const PAPER: Readonly<Record<string, string>> = {
   '2NN IID': 'the paper, on 60,000 digits: 97 % after 87 rounds',
   '2NN non-IID': 'the paper, on 60,000 digits: 97 % after 664 rounds',
@@ -26,7 +26,7 @@ const PAPER: Readonly<Record<string, string>> = {
 }
 /** Two-sided 95 % critical values of Student's t for 1 to 9 degrees of freedom. */
 const STUDENT = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26] as const
-/** Final accuracy is averaged over this many last rounds, because single FedAvg rounds are noisy. */
+/** Number of final rounds whose accuracy is averaged, because a single FedAvg round is noisy. */
 const FINAL_ROUNDS = 5
 
 interface Curves {
@@ -116,7 +116,7 @@ function buildPlot({ model, distribution, rounds }: Setting, curves: readonly Cu
   }
 }
 
-/** A run that never reaches the target counts as its number of rounds plus one. */
+/** If the run never reaches the target, returns its number of rounds plus one. */
 function roundsTo(accuracies: readonly number[], target: number): number {
   const found = accuracies.findIndex((accuracy) => accuracy >= target)
   return found < 0 ? accuracies.length + 1 : found + 1

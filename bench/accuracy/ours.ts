@@ -1,4 +1,4 @@
-/* Tributary's side of the accuracy benchmark: compiled training for each participant, then the merging engine. */
+/* Tributary's side of the accuracy benchmark. Trains each participant and merges their updates. */
 import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
 import { compileTraining, LocalTrainer, readModel } from '#training/index.ts'
 

@@ -1,6 +1,6 @@
-// Fine-tunes MiniLM with adapters to classify short texts into four topics. Compares the loss per step with PyTorch
-// PEFT, and two-device campaigns with full fine-tuning. Downloads the model from huggingface.co.
-// node bench/adapters/main.ts [--out FILE]
+// Fine-tunes MiniLM (downloaded from huggingface.co) with adapters to classify texts by topic. Compares the loss with
+// PyTorch PEFT. Also compares adapters with full fine-tuning in two-device campaigns. node bench/adapters/main.ts
+// [--out FILE]
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

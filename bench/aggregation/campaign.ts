@@ -1,4 +1,4 @@
-// Runs a hub as a separate process with an open first round, and uploads updates to it as training pods would.
+// Starts a hub in a separate process, opens the first round and uploads updates as training pods would.
 import { createHash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -49,7 +49,7 @@ export class BenchHub {
     this.#update = { path: of.path, size: of.bytes.length, digest: computeDigest(of.bytes) }
   }
 
-  /** Starts a hub in `folder` that expects an update of `values` float32 values from each of `participants` nodes. */
+  /** Starts a hub that expects one update from each of `participants` nodes. An update has `values` floats. */
   static async start(
     dir: string,
     keys: Keys,
@@ -110,7 +110,7 @@ export class BenchHub {
     })
   }
 
-  /** Opens the next round with all nodes. No node evaluates, so this first waits for the evaluation deadline. */
+  /** Opens the next round on all nodes. First waits out the evaluation deadline, because no node evaluates. */
   async nextRound(): Promise<void> {
     await this.#waitForState((state) => state.current?.phase === RoundState_Phase.DONE)
     const { current } = await this.#state()

@@ -57,7 +57,7 @@ async function readReply(lines: AsyncIterator<string>, job: string): Promise<Rep
   return Reply.parse(JSON.parse(line.value))
 }
 
-/** Runs all jobs in sequence, `rounds` times, and returns the minimum result of each. */
+/** Runs each job `rounds` times and returns each job's lowest result. */
 export async function measureBest(
   rounds: number,
   jobs: Readonly<Record<string, () => Promise<number>>>,

@@ -1,4 +1,4 @@
-// Generates benchmark updates, in memory or as files. The values are pseudo-random and deterministic per index.
+// Generates pseudo-random updates, in memory or as files. The same index always gives the same values.
 import { link, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -16,7 +16,7 @@ export function updatePath(dir: string, index: number): string {
   return join(dir, `${index}.f32`)
 }
 
-/** Writes `distinct` files and hard-links the remaining updates to them, to save disk space. */
+/** Writes only `distinct` files, to save disk space. The remaining updates are hard links to those files. */
 export async function spoolUpdates(
   dir: string,
   size: { readonly updates: number; readonly values: number; readonly distinct: number },

@@ -1,5 +1,5 @@
-// Times uploads at a 50 ms round trip: Tributary (warmed-up hub, all checks) and Python gRPC, both over a reused TLS
-// connection as in a training pod, and default grpc-js (64 KB HTTP/2 window). Client, link and server are separate
+// Times uploads over a link with a 50 ms round trip. Compares a warmed-up hub, Python gRPC and default grpc-js (64 KB
+// HTTP/2 window). The first two reuse a TLS connection, as a training pod does. Client, link and server are separate
 // processes.
 import { credentials, type ClientWritableStream } from '@grpc/grpc-js'
 import { once } from 'node:events'

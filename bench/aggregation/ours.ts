@@ -1,5 +1,5 @@
-// `ours <updates> <values> [directory of update files]` merges once per strategy configuration on stdin and prints the
-// CPU seconds. A line prefixed with `warm` runs many small merges instead, to warm up the process.
+// Usage: `ours <updates> <values> [directory of update files]`. Each stdin line configures a strategy; the program
+// merges with it and prints the CPU seconds. The prefix `warm` runs many small warm-up merges instead.
 import { createInterface } from 'node:readline'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { float32File } from '#federation/aggregation/float32-file.ts'

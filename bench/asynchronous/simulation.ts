@@ -1,4 +1,4 @@
-/* Runs synchronous and asynchronous rounds over the same clients: real training and merging on a simulated clock. */
+/* Runs synchronous and asynchronous rounds on the same clients. Training is real; the clock is simulated. */
 import { Random } from '#training/random.ts'
 import type { LocalTrainer } from '#training/index.ts'
 

@@ -41,7 +41,7 @@ export interface TrainingSettings {
   readonly after?: { readonly rounds: number; readonly parameters: Float32Array }
   /** Upload codec, used with error feedback. Default: exact updates. */
   readonly codec?: UploadCodec
-  /** Quantizes merged parameters; the last round's delta is relative to the starting parameters. */
+  /** Quantization of the merged parameters. The last round's delta is relative to the starting parameters. */
   readonly download?: 'Int8' | 'Int4'
 }
 

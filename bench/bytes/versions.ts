@@ -1,4 +1,4 @@
-// Measures and verifies the delta between two versions of three model families, for docs/guides/rollouts.md.
+// Measures and verifies version-to-version deltas for three model families. docs/guides/rollouts.md cites the results.
 // node bench/bytes/versions.ts
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -105,7 +105,7 @@ async function startPrograms(address: string): Promise<void> {
 interface ExchangeResult {
   /** Latency of each prediction, in milliseconds. */
   readonly latencies: number[]
-  /** CPU time of the child processes per message. */
+  /** CPU time that the child processes spend per message. */
   readonly processorMs: number
 }
 

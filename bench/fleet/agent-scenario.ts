@@ -42,7 +42,7 @@ export class Agents {
         const uid = (await client.get(nodes, { name: node }))?.metadata.uid
         const bound = { apiVersion: 'v1', kind: 'Node', name: node, uid }
         crowds.send(node, { kind: 'serve', node, token: await requestToken(client, ACCOUNT, bound) })
-        // Real agents have their own CPU. Here they would all time out if too many started at once.
+        // Simulated agents share this machine's CPU, so they would time out if too many started at once.
         while (index - this.#countServing() > MAX_STARTING) await sleep(100)
       })
       await this.#waitForVersion(1)
@@ -98,7 +98,7 @@ export class Agents {
     await this.#waitForEvent((events) => events.kind === 'desired', crowds.events.length)
     await this.#waitUntilUpdated()
     const after = await takeSnapshot(install, this.#testbed.recorder)
-    // The hub is a new process, so its CPU time counts from zero.
+    // The restarted hub is a new process, so its CPU time starts at zero.
     return diffSnapshots({ ...before, cpu: { ...before.cpu, hub: 0 } }, after)
   }
 

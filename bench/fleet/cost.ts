@@ -1,5 +1,5 @@
-// Measures the cost of operator and hub between two snapshots: CPU time and memory from /proc, reconciles from the
-// operator's metrics, and gRPC calls from the recording proxy between them.
+// Measures what the operator and the hub consume between two snapshots. CPU time and memory come from /proc, reconciles
+// from the operator's metrics, and gRPC calls from the recording proxy.
 import { readFileSync } from 'node:fs'
 import type { Install, Part } from '#e2e/faults/idle/install.ts'
 import { cpuSeconds } from '../processes.ts'

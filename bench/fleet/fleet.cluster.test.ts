@@ -34,7 +34,7 @@ it('reconnects all agents after the hub is killed', async () => {
 
 it('keeps operator-to-hub messages small when all agents fail', async () => {
   const { largestMessage, failures } = await agents.fail(512)
-  // The hub lists at most 50 failed agents with their messages.
+  // The hub lists at most 50 failed agents, each with its error message.
   expect(largestMessage.bytes).toBeLessThan(50 * 1024)
   expect(failures).toEqual({})
 })

@@ -1,4 +1,4 @@
-// Measures one hub and one operator against their resource budgets for a fleet of 10,000 nodes.
+// Checks that one hub and one operator stay within their resource budgets when they manage 10,000 nodes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import type { Row } from '#build/report/rows.ts'

@@ -1,5 +1,5 @@
-// Applies the chart's memory limits to hub and operator. Each gets its own cgroup, so the kernel OOM-kills it above the
-// limit and the hub detects its limit as it would in a container.
+// Applies the chart's memory limits to the hub and the operator through one cgroup each. As in a container, the kernel
+// kills a process that exceeds its limit, and the hub can read its own limit.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'

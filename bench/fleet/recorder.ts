@@ -1,4 +1,4 @@
-// Transparent proxy between operator and hub that counts calls and failures and records the largest message.
+// A transparent proxy between operator and hub. It counts calls and failures and records the largest message.
 import { connect, constants, createSecureServer } from 'node:http2'
 import type {
   ClientHttp2Session,
@@ -21,7 +21,7 @@ export interface Calls {
   readonly failed: number
   /** Failure counts, keyed by `method: status`. */
   readonly failures: Readonly<Record<string, number>>
-  /** Total of both directions. */
+  /** Bytes transferred in both directions. */
   readonly bytes: number
   readonly largestMessage: { readonly method: string; readonly bytes: number }
 }

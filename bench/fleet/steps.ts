@@ -1,4 +1,4 @@
-// Runs measurement steps in order. A failed step yields unmeasured rows; a crashed hub or operator is restarted.
+// Runs steps in order and reports a failed step's goals as unmeasured. Restarts a crashed hub or operator.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Install } from '#e2e/faults/idle/install.ts'
 import { formatRow, row } from '#build/report/rows.ts'

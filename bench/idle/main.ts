@@ -1,6 +1,6 @@
 /*
- * Compares the idle memory of a training pod and an agent with a Flower SuperNode and its SuperExec. Uses RSS, because
- * on a real node neither side would share pages; the report's note also gives the proportional sizes.
+ * Compares the idle memory of a training pod and an agent with that of Flower's SuperNode and SuperExec. The comparison
+ * uses RSS, because neither side would share pages on a real node. The report also notes the proportional set sizes.
  * node bench/idle/main.ts [--out FILE]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /*
- * Compares the compressed edge-agent image with a lower bound for a PyTorch and Flower client: its PyPI wheels alone.
- * PyPI's x86-64 PyTorch includes CUDA, so the size without CUDA is reported too.
- * node bench/image/main.ts [--out FILE]
+ * Compares the size of the compressed edge-agent image with the PyPI wheels of PyTorch and Flower. The wheels are a
+ * lower bound for a Flower client image. The x86-64 wheels include CUDA, so the size without CUDA is reported too. node
+ * bench/image/main.ts [--out FILE]
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'

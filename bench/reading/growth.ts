@@ -1,4 +1,4 @@
-// Measures how read time and memory scale with ten times the rows or columns, in every format.
+// Measures, for every format, how read time and memory grow when a table has ten times the rows or columns.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 

@@ -1,4 +1,4 @@
-// Compares reading an .npz file of eight 224 × 224 × 3 images with numpy.load.
+// Compares Tributary's reader with numpy.load on an .npz file of eight 224 × 224 × 3 images.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 

@@ -1,6 +1,6 @@
 /*
- * Compares memory and CPU time (a node's cores are shared) of reading CSV with pandas and polars, alternating in
- * separate processes. Also measures .npz images and scaling in every format.
+ * Compares Tributary's CSV reader with pandas and polars by memory and CPU time. CPU time matters because a node's
+ * cores are shared. The readers take turns in separate processes. Also measures .npz images and how each format scales.
  * node bench/reading/main.ts [--out FILE]
  */
 import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'

@@ -14,7 +14,7 @@ const TIMEOUT_MS = 120_000
 export interface Reading {
   /** CPU time. */
   readonly seconds: number
-  /** Peak RSS above the level before reading, in bytes. */
+  /** Peak RSS minus the RSS before reading, in bytes. */
   readonly memory: number
   /** Sum of all values, used to check that the readers agree. */
   readonly sum: number
@@ -36,7 +36,7 @@ function run(program: string, args: readonly string[]): Reading {
   return JSON.parse(execFileSync(program, args, { encoding: 'utf8', timeout: TIMEOUT_MS })) as Reading
 }
 
-/** Runs every step that a training pod takes from file to samples. */
+/** Reads the file into samples exactly as a training pod does. */
 async function read(path: string): Promise<Reading> {
   const configuration = readDatasetConfiguration(JSON.stringify({ path, labelColumns: ['label'] }), '/')
   const before = readMemory('VmRSS')

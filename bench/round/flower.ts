@@ -1,4 +1,4 @@
-/* Flower's side of the empty-round benchmark: a SuperLink and two SuperNodes running an app that does not train. */
+/* Flower's side of the empty-round benchmark. A SuperLink and two SuperNodes run an app that does not train. */
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -16,7 +16,7 @@ const START_MS = 120_000
 export interface RoundTimes {
   /** Wall-clock seconds of each round. */
   readonly wall: readonly number[]
-  /** CPU seconds per round of all processes except the command that submits the run. */
+  /** CPU seconds per round, summed over all processes. Excludes the command that submits the run. */
   readonly cpu: number
 }
 

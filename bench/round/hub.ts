@@ -1,4 +1,4 @@
-/* Runs a hub on loopback with production code, except for fake tokens. Takes JSON settings and prints its port. */
+/* Runs the production hub on loopback, but with fake tokens. Takes JSON settings and prints the hub's port. */
 import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 

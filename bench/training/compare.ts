@@ -26,7 +26,7 @@ export interface CompareOptions {
   /** Name of the compared system in the report. */
   peer: string
   rounds: number
-  /** Time budget. Rounds 2 and 3 may start until twice this time has passed; the first round always runs. */
+  /** Time budget. Round 1 always runs. Rounds 2 and 3 start only if less than twice the budget has been spent. */
   seconds: number
   /** Timeout for one measurement, including setup. */
   limitSeconds: number
@@ -120,7 +120,7 @@ function buildRow(testCase: Case, rules: CompareOptions, results: Results): Row 
 
 const milliseconds = (seconds: number): string => (seconds * 1000).toPrecision(3)
 
-/** Peak memory of processes that train one model only, interpreter and libraries included. */
+/** Compares peak memory, including the interpreter and libraries. Each process trains only one model. */
 export async function compareMemory(pair: Pair, testCase: Case, rules: CompareOptions): Promise<Row> {
   const results = new Map<string, Best | Error>()
   for (const name of [OURS, 'eager']) {

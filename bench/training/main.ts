@@ -1,7 +1,6 @@
-// Compares LocalTrainer with PyTorch (fastest eager variant, and torch.compile if it finishes in time). One thread is
-// measured in CPU time, two in wall-clock time, peak memory in fresh processes.
-// node bench/training/main.ts [--models 2nn,cnn] [--rounds 9] [--seconds 330] [--threads 1,2] [--no-compile] [--out
-// FILE]
+// Compares LocalTrainer with eager PyTorch and, if time allows, torch.compile. Uses CPU time for one thread and
+// wall-clock time for two. Also compares peak memory. node bench/training/main.ts [--models 2nn,cnn] [--rounds 9]
+// [--seconds 330] [--threads 1,2] [--no-compile] [--out FILE]
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +12,7 @@ import { formatRow, report, type Row } from '#build/report/rows.ts'
 import { TrainerProcess } from './trainer-process.ts'
 import { type Case, compareMemory, type Pair, compareSpeed, type CompareOptions } from './compare.ts'
 
-/** Steps per epoch at batch size 10 (halved at 50), chosen so that a round takes about as long for each model. */
+/** Steps per epoch at batch size 10, tuned to take similar time for all models. Batch size 50 halves the steps. */
 const STEPS: Readonly<Record<string, number>> = {
   '2nn': 200,
   cnn: 20,
@@ -34,7 +33,7 @@ const OWN_MODELS: Readonly<Record<string, (seed: number) => Uint8Array>> = {
 const COMPILED = ['2nn', 'cnn', 'transformer']
 const COMPILE_SECONDS = 60
 const TIMEOUT_SECONDS = 120
-/** Minimum time per case, for when earlier cases have used up the total budget. */
+/** Each case gets at least this much time, even if earlier cases have used up the total budget. */
 const MIN_SECONDS = 1
 
 const { values: options } = parseArgs({

@@ -17,7 +17,7 @@ describe('withLock', () => {
     await rm(dir, { recursive: true })
   })
 
-  it('rejects a second caller and names the process that holds the lock', async () => {
+  it('rejects a second caller with an error that names the lock holder', async () => {
     const second = withLock(file, 'cluster "a"', () =>
       withLock(file, 'cluster "a"', () => Promise.resolve('in')),
     )

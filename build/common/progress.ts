@@ -1,4 +1,4 @@
-// Reports the progress of long steps: rewrites one line on a terminal, otherwise prints a line every ten seconds.
+// Reports progress. On a terminal it rewrites one line; elsewhere it prints a new line every ten seconds.
 
 export interface Step {
   update(detail: string): void

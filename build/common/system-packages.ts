@@ -1,4 +1,4 @@
-// Installs missing system packages with apt-get, or throws an error that lists them if it cannot.
+// Installs missing system packages with apt-get. If that is not possible, the error lists the packages.
 import { access } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockWaiting } from './lock.ts'

@@ -38,7 +38,7 @@ export async function makeBase(root: string, architecture: Architecture): Promis
   await chmod(path.join(root, 'tmp'), 0o1777)
 }
 
-/** Copies onnxruntime-node with only the native libraries for the target platform. */
+/** Copies onnxruntime-node, omitting the native libraries of other platforms. */
 export async function copyOnnxRuntime(modules: string, architecture: Architecture): Promise<void> {
   for (const name of ['onnxruntime-node', 'onnxruntime-common']) {
     const from = path.join(modulesDir, name)
@@ -75,7 +75,7 @@ async function ensureNodeBinary(architecture: Architecture): Promise<string> {
   return binary
 }
 
-/** Stripping saves a seventh of the size. Falls back to a copy if `strip` does not support the architecture. */
+/** Stripping cuts the size by a seventh. If `strip` does not support the architecture, copies the file as is. */
 async function stripInto(from: string, to: string): Promise<void> {
   const stripped = await tryRun('strip', ['-o', to, from])
   if (stripped === undefined) await copyFile(from, to)

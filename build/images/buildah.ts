@@ -84,7 +84,7 @@ export async function buildImage(build: ImageBuild): Promise<boolean> {
 
 const storeDir = path.join(stateFolder, 'buildah')
 
-/** Runs `work` under the image build lock, then deletes the buildah store, which would accumulate old images. */
+/** Runs `work` under the image build lock. Then deletes the buildah store, so that old images do not pile up. */
 export async function withImageStore<T>(work: () => Promise<T>): Promise<T> {
   const lock = { file: `${storeDir}.lock`, what: 'building images', limitMs: LOCK_TIMEOUT_MS }
   return await withLockWaiting(lock, async () => {

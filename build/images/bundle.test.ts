@@ -11,7 +11,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(dir, { recursive: true, force: true }))
 
-it('loads ONNX Runtime only when a bundled module that needs it runs', async () => {
+it('defers loading ONNX Runtime until a bundled module needs it', async () => {
   const entry = path.join(dir, 'main.ts')
   await writeFile(entry, "if (process.argv[2] === 'train') await import('./part.ts')\n")
   const part = "import { Tensor } from 'onnxruntime-node'\nprocess.stdout.write(Tensor.name)\n"

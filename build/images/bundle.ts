@@ -1,5 +1,5 @@
 // Bundles the operator, edge agent and CLI with all dependencies except the native ONNX Runtime. Dynamic imports become
-// separate chunks, because Node.js keeps all loaded source in memory. Run directly, writes all bundles to dist/.
+// separate chunks, because Node.js keeps all loaded source in memory. As a script, writes the bundles to dist/.
 import { chmod, cp, glob, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { build, type Plugin } from 'esbuild'
@@ -49,7 +49,7 @@ export async function bundleTogether(entries: Readonly<Record<string, string>>, 
     target: 'node24',
     banner: { js: requireBanner },
     plugins: [lazyOnnxRuntime],
-    // An unused, optional file-locking backend of a node-opcua dependency.
+    // A dependency of node-opcua optionally uses this package for file locks. Tributary does not need it.
     external: ['proper-lockfile'],
     legalComments: 'none',
     // Node.js keeps the source in memory, so strip whitespace. Keep identifiers for readable stack traces.

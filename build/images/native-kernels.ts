@@ -1,4 +1,4 @@
-// Compiles or cross-compiles the native kernels for an image. The hub uses them to merge, training pods to optimize.
+// Compiles an image's native kernels. The hub merges with them, and training pods run the optimizer with them.
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePackages } from '../common/system-packages.ts'

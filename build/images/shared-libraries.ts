@@ -1,4 +1,4 @@
-// Finds the shared libraries that binaries need by reading their ELF headers, so it works for any architecture.
+// Finds the shared libraries that binaries need. Reads ELF headers, which works for any architecture.
 import { cp, mkdir, readdir, realpath } from 'node:fs/promises'
 import path from 'node:path'
 import { run } from '../common/run.ts'
@@ -38,7 +38,7 @@ async function readNeededLibraries(file: string): Promise<string[]> {
   return [...dynamic.matchAll(/\(NEEDED\)\s+Shared library: \[([^\]]+)\]/g)].map((match) => match[1] ?? '')
 }
 
-/** Maps each shared object's file name to a list of paths, because the dynamic loader itself can exist at two. */
+/** Maps each shared object's file name to its paths. There may be several: the dynamic loader can have two. */
 async function indexSharedObjects(root: string): Promise<Map<string, string[]>> {
   const found = new Map<string, string[]>()
   for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {

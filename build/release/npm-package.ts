@@ -1,4 +1,4 @@
-// Builds the self-contained npm package: the CLI, the examples, and ONNX Runtime and kernels for both architectures.
+// Builds the npm package. It contains the CLI, the examples and the native code for both architectures.
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { checkoutFolder } from '../common/paths.ts'

@@ -47,7 +47,7 @@ export function measurePage(page: Page, packages: readonly string[]): void {
   if (failed.length > 0 || missed) process.exitCode = 1
 }
 
-/** Returns the parts to run in page order, followed by parts that the page does not list. */
+/** Returns the parts to run, in page order. Parts that the page does not list come last. */
 function selectParts({ folder, parts }: Page, paths: readonly string[]): string[] {
   const chosen = paths.map((path) => basename(path))
   const present = readdirSync(join(ROOT, folder))

@@ -7,7 +7,7 @@ const MAX_NOTE_LENGTH = 100
 
 export interface Page {
   readonly title: string
-  /** The command that measures all parts, or one part with `T=<directory>/<part>`. */
+  /** The command that measures all parts. With `T=<directory>/<part>`, it measures only that part. */
   readonly command: string
   readonly folder: string
   readonly intro: string
@@ -20,7 +20,7 @@ export interface Page {
 export interface PartDescription {
   /** What is measured, how, and with which caveats. */
   readonly text: string
-  /** Selects rows by name (default: all). The comparison that Tributary loses by the most is always shown. */
+  /** Selects rows by name (default: all). Tributary's worst losing comparison is always shown. */
   readonly show?: RegExp
   readonly hideNotes?: boolean
 }
@@ -78,7 +78,7 @@ function renderSection(page: Page, { name, date, machine, rows, plots }: Part): 
   ]
 }
 
-/** A comparison is a ratio to another system whose goal is a lower bound; above 1, Tributary is better. */
+/** A comparison is a ratio to another system, with a lower bound as its goal. Above 1, Tributary is better. */
 function isComparison({ value, unit, direction }: Row): boolean {
   return unit === 'x' && direction === 'atLeast' && value !== null
 }
@@ -87,7 +87,7 @@ function isWorse(row: Row): boolean {
   return isComparison(row) && Number(row.value) < 1
 }
 
-/** Words a ratio as smaller/larger if the row's name mentions memory, size or bytes, otherwise as faster/slower. */
+/** Describes a ratio as faster or slower. Rows about memory, size or bytes use smaller or larger instead. */
 function formatResult(row: Row): string {
   const { name, value, unit, direction } = row
   if (value === null) return 'not measured'

@@ -78,7 +78,7 @@ describe('results file', () => {
     expect(third.versions).toEqual({ node: '24', peer: '1' })
   })
 
-  it('records the machine for a benchmark that ran on a different machine', () => {
+  it('records the machine of a benchmark that ran elsewhere than the other benchmarks', () => {
     const elsewhere = mergeResults(second, [{ name: 'two', result }], { ...environment, machine: 'n' })
     expect(elsewhere.machine).toBe('m')
     expect(elsewhere.parts.map(({ machine }) => machine)).toEqual([undefined, 'n'])
@@ -122,7 +122,7 @@ describe('Markdown page', () => {
     expect(render([row({ name, value, goal: 30 })])).toContain(`| ${name} | ${words} |`)
   })
 
-  it('shows the selected rows plus the worst comparison, with the number of comparisons lost', () => {
+  it('shows the selected rows, the worst comparison and the number of lost comparisons', () => {
     const lost = [0.9, 0.5].map((value) => row({ name: `slow ${value}`, value, goal: 0.1 }))
     const text = render([fast, heavy, ...lost], { show: /memory/ })
     expect(text).toContain('behind in 2 of 3 comparisons')

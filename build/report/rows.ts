@@ -71,7 +71,7 @@ export function formatRow({ name, value, unit, goal, direction, reached, note }:
   return `${name}: ${figure} (goal ${bound}, ${verdict})${note === '' ? '' : `; ${note}`}`
 }
 
-/** Formats a value with its unit: three significant digits, or as an integer from 100 up. */
+/** Formats a value with its unit. Values below 100 get three significant digits; larger values are integers. */
 export function formatWithUnit(value: number, unit: string): string {
   const digits = Math.abs(value) >= 100 ? value.toFixed(0) : String(Number(value.toPrecision(3)))
   return unit === 'x' ? `${digits}×` : `${digits} ${unit}`

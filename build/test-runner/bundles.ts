@@ -16,7 +16,7 @@ export default async function setup(): Promise<void> {
   await mkdir(dir, { recursive: true })
   await ensureAddon()
   await linkAddon(dir)
-  // Build elsewhere and move entry files in last, so that a concurrent run never sees an incomplete bundle.
+  // Build in a staging directory and move the entry files last, so a concurrent run never sees a partial bundle.
   const staging = `${dir}.${process.pid}`
   const entries = [...PROGRAMS, ...TEST_PROGRAMS].map((entry) => [
     bundleName(entry).replace('.mjs', ''),

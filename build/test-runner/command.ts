@@ -8,7 +8,7 @@ export interface CommandOptions {
   readonly onOutput?: ((text: Buffer) => void) | undefined
 }
 
-/** Nice 5 still gets a third of a normal CPU share, which tests need to meet their timeouts. */
+/** At nice 5 a process still gets a third of the normal CPU share. Tests need that much to meet their timeouts. */
 const LOW_PRIORITY = ['nice', '-n', '5']
 
 /** Returns the exit code, or 1 if the command failed to start or was killed. */

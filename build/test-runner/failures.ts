@@ -1,4 +1,4 @@
-// Vitest reporter that records all failures for printing at the end of a run, since often only a log's tail survives.
+// A vitest reporter that records all failures. They are printed last, because often only the tail of a log survives.
 // Unlike vitest's JSON report, it includes assertion diffs, failed hooks and unhandled errors.
 import { writeFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'

@@ -63,7 +63,7 @@ function isChosen(name: SuiteName): boolean {
   return suite ? hasFiles(suite) : values.path === undefined
 }
 
-/** Without a path filter, an empty suite still runs and fails, because its tests must have gone missing. */
+/** Without a path filter, an empty suite still runs and fails. This reveals tests that have gone missing. */
 function hasFiles({ files }: VitestSuite): boolean {
   const path = values.path
   if (path === undefined) return true

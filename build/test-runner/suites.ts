@@ -1,5 +1,5 @@
-// The test suites and their order. Names match the vitest projects; "checks" are make targets, tallied as one test
-// each.
+// The test suites and their order. Suite names match the vitest projects. The "checks" suite runs make targets and
+// counts each target as one test.
 
 export const CHECKS = 'checks'
 
@@ -14,7 +14,7 @@ export interface VitestSuite {
 }
 
 const PYTHON = ['e2e/clients/main.ts']
-/** Only loopback tests need the broker, but it is downloaded earlier, while other suites wait for clusters. */
+/** Only loopback tests need the broker. It is downloaded early, while other suites wait for their clusters. */
 const BROKER = ['e2e/broker/main.ts']
 const GPU_DRIVER = ['e2e/gpu/main.ts']
 const API_SERVER = ['e2e/cluster/main.ts', 'tools', '--for', 'apiserver']

@@ -40,7 +40,7 @@ export const tools = {
     package: 'helm.sh/helm/v3/cmd/helm',
     versionOf: {
       module: 'helm.sh/helm/v3',
-      // Like Helm's release builds, set the Kubernetes version for offline rendering. The default is v1.20.
+      // Set the Kubernetes version for offline rendering, as Helm's release builds do. The default is v1.20.
       variables: [
         'helm.sh/helm/v3/internal/version.version=%v',
         'helm.sh/helm/v3/pkg/chartutil.k8sVersionMajor=1',

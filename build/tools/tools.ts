@@ -1,4 +1,4 @@
-// Builds missing or outdated cluster tools. Binaries are cached machine-wide by input digest and shared by checkouts.
+// Builds missing or outdated cluster tools. All checkouts share one cache of binaries, keyed by input digest.
 import { createHash } from 'node:crypto'
 import { copyFile, link, mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-// `tributary check`: prints validation errors, warnings about valid manifests that cannot work, and a summary.
+// `tributary check` prints validation errors and a summary. It also warns if a valid manifest cannot work.
 import { readAndValidate } from '#local/folder/manifests.ts'
 
 export async function checkFiles(files: string[], { json = false }: { json?: boolean }): Promise<void> {

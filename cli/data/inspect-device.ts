@@ -44,7 +44,7 @@ export interface Inspection {
   readonly skippedAt: readonly string[]
   readonly notes: readonly string[]
   readonly error: string | null
-  /** Contents of the files, lines and columns that the error refers to by number. */
+  /** The error cites files, lines and columns by number. These are their contents. */
   readonly errorAt: readonly string[]
   readonly examples: readonly Example[]
 }

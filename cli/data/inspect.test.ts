@@ -34,7 +34,10 @@ async function inspectAsJson(flags: Partial<InspectFlags> = {}) {
   return { status, ...(JSON.parse(stdout) as { devices: Inspection[]; notes: string[] }) }
 }
 
-/** Writes a folder with no model file or FederatedRound. Writes an EdgeModel only if its spec `model` is given. */
+/**
+ * Writes a folder that has neither a model file nor a FederatedRound. If `model` is given, it becomes the spec of an
+ * EdgeModel.
+ */
 function writeFolder(files: Record<string, string>, dataset: object, model?: object): void {
   const write = (kind: string, spec: object): void => {
     const manifest = { apiVersion: API_VERSION, kind, metadata: { name: 'plant' }, spec }
@@ -168,7 +171,7 @@ describe('data inspect on a complete campaign folder', () => {
   })
 })
 
-it('resolves the file, line and column numbers in an error to their contents', async () => {
+it('shows the contents of the file, line and column that an error cites by number', async () => {
   const files = { csv: 'temp,y\r\n1,0\r\nI/O Timeout,0\r\n', json: '{"temp":1,"operator":"Smith","y":0}\n' }
   writeFolder(files, { hostPath: '/srv/logs', files: '*.csv', labelColumns: ['y'] })
   const { devices } = await inspectAsJson()

@@ -1,4 +1,4 @@
-// Compiles a folder's model as the hub would, to get the shapes and classes that samples are validated against.
+// Compiles a folder's model as the hub would. Samples are then validated against its shapes and classes.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getErrorMessage } from '#lib/errors.ts'

@@ -138,7 +138,7 @@ function planProfiles({ found, nodes, path }: Folder): Plan {
   return { targets, notes: [`${UNCHECKED}: there is no FederatedRound`] }
 }
 
-/** Returns the model named like the data set if there is one, otherwise all models. */
+/** Returns the model that has the same name as the data set. If there is none, returns all models. */
 function selectModels(
   dataset: string,
   models: readonly Manifest<EdgeModelSpec>[],

@@ -49,7 +49,7 @@ function getOutputFiles(compiled: CompiledModel): Record<string, Uint8Array | st
   }
 }
 
-/** Merges the configuration file and the flags, which take precedence. The compiler validates the result. */
+/** Merges the flags into the configuration file's settings. Flags take precedence. The compiler validates both. */
 async function buildConfiguration(flags: CompileFlags): Promise<TrainingConfigurationInput> {
   const { loss, optimizer, batchSize, evaluationBatchSize, frozen, output, memoryLimit, threads } = flags
   const configuration = {

@@ -13,7 +13,7 @@ import {
 import { listParameters, selectOutput } from '#training/compiler/frontend/prepare.ts'
 import { countOperators } from '#training/compiler/report.ts'
 
-/** Gradient support of an operator. 'constants': allowed only if it depends on neither the input nor a parameter. */
+/** Gradient support of an operator. With 'constants', it must not depend on the model input or on a parameter. */
 export type Gradient = 'yes' | 'constants' | 'no'
 
 /** learns: updated by gradient. state: updated without a gradient. constant: never updated. */

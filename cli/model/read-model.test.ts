@@ -1,4 +1,7 @@
-/* Models with external weights, PyTorch's default export format. Only files in the model's directory may be read. */
+/*
+ * Tests models with external weights, which PyTorch exports by default. The reader may open only files in the model's
+ * directory.
+ */
 import { copyFile, mkdir, mkdtemp, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'

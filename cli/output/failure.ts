@@ -1,4 +1,4 @@
-// Formats a failed object as `kubectl describe` would, followed by each affected node and its failure reason.
+// Formats a failed object as `kubectl describe` would. Then lists each affected node and why it failed.
 import type { Event } from '#operator/kube/resources.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { describeObject } from './describe.ts'

@@ -22,7 +22,7 @@ it('formats ages as kubectl does', () => {
   )
 })
 
-it('formats a table with the printer columns of the kind, each padded to its widest cell', () => {
+it("formats a table with the kind's printer columns and pads each column to its widest cell", () => {
   const table = formatTable([round(TRAINING), round({}, 'digits-in-zones')], T0 + 5000)
   expect(table.split('\n')).toEqual([
     'NAME              PHASE      ROUND   UPDATES   METRIC   MODEL   AGE',

@@ -40,7 +40,7 @@ it.each(COMMANDS)('$action fails for a version that does not exist or was lost',
 })
 
 it.each(COMMANDS)(
-  '$action accepts a version that is listed in the status or older than the list',
+  '$action accepts a version that the status lists, or one older than all listed versions',
   ({ action, flag }) => {
     expect(planChange(action, createModel(FEW), { [flag]: 5 }).summary).toContain('version 5')
     expect(planChange(action, createModel(MANY), { [flag]: 4 }).summary).toContain('version 4')

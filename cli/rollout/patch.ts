@@ -22,7 +22,7 @@ interface RolloutState {
   readonly spec: Rollout
   readonly status: NonNullable<EdgeModelStatus['rollout']>
   readonly model: EdgeModelResource
-  /** Request ID, different from that of every earlier retry or promotion. */
+  /** Request ID. It differs from the ID of every earlier retry or promotion. */
   readonly id: number
 }
 
@@ -122,7 +122,7 @@ function reject(current: RolloutState, { revision: version = 0 }: ActionFlags): 
     throw new Error(
       `no stable version before ${version} is known; pin one with \`rollout undo --to-revision\``,
     )
-  // Truncating is safe: the hub persists rejections, even of versions that are removed from this list.
+  // Truncating is safe, because the hub remembers a rejection after its version leaves this list.
   const versions = [...new Set([...(spec.reject?.versions ?? []), version])].slice(-MAX_REJECTED)
   return {
     patch: { ...clearRolloutRequests(spec, version), reject: { versions } },

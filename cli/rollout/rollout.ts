@@ -1,4 +1,4 @@
-// Watches and controls an EdgeModel rollout. Commands edit only spec.rollout, so the only write verb needed is patch.
+// Watches and controls an EdgeModel rollout. Commands edit only spec.rollout; patch is their only write verb.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Registry } from 'prom-client'
 import { createKubeClient } from '#operator/kube/client.ts'
@@ -61,7 +61,7 @@ export async function changeRollout(action: Action, name: string, flags: ChangeF
     for (let attempt = 1; ; attempt++) {
       const model = await read()
       const { patch, summary } = planChange(action, model, flags)
-      // A retry after a conflict must not act on a version or step that the user has not seen.
+      // When retrying after a conflict, do not act on a version or rollout step that the user has not seen.
       if ((intended ??= summary) !== summary)
         throw new Error('the rollout changed while the command was running; check its status')
       const body = { metadata: { resourceVersion: model.metadata.resourceVersion }, spec: { rollout: patch } }

@@ -42,7 +42,7 @@ function describeDetails(rollout: EdgeModelStatus['rollout']): string[] {
 }
 
 function describeGate({ metric, verdict, value, count = 0, limit = 'unknown', low, high }: Gate): string {
-  // `low` and `high` are the confidence interval of the fraction of bad predictions.
+  // `low` and `high` bound the confidence interval for the share of bad predictions.
   const range = metric === 'errorRate' ? [low, high] : [1 - high, 1 - low]
   const [lower, upper] = range.map((share) => Number(share.toFixed(6)))
   const interval = verdict === 'Undecided' && count > 0 ? ` (the true value may be ${lower} to ${upper})` : ''

@@ -1,4 +1,4 @@
-// Fills the Node.js compile cache with the modules that a campaign's child processes need, so that they start faster.
+// Warms the Node.js compile cache, so that a campaign's child processes start faster.
 import { constants, enableCompileCache, flushCompileCache } from 'node:module'
 
 /** Call before importing the cached modules. Returns the cache directory, or '' if the cache is unavailable. */

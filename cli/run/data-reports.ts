@@ -1,4 +1,4 @@
-// Reads data warnings from training pod logs, which (unlike the status) cover every device, even before evaluation.
+// Reads data warnings from training pod logs. Unlike the status, logs cover all devices before evaluation too.
 import { createReadStream, globSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { createInterface } from 'node:readline'

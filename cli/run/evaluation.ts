@@ -1,4 +1,4 @@
-// Reads the folder's test set, which no device trains on, and scores each agent's predictions on it.
+// Reads the folder's test set and scores each agent's predictions. No device trains on the test set.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
@@ -18,7 +18,7 @@ const MAX_TEST_ROWS = 5000
 const ROWS_PER_REQUEST = 200
 
 interface TestSet extends Table {
-  /** Warnings about rows that the reader skipped or formats that it guessed. */
+  /** Warnings about skipped rows and guessed formats. */
   readonly report: readonly string[]
 }
 

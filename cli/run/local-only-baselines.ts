@@ -1,4 +1,4 @@
-// Simulates a local-only baseline for each device on its own rows, to show how much federation gains.
+// Simulates each device training alone on its own rows. These baselines show the benefit of federation.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'

@@ -44,7 +44,7 @@ describe('getOutcome', () => {
     expect(getOutcome([completed], [rolledBack], NOW)).toBe('completed')
   })
 
-  it('does not wait for a new version of a same-named model in another namespace', () => {
+  it("does not wait for a model in another namespace that shares the name of the campaign's model", () => {
     const other = model({ latestVersion: 'v1', conditions: condition('Ready') })
     const elsewhere = { ...other, metadata: { ...other.metadata, namespace: 'elsewhere' } }
     expect(getOutcome([completed], [served, elsewhere], NOW)).toBe('completed')
@@ -61,7 +61,7 @@ describe('getOutcome', () => {
     expect(getOutcome([completed, failed], models, NOW)).toEqual({ failed })
   })
 
-  it('fails when an agent cannot load the model, unless a staged rollout will roll it back', () => {
+  it('fails when an agent cannot load a version that no staged rollout will roll back', () => {
     const failed = {
       ...model({ agents: [{ node: 'a', reason: 'ModelUnusable' }] }),
       spec: {},

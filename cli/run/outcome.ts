@@ -5,7 +5,7 @@ import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtim
 
 export type Outcome = 'completed' | { readonly failed: FederatedRoundResource | EdgeModelResource }
 
-/** All local devices exist from the start, so a campaign that waits this long for nodes will never get them. */
+/** All local devices exist from the start. A campaign that lacks nodes after this time will never get them. */
 const NODE_WAIT_TIMEOUT_MS = 60_000
 const POLL_INTERVAL_MS = 1000
 const LOAD_FAILURES = ['ModelUnusable', 'ModelSetAside']
@@ -70,7 +70,7 @@ function isUnusable({ spec, status }: EdgeModelResource): boolean {
   return reasons.some((reason) => LOAD_FAILURES.includes(reason)) && spec.rollout === undefined
 }
 
-/** Whether all agents serve the newest version that a campaign published, ignoring versions that were rolled back. */
+/** Whether all agents serve the newest version that a campaign published. Rolled-back versions are ignored. */
 function isServing(
   { metadata, status }: EdgeModelResource,
   campaigns: readonly FederatedRoundResource[],

@@ -1,4 +1,4 @@
-// Checks that the model receives bit-identical inputs from a raw table row in training and from an inference request.
+// Checks that a raw row gives the model bit-identical inputs in training and in an inference request.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,7 +37,7 @@ const TABLE = {
 }
 const ROWS = 4
 
-/** Takes 8 input values. Only the metadata in the model file records the positions of the one-hot inputs. */
+/** This model takes 8 input values. Only its metadata records which of them are one-hot encoded. */
 const plain = modelBytes({
   nodes: [node('Gemm', ['x', 'w1', 'b1'], 'h'), node('Tanh', ['h'], 't'), node('MatMul', ['t', 'w2'], 'y')],
   initializers: { w1: weight(8, 5), b1: weight(5), w2: weight(5, 2) },

@@ -82,7 +82,7 @@ describe('tributary run', () => {
     expect(await ended).toBe(130)
   })
 
-  it('ends its output with each node and its failure reason when the campaign fails', async () => {
+  it("prints each node's failure reason last when the campaign fails", async () => {
     writeCampaign(join(folder, 'campaign'), {
       completion: { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 },
     })

@@ -37,7 +37,7 @@ describe('tributary simulate', () => {
     expect(tool?.addresses).toEqual([])
   })
 
-  it('exits with 1 and prints the reason last when a campaign fails', async () => {
+  it('exits with 1 when a campaign fails, and ends its output with the reason', async () => {
     const completion = { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 }
     writeTestFolder(folder, {
       rounds: { short: { completion, participants: { profiles: ['gateway'] } } },

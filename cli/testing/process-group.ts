@@ -26,7 +26,7 @@ export class ProcessGroup {
     this.#ended.finally(() => clearInterval(timer)).catch(() => undefined)
   }
 
-  /** Exit status or terminating signal of the group leader. Its output is complete when this resolves. */
+  /** Exit status or terminating signal of the group leader. Resolves after the leader's output is complete. */
   get ended(): Promise<number | string> {
     return this.#ended
   }
@@ -74,7 +74,7 @@ export class ProcessGroup {
 const LISTENING = '0A'
 const DRAIN_TIMEOUT_MS = 1000
 
-/** Output can arrive after 'exit', but 'close' never fires while a grandchild keeps a pipe open, so time out. */
+/** Output can arrive after 'exit', so wait for 'close'. Time out, because a grandchild may keep a pipe open. */
 async function waitForEnd(child: ChildProcess): Promise<number | string> {
   const closed = new Promise((resolve) => child.once('close', resolve))
   const [code, signal] = (await once(child, 'exit')) as [number | null, string]

@@ -1,4 +1,4 @@
-// Kubernetes API types that the three kinds embed, under their upstream names, with bounds that keep CEL rules cheap.
+// Kubernetes API types that the three kinds embed, with their upstream names. Bounds keep CEL rules cheap.
 import { z } from 'zod'
 import { patternString, rule, validations } from './rules.ts'
 
@@ -145,7 +145,7 @@ const ResourceList = z.record(z.string().max(253), Quantity).meta({
   ),
 })
 
-/** Rejects a request above its limit on apply; otherwise pod creation would fail later, unnoticed. */
+/** Rejects a resource request that exceeds its limit. Otherwise pod creation would fail later, unnoticed. */
 const withinLimit = (name: string) => {
   const text = (list: string) => `string(self.${list}['${name}'])`
   const quantity = (list: string) => `quantity(${text(list)})`

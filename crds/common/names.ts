@@ -7,7 +7,7 @@ export const API_VERSION = `${GROUP}/${VERSION}`
 /** Finalizer on FederatedRounds and EdgeModels; removed once the hub has deleted their data. */
 export const FINALIZER = `${GROUP}/hub-data`
 
-/** Pod labels. Campaign pods get federatedRound, edge controllers also zone and epoch, collectors deviceProfile. */
+/** Campaign pods get federatedRound. Edge controllers also get zone and epoch. Collectors get deviceProfile. */
 export const LABELS = {
   managedBy: 'app.kubernetes.io/managed-by',
   component: 'app.kubernetes.io/component',
@@ -17,11 +17,11 @@ export const LABELS = {
   epoch: `${GROUP}/epoch`,
 } as const
 
-/** Set on FederatedRounds created by spec.retraining: the campaign that was copied, and the reason. */
+/** Set on a campaign that spec.retraining created. They name the original campaign and the reason to retrain. */
 export const COPY_OF_LABEL = `${GROUP}/copy-of`
 export const REASON_ANNOTATION = `${GROUP}/reason`
 
-/** Node label: any value except `false` keeps the node on its current versions of models with `spec.rollout`. */
+/** Node label. Staged rollouts do not change a labeled node's model versions, unless the value is `false`. */
 export const HOLD_LABEL = `${GROUP}/hold`
 
 /** Values of the `component` label on pods that the operator creates. */

@@ -1,4 +1,4 @@
-// Helpers for CEL validation rules and the schemas that carry them. Messages show the given value and what is expected.
+// Helpers for schemas with CEL validation rules. Error messages show the given value and what was expected.
 import { z } from 'zod'
 
 export interface Rule {
@@ -9,7 +9,7 @@ export interface Rule {
 }
 
 export interface RuleOptions {
-  /** The field to report, relative to the object that has the rule, such as `.sgd`. */
+  /** The field to report, such as `.sgd`. The path is relative to the object that has the rule. */
   fieldPath?: string
   /** CEL expression for the given value, shown before the message. */
   value?: string

@@ -1,5 +1,5 @@
-// Kubernetes-style unions: a `type` discriminator plus one member per type that has parameters. `type: FedAvgM` allows
-// `fedAvgM: {…}` and no other member. The types come from tables that are also used to parse plans.
+// Kubernetes-style unions. `type` is the discriminator, and each type with parameters has its own member: `type:
+// FedAvgM` allows only `fedAvgM: {…}`. The types come from the same tables that parse plans.
 import { z } from 'zod'
 import { type Row, withRule, type Table, type TypeIn, listTypes } from '#training/choice.ts'
 import { rule, type Rule } from './rules.ts'
@@ -38,7 +38,7 @@ export function memberSchemas(table: Table): object {
   )
 }
 
-/** Rules that allow each member only with its own type, and require it if the type has mandatory parameters. */
+/** Rules that allow each member only with its own type. A type with mandatory parameters requires its member. */
 export const memberRules = (table: Table, types = typesWithMember(table)): Rule[] => [
   ...memberRequiresType(...types),
   ...typeRequiresMember(...types.filter((type) => !hasDefaults(table, type))),

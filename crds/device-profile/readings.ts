@@ -1,5 +1,5 @@
-// Where collectors store sensor rows on a node. Training reads them like any other file: one SQLite database per
-// sensor, with a `readings` table whose columns are time, device and one per property.
+// Where collectors store sensor rows on a node. Each sensor has an SQLite database, which training reads like any other
+// file. Its `readings` table has a time column, a device column and one column per property.
 import type { Dataset } from './dataset.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
 
@@ -12,16 +12,16 @@ export interface ProfileName {
   readonly name: string
 }
 
-/** A data set resolved to files, whether written by the user or by a collector. */
+/** A data set resolved to files. Either the user or a collector wrote the files. */
 export type FileDataset = Omit<Dataset, 'sensor' | 'hostPath'> & {
   hostPath: string
-  /** Set if a collector wrote the rows, which may then have missing values. */
+  /** Set if a collector wrote the rows. Such rows may have missing values. */
   collected?: true
   /** Interval between the rows of one device, if the sensor has a fixed step. */
   stepSeconds?: number
 }
 
-/** Uses names, not the UID, so a recreated profile finds its rows. Neither name can contain `_`. */
+/** Uses namespace and name instead of the UID, so a recreated profile finds its rows. Neither can contain `_`. */
 export const getProfileDir = (root: string, { namespace, name }: ProfileName): string =>
   `${root}/${namespace}_${name}`
 

@@ -13,7 +13,7 @@ export const ShortName = patternString(
   'a name of at most 63 lower-case letters, digits and -',
 )
 
-/** Avoids \p{Cc}, which the regular expressions of the offline validator (`tributary run`) do not support. */
+/** Avoids \p{Cc}, because the offline validator (`tributary run`) does not support it. */
 // eslint-disable-next-line no-control-regex -- the pattern exists to reject control characters
 const WITHOUT_QUOTES = /^[^"\x00-\x1f\x7f]+$/
 

@@ -56,7 +56,7 @@ it.each([
   ['mqtt://[::1:0]', []],
   ['mqtt://[::1]:0', ['spec.actuators[0].mqtt.address']],
   ['mqtt://127.0.0.1:99999', ['spec.actuators[0].mqtt.address']],
-])("an actuator that uses the sensor's topic on broker %s gets warnings for %j", (other, want) => {
+])("with an actuator on broker %s that uses the sensor's topic, warns about %j", (other, want) => {
   expect(getWarnedFields({}, { mqtt: { address: other, topic: 'a/{device}' } })).toEqual(want)
 })
 

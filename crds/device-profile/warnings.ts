@@ -1,5 +1,5 @@
-// Finds DeviceProfile settings that the API server accepts but that cannot work. Released versions accepted them, so
-// they are warnings rather than validation rules.
+// Finds DeviceProfile settings that the API server accepts but that cannot work. Earlier releases accepted these
+// settings, so they cause warnings rather than validation errors.
 import type { Actuator } from './actuators.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
 import type { Sensor } from './sensors.ts'
@@ -105,7 +105,7 @@ function timeZoneWarnings({ timeZone }: Sensor): string[] {
 function propertyWarnings({ mqtt, stepSeconds, properties }: Sensor): string[] {
   return properties.flatMap(({ field = '', values = [], aggregate, carryForwardSeconds }, index) => {
     const hasSteps = stepSeconds !== undefined
-    // The mean of two states is the share of time in one of them, which may be intended.
+    // With only two states, the mean is the share of time spent in one state, which the user may want.
     const hasStates = new Set(values.map(({ value }) => value)).size > 2
     const warnings: [boolean, string][] = [
       [

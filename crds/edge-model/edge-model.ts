@@ -1,4 +1,4 @@
-// EdgeModel: a named model with a history of immutable, signed versions, and where it is served.
+// An EdgeModel names a model and says where it is served. It has a history of immutable, signed versions.
 import { z } from 'zod'
 import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
 import { Inputs, inputsRules } from './inputs.ts'

@@ -83,7 +83,7 @@ export const Outputs = z
     'How labels are derived from the data. Immutable. Defaults to the numbers in the label columns, with classes from 0.',
   )
 
-/** CEL compares sets ignoring order, but compares the result of map() in order. */
+/** CEL ignores order when it compares sets. Comparing the results of map() respects order. */
 const classes = (object: string): string =>
   `${object}.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : [])`
 

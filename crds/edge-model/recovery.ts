@@ -1,4 +1,4 @@
-// spec.recovery (the user's decisions after data loss) and status.history (detects the loss) of an EdgeModel.
+// An EdgeModel's status.history reveals data loss. Its spec.recovery holds the user's decisions after a loss.
 import { z } from 'zod'
 import { patternString, rule, validations } from '../common/rules.ts'
 

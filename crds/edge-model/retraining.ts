@@ -1,4 +1,4 @@
-// spec.retraining of an EdgeModel. A finished campaign cannot restart, so retraining creates copies of one.
+// spec.retraining of an EdgeModel. Retraining copies a campaign, because a finished campaign cannot restart.
 import { z } from 'zod'
 import { CronSchedule } from '../common/cron.ts'
 import { TimeZone } from '../device-profile/data-time.ts'

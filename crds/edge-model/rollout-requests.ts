@@ -1,4 +1,4 @@
-// Manual interventions in spec.rollout. Each names its version, so it cannot affect a later rollout.
+// Manual requests in spec.rollout. Each request names a version, so it cannot affect a later rollout.
 import { z } from 'zod'
 import { rule } from '../common/rules.ts'
 

@@ -1,5 +1,5 @@
-// spec.aggregation of a FederatedRound. The strategies come from federation/aggregation. The minimum number of updates
-// for each is validated here on apply, and again by the hub.
+// spec.aggregation of a FederatedRound. The strategies come from federation/aggregation. Each strategy needs a minimum
+// number of updates. The rules here check that minimum on apply, and the hub checks it again.
 import { z } from 'zod'
 import { type CountBound, STRATEGIES } from '#federation/aggregation/configuration.ts'
 import { formatBound, MAX_PAIRWISE_UPDATES } from '#federation/aggregation/preconditions.ts'
@@ -38,7 +38,7 @@ export const strategyType = `${strategy}.type`
 const quorum = 'self.completion.minUpdates'
 const buffer = `${strategy}.fedBuff`
 
-/** Requires the quorum to cover the strategy's minimum number of updates. */
+/** Requires the quorum to be at least the strategy's minimum number of updates. */
 function quorumRule(type: string, bound: CountBound): Rule {
   const member = `${strategy}.${memberName(type)}`
   const needed = formatBound(bound, (parameter) => `${member}.${parameter}`)
@@ -55,7 +55,7 @@ const comparing = rows.flatMap(([type, { comparesUpdates }]) => (comparesUpdates
 /** Strategies for which an edge controller may send the sum of its nodes' updates instead of each update. */
 const summable = rows.flatMap(([type, { allowsTiers }]) => (allowsTiers ? [type] : []))
 
-/** A CEL test for strategies that accept sums, and their names for messages. */
+/** The strategies that accept sums, as a CEL test and as a list of names for messages. */
 export const acceptsSums = { cel: `${strategyType} in ${celList(summable)}`, types: summable.join(', ') }
 
 /** Ensures that the strategy can merge every round that reaches its quorum. */

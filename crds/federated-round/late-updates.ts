@@ -1,4 +1,4 @@
-// spec.lateUpdates of a FederatedRound: how to handle an update from a slow or offline node after its round closed.
+// spec.lateUpdates of a FederatedRound: how to handle an update that arrives after its round has closed.
 import { z } from 'zod'
 import { strategyType, acceptsSums } from './aggregation.ts'
 import { immutable, rule, type Rule } from '../common/rules.ts'
@@ -10,7 +10,7 @@ export const LateUpdates = z
     'Handling of updates that arrive after their round closed. Drop: discard them; nodes abandon training for a closed round. Carry: count them in the next open round, up to 9 rounds later; nodes keep training. Discount: like Carry, with the weight divided by sqrt(1 + rounds late). Immutable.',
   )
 
-/** Only strategies that sum updates can use late ones; those that track or compare nodes cannot. */
+/** Only strategies that sum updates can use late updates. Strategies that track or compare nodes cannot. */
 export const lateUpdatesRules: Rule[] = [
   immutable('FederatedRound', 'lateUpdates'),
   rule(

@@ -44,7 +44,7 @@ const RejectedUpdate = z.object({
   refusedDigest: z.string().max(80).describe('SHA-256 of the rejected update.'),
 })
 
-/** Maximum edge controllers per campaign; nodes in further zones connect directly to the hub. */
+/** Maximum number of edge controllers per campaign. Nodes in any additional zones connect directly to the hub. */
 export const MAX_ZONES = 100
 
 const ZoneStatus = z.object({

@@ -1,4 +1,4 @@
-// Valid and invalid updates of a stored object, shared by the API server tests and the offline validator tests.
+// Valid and invalid updates of a stored object. Both the API server tests and the offline tests use them.
 import { minimalModel, minimalRound, type Manifest } from './manifests.ts'
 
 export interface Change {

@@ -32,7 +32,7 @@ export function* validateRules(
 const childPath = ({ properties }: Schema, name: string, path: string): string =>
   properties ? joinPath(path, name) : `${path}[${name}]`
 
-/** Finds the old version of an item. Only items of map-type lists can be correlated across an update. */
+/** Finds the old version of a list item. Old and new items can be matched only in map-type lists. */
 function findOldItem(schema: Schema, before: unknown, item: unknown): unknown {
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(before)) return undefined
   const key = JSON.stringify(getItemKey(schema, item))

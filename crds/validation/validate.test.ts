@@ -1,5 +1,5 @@
-// Checks that offline validation agrees with the API server on the manifests of definition.cluster.test.ts, and accepts
-// every example.
+// Checks that offline validation agrees with the API server on the manifests of definition.cluster.test.ts. Also checks
+// that every example is valid.
 import { globSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -43,7 +43,7 @@ describe('validate rejects', () => {
       spec: { evaluation: { holdoutFraction: 0 } },
       says: 'spec.evaluation.holdoutFraction: Invalid value: 0: ',
     },
-  ])('the spec $spec with an error that shows the value once', ({ spec, says }) => {
+  ])('the spec $spec, showing the value only once in the error', ({ spec, says }) => {
     const [line = ''] = validateCopy(minimalRound(spec)).errors
     expect(line.slice(0, says.length)).toBe(says)
   })
@@ -94,7 +94,7 @@ describe('validate accepts', () => {
     { manifest: minimalProfile(), spec: DeviceProfileSpec },
     { manifest: profileWithSensor(), spec: DeviceProfileSpec },
   ])(
-    '$manifest.kind $manifest.metadata.name with the same defaults as the zod schema',
+    '$manifest.kind $manifest.metadata.name and applies the same defaults as the zod schema',
     ({ manifest, spec }) => {
       const { object, errors } = validateCopy(manifest)
       expect(errors).toEqual([])

@@ -1,5 +1,5 @@
-// Finds files that match a glob pattern, descending into key=value partitions if no file matches the last segment. Each
-// directory is visited once, even through symlinks.
+// Finds files that match a glob pattern. If no file matches the last segment, searches key=value partitions. Visits
+// each directory only once, even if symlinks point to it.
 import type { Dirent } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
 import { basename, join, matchesGlob, sep } from 'node:path'
@@ -39,7 +39,7 @@ export class DirectoryWalk {
   readonly #root: string
   readonly #pattern: readonly string[]
   readonly #visited = new Set<string>()
-  /** Symlinks are visited last, so that a directory is read under its real name, which may hold a partition value. */
+  /** Visit symlinks last, so that a directory is read under its real name. That name may hold a partition value. */
   readonly #linked: Directory[] = []
 
   private constructor(root: string, pattern: readonly string[]) {

@@ -1,4 +1,4 @@
-// Collects per-file read errors into one error. Files without usable rows are skipped if there are only a few.
+// Combines the read errors of all files into one error. Tolerates a few files that have no usable rows.
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { DataFile, DataFiles } from './list-files.ts'

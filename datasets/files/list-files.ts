@@ -1,4 +1,4 @@
-// Lists the files of a data set that match a glob pattern, in natural name order (2 before 10). Rejects symlinks that
+// Lists the files that match a data set's glob pattern, in natural name order (2 before 10). Rejects symlinks that
 // point outside the directory, because a pod cannot see the rest of the node.
 import { stat } from 'node:fs/promises'
 import { basename, dirname, relative, sep } from 'node:path'
@@ -17,7 +17,7 @@ export interface DataFile {
   readonly path: string
   /** Relative to the base directory. */
   readonly name: string
-  /** Identifies the file by number in messages. File names stay on the node because they may contain personal data. */
+  /** Identifies the file in messages, by number only. File names may contain personal data and stay on the node. */
   readonly title: string
   /** Values of the file's key=value partitions. */
   readonly values: ReadonlyMap<string, string>

@@ -1,4 +1,4 @@
-// Reads files of any format and column order into one table. Errors from all files are reported together.
+// Reads files into one table, whatever their format and column order. Reports all files' errors together.
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { GroupNumbers, type RowKeys } from '../table/row-keys.ts'
@@ -57,7 +57,7 @@ function getPartitionValues(
   return { partitionValues: new Map([...values.values()].map((value, place) => [names[place] ?? '', value])) }
 }
 
-/** Applies the bad-row limit to the whole data set, because a null partition loses all its rows. */
+/** Applies the bad-row limit to the whole data set, not per file, because every row of a null partition is bad. */
 function checkMissingValues(parts: readonly Part[]): void {
   let [rows, lost] = [0, 0]
   for (const { file, table } of parts) {

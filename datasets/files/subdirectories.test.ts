@@ -81,7 +81,7 @@ describe('glob patterns', () => {
     expect(await read('*')).toMatchObject({ rows: 1, skipped: { auxiliaryFile: 5, emptyFile: 1 } })
   })
 
-  it('skips partitions next to matching files, with a note', async () => {
+  it('skips partition directories and adds a note if their parent directory has matching files', async () => {
     await write({ 'p.csv': row(1), 'site=a/p.csv': row(2) })
     expect(await read('*.csv')).toMatchObject({
       rows: 1,
@@ -155,7 +155,7 @@ describe('partition values', () => {
       skipped: { invalidTime: 1 },
     },
   ])(
-    'counts null-partition rows as $skipped up to the bad-row limit',
+    'skips the rows of a null partition as $skipped, and fails above the bad-row limit',
     async ({ label, options, skipped }) => {
       await write({ 'n=1/p.csv': row(1), [`n=${NULL}/p.csv`]: row(2) })
       expect(await read('*.csv', options, label)).toMatchObject({ rows: 1, skipped })
@@ -168,7 +168,7 @@ describe('partition values', () => {
     { featureColumns: ['n'] },
     { featureColumns: ['n'], featureCategories: { n: ['a', 'b'] } },
     { time: { column: 'n', format: 'Auto', timeZone: 'UTC' } },
-  ])('rejects a value that is invalid for %j without quoting it', async (options) => {
+  ])('rejects a value that is invalid for %j, and does not quote the value', async (options) => {
     await write({ 'n=Zoe/p.csv': row(1) })
     const message = await read('*.csv', options).then(() => '', String)
     expect(message).toContain('file 1 of 1 by name: the partition value of column "n" ')

@@ -48,7 +48,7 @@ function createColumns(faults: readonly Fault[]): Columns {
 
 const goodRows = (count: number): Fault[] => Array.from({ length: count }, () => undefined)
 
-/** Up to 10 % bad rows plus any number of rows with a declared-missing label, shuffled. */
+/** Shuffled rows. Up to 10 % are bad, and any number have a label that is declared as missing. */
 const files = fc
   .tuple(fc.array(fc.constantFrom(...FAULTS), { maxLength: 6 }), fc.nat(20), fc.nat(30))
   .chain(([bad, good, declared]) => {
@@ -63,7 +63,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     return await readTable(path, ['y'], OPTIONS)
   }
 
-  it('accounts for every row as read or skipped, keeping columns aligned', async () => {
+  it('either reads or skips every row, and keeps the columns aligned', async () => {
     const property = fc.asyncProperty(files, async (faults) => {
       const { rows, skipped = {}, features, labels, spans = [] } = await read(createColumns(faults))
       const kept = [...faults.keys()].filter((row) => !faults[row])
@@ -78,7 +78,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     await fc.assert(property, { numRuns: 30 })
   })
 
-  it('counts a row with several faults once', async () => {
+  it('counts a row only once even if it has several faults', async () => {
     const columns = createColumns(goodRows(3))
     const { rows, skipped = {} } = await read({ ...columns, id: ['a', null, 'a'], y: [0, null, 1] })
     expect([rows, Object.values(skipped)]).toEqual([2, [1]])
@@ -89,7 +89,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     await expect(read(createColumns(faults))).rejects.toThrow('3 of 20 rows cannot be used')
   })
 
-  it('rejects a missing feature in a row that is not skipped', async () => {
+  it('rejects a missing feature unless its row is skipped for another reason', async () => {
     const columns = { ...createColumns([undefined, FAULTS[3], undefined]), x: [1, 2, null] }
     await expect(read(columns)).rejects.toThrow(/(row 3|line [34]), column 1 /)
   })

@@ -50,7 +50,7 @@ describe.each([
   { file: 'zstd.arrows', format: 'Arrow', compression: 'zstd' },
   { file: 'polars.arrow', format: 'Arrow' },
 ])('$file', ({ file, ...detected }) => {
-  it('reads numbers, dictionaries, lists, records, and durations as seconds', async () => {
+  it('reads numbers, dictionaries, lists and records, and converts durations to seconds', async () => {
     const table = await read(file, {
       featureColumns: ['x', 'price', 'kind', 'list.1', 'record.v.0', 'record.span', 'ns', 'ms', 'clock'],
       optionalColumns: ['x'],
@@ -102,14 +102,14 @@ describe('Parquet', () => {
     expect((await read('uint32.parquet')).features).toEqual(Float32Array.of(3e9, 3e9 + 1000, 3e9 + 2000))
   })
 
-  it('rejects lists longer than in the first row unless the inputs name the elements', async () => {
+  it("rejects a list that is longer than the first row's list, unless the inputs name individual elements", async () => {
     await expect(read('longer-lists.parquet')).rejects.toThrow(
       'row 2, column 1 begins a list of 4 values, expected 2',
     )
     expect([...(await read('longer-lists.parquet', { featureColumns: ['v.1'] })).features]).toEqual([2, 4])
   })
 
-  it('reads INT96 times without a time zone as UTC and adds a note', async () => {
+  it('assumes UTC for INT96 times that have no time zone, and adds a note', async () => {
     expect(await read('spark.parquet', { time: { ...BERLIN, column: 'local' } })).toMatchObject({
       times: Float64Array.of(Date.parse('2026-07-01T08:00Z')),
       notes: [expect.stringContaining('read as UTC')],

@@ -1,4 +1,4 @@
-// Adds a file's key=value partition values as columns, for any format. A value is used only if a manifest names it, and
+// Adds a file's key=value partition values as columns. Uses only keys that a manifest names. A partition value
 // overrides a file column of the same name. RowKeyReader fills in times and groups. Errors never quote a value.
 import { type SkipReason, sumSkipped } from '#federation/wire/reports/skipped.ts'
 

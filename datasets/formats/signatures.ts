@@ -16,7 +16,7 @@ const CONTROL = /[^\t\n\r -\u00FF]/
 export function detectBinaryFormat(bytes: Buffer): BinaryFormat | undefined {
   if (isArrowStream(bytes)) return 'Arrow'
   const start = bytes.toString('latin1', 0, SIGNATURE_BYTES)
-  // A CSV column name may start with PAR1. Real binary files have a control character early on, unless truncated.
+  // A CSV column name may also start with PAR1. A complete binary file has a control character near its start.
   if (start !== 'PAR1' && !CONTROL.test(start)) return undefined
   return SIGNATURES.find(([signature]) => start.startsWith(signature))?.[1]
 }

@@ -99,7 +99,7 @@ async function* readZstd(file: FileHandle): AsyncGenerator<Buffer> {
   if (unpack.bytesWritten < size) throw new UnreadableError(fault)
 }
 
-/** Stops once the decompressor leaves input unused. The pipeline finishes a chunk before requesting the next. */
+/** Stops when the decompressor leaves input unused. The pipeline consumes a chunk before requesting the next. */
 async function* feedChunks(unpack: Zlib, file: FileHandle, start: number): AsyncGenerator<Buffer> {
   let written = 0
   for await (const chunk of plain(file, start)) {
@@ -142,7 +142,7 @@ function createDecoder(encoding: string | undefined): (chunk: Buffer) => Buffer 
   return (chunk) => Buffer.from(decoder.decode(chunk, { stream: true }))
 }
 
-/** Without a byte-order mark, detects UTF-16 by ASCII text having a NUL in every other byte. */
+/** Detects UTF-16 by its byte-order mark or, failing that, by a NUL in every other byte of ASCII text. */
 function detectUtf16(start: Buffer): 'UTF-16LE' | 'UTF-16BE' | undefined {
   const mark = start.toString('latin1', 0, 2)
   if (mark === '\u00FF\u00FE') return 'UTF-16LE'

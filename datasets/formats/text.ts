@@ -40,7 +40,7 @@ export async function readText(path: string, settings: TableSettings, limits: Li
   return settings.extraKeys ? await read({}) : first
 }
 
-/** Retries with lenient options. Short rows are allowed last, because a stray carriage return also produces them. */
+/** Retries with lenient options. Allows short rows last, because a stray carriage return also shortens rows. */
 async function recover(error: unknown, read: Read, start: string): Promise<Rows> {
   const hasShortRows = error instanceof ManyShortRowsError
   if (!hasShortRows && !(error instanceof UnreadableError || error instanceof MismatchError)) throw error
@@ -51,7 +51,7 @@ async function recover(error: unknown, read: Read, start: string): Promise<Rows>
   return await read({ ...attempt, allowsShortRows: true })
 }
 
-/** Emulates release 0.1.0, which ended lines at LF only. Undefined if that makes no difference for the first chunk. */
+/** Emulates release 0.1.0, where only LF ended a line. Returns undefined if the first chunk is unaffected. */
 function getLegacyAttempt(start: string): Attempt | undefined {
   const [hasReturnsAsSpaces, allowsZeros] = [hasReturnsInLines(start), hasZeroInFirstLine(start)]
   return hasReturnsAsSpaces || allowsZeros ? { hasReturnsAsSpaces, allowsZeros } : undefined
@@ -97,7 +97,7 @@ function hasReturnsInLines(text: string): boolean {
   return text.includes('\n') && /\r[^\n]/.test(text)
 }
 
-/** A column name may contain a NUL byte, which otherwise marks a truncated line. */
+/** A NUL byte usually marks a truncated line, but a column name may also contain one. */
 function hasZeroInFirstLine(text: string): boolean {
   return text.trimStart().split('\n', 1).join().includes('\0')
 }

@@ -156,7 +156,7 @@ describe('SQLite', () => {
   }
   const sqlite = (table: string) => ({ sqlite: { table } })
 
-  it('requires sqlite.table to name a table or view if there are several tables', async () => {
+  it('requires the sqlite.table setting if the database has several tables', async () => {
     const { path, database } = open(
       'several.db',
       'CREATE TABLE a (x, y); CREATE TABLE b (x, y); INSERT INTO b VALUES (1, 2), (5, 6);' +

@@ -20,8 +20,8 @@ import {
 } from './diagnosis.ts'
 
 /**
- * How to read an ambiguous 1.234 in a file without decimal commas. If it may mean 1234, `decimal` warns and `usual`
- * fails; otherwise both read a decimal. `unknown` fails unless other numbers confirm the decimal point.
+ * How to read 1.234 in a file without decimal commas. If other numbers suggest 1234, `decimal` warns and `usual` fails.
+ * If not, both read a decimal. `unknown` fails unless other numbers confirm the decimal point.
  */
 export type PointMeaning = 'decimal' | 'usual' | 'unknown'
 
@@ -47,7 +47,7 @@ export class CellReader {
   readonly #areFeaturesNamed: boolean
   readonly #timeColumns: readonly (string | undefined)[]
   readonly #skipped: Skipped = {}
-  /** Rows with a declared-missing label, which do not count toward the bad-row limit. */
+  /** Number of rows whose label is declared as missing. They do not count toward the bad-row limit. */
   #exempt = 0
   #classNote: string | undefined
 
@@ -83,7 +83,7 @@ export class CellReader {
     return isLabel && (isMissing(cell) || this.form.missing.has(cell)) ? 'missingLabel' : undefined
   }
 
-  /** Skips the row if this invalid cell allows it. After true, report no other problem for the row. */
+  /** Skips the row if this invalid cell is a reason to. If it returns true, report no other problem for the row. */
   skipRow(cell: string, role: ColumnRole, place: number): boolean {
     const reason = this.skipReason(cell, role)
     if (!reason) return false

@@ -1,11 +1,11 @@
-// Parses times of day written as up to four digits. Leading zeros are often dropped, so 15 is 15:00 in a column of
-// hours but 00:15 in an hhmm column. Only the whole column can decide, so cells are first stored as negative codes.
+// Parses times of day of up to four digits. Leading zeros are often dropped, so 15 means 15:00 in a column of hours but
+// 00:15 in an hhmm column. Cells are stored as negative codes until the whole column reveals its type.
 import { UnreadableError } from './errors.ts'
 
 const MINUTE_MS = 60_000
 /** Added to the code to flag a number of three or four digits. */
 const LONG = 10_000
-/** Minimum share of 3- and 4-digit numbers in an hhmm column. Fewer may be outliers in a column of hours. */
+/** Minimum share of 3- and 4-digit numbers in an hhmm column. Below it, they may be outliers among hours. */
 const MIN_LONG_SHARE = 0.1
 
 /** Returns undefined if the number is neither a valid hour nor valid hhmm. */

@@ -17,7 +17,7 @@ export interface ModelColumns extends RowKeySettings {
   readonly featureCategories?: Readonly<Record<string, readonly string[]>> | undefined
   /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   readonly labelClasses?: readonly string[] | undefined
-  /** Partition keys. A file column with such a name is not a feature unless the model names it. */
+  /** Partition keys. A file column named like one of them is a feature only if the model names that column. */
   readonly partitionColumns?: readonly string[] | undefined
 }
 

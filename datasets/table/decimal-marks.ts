@@ -1,5 +1,5 @@
-// Infers a file's decimal mark. Most numbers are unambiguous (1.25, 1,25, 1.234,5), but 1.234 may also mean 1234. In
-// that case the file's other numbers decide, or the reader warns or rejects the file.
+// Infers a file's decimal mark. Most numbers are unambiguous (1.25, 1,25, 1.234,5), but 1.234 may also mean 1234. The
+// file's other numbers then decide. If they cannot, the reader warns or rejects the file.
 
 /** How a number uses its decimal mark. These are bit flags, combined across a row. */
 export const CERTAIN = 1
@@ -64,7 +64,7 @@ export class DecimalMarks {
       .reduce((all, use) => all | use, 0)
   }
 
-  /** Returns the first unresolved number. With `isPointUsual`, a point is assumed decimal by default. */
+  /** Returns the first number that is still ambiguous. With `isPointUsual`, a point defaults to a decimal mark. */
   findAmbiguity(isPointUsual: boolean): Ambiguity | undefined {
     const [point, comma] = [this.#first.get(`.${AMBIGUOUS}`), this.#first.get(`,${AMBIGUOUS}`)]
     const { '.': points, ',': commas } = { '.': this.#isDecimal('.'), ',': this.#isDecimal(',') }

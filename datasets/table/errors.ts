@@ -5,9 +5,9 @@ export class UnreadableError extends Error {
   override readonly name: string = 'Unreadable'
 }
 
-/** The file ends before its first usable row, as after a power failure. Skipped if other files have rows. */
+/** The file ends before its first usable row, as after a power failure. It is skipped if other files have rows. */
 export class NoRowsError extends UnreadableError {
-  /** The file's single skipped row, if any, by reason. */
+  /** The skip count by reason. The file has at most one skipped row. */
   readonly skipped: Skipped
 
   constructor(message: string, skipped: Skipped = {}) {

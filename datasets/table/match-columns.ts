@@ -108,7 +108,7 @@ function exact(name: string): string {
   return name
 }
 
-/** Collapses whitespace, since a name may span lines, and composes accents, which macOS decomposes. */
+/** Collapses whitespace, because a name may span lines. Composes accents, because macOS decomposes them. */
 function normalizeName(name: string): string {
   return name.trim().replaceAll(/\s+/g, ' ').normalize('NFC')
 }

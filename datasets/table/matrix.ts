@@ -1,15 +1,15 @@
-// A growable float32 table. If the row count can be estimated, uses one oversized block, of which the OS commits only
-// written pages. Otherwise concatenates blocks at the end, freeing each once copied.
+// A growable float32 table. If the row count can be estimated, it uses one oversized block; the OS commits only the
+// written pages. Otherwise it concatenates several blocks at the end and frees each block after copying it.
 import { setImmediate } from 'node:timers/promises'
 
-/** Small enough to copy cheaply once the row count can be estimated. */
+/** The first block is small, so copying it is cheap once the row count can be estimated. */
 const FIRST_BLOCK = 2 ** 14
-/** Above 32 MiB, glibc returns freed memory to the OS. */
+/** glibc returns a freed block to the OS if the block is larger than 32 MiB. */
 const OTHER_BLOCKS = 2 ** 23 + 2 ** 16
 /** Headroom for the estimate, because later rows may be shorter. */
 const MARGIN = 1.25
 
-/** An output block: all features in row-major order, then all labels. The last slot discards unused columns. */
+/** An output block: all features in row-major order, then all labels. Unused columns go to the last slot. */
 export interface MatrixBlock {
   readonly values: Float32Array<ArrayBuffer>
   readonly firstLabel: number

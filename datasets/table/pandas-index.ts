@@ -1,4 +1,4 @@
-// pandas writes its index as an unnamed first column. It is dropped if the model expects one feature fewer.
+// pandas writes its index as an unnamed first column. Drops the index if the model expects one feature fewer.
 
 interface Features {
   readonly featureColumns: readonly string[]

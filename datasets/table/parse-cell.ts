@@ -44,7 +44,7 @@ function findDelimiter(delimiter: string, line: string, from: number): number {
 
 export interface ParsedCell {
   readonly value: number
-  /** The decimal mark. Thousands separators imply it too: 1.234.567 implies a decimal comma. */
+  /** The decimal mark. A thousands separator can also reveal it: 1.234.567 implies a decimal comma. */
   readonly mark?: DecimalMark
   readonly use: number
 }
@@ -79,7 +79,7 @@ function parseAscii(text: string, mark?: DecimalMark): ParsedCell | undefined {
   )
 }
 
-/** Normalizes Unicode and accounting minus signs, full-width characters and digit grouping to plain ASCII. */
+/** Converts a number to plain ASCII. Handles Unicode and accounting negatives, full-width digits and grouping. */
 function normalizeNumber(text: string): string {
   const narrow = text
     .replace(/^\u2212/, '-')

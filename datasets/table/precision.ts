@@ -12,7 +12,7 @@ export const LOST_IN_FLOAT32: Diagnosis = {
 
 /** Smaller values are not checked, which also exempts geographic coordinates. */
 const MIN_MAGNITUDE = 1000
-/** A warning needs this share of steps in one direction, and this share of steps lost. */
+/** Warn only if at least 90 % of a column's increments have the same sign and at least 5 % are lost. */
 const [MIN_MONOTONIC_SHARE, MIN_LOST_SHARE] = [0.9, 0.05]
 
 interface Steps {
@@ -42,7 +42,7 @@ export class PrecisionCheck {
     steps.value = value
   }
 
-  /** Returns the counter columns that lose increments, each with the first affected line or row. */
+  /** Returns the counter columns that lose increments, and the first affected line or row of each column. */
   findLosses(): { readonly role: ColumnRole; readonly place: number }[] {
     return [...this.#columns].flatMap(([role, { ups, downs, lost, firstLost }]) => {
       const steps = ups + downs

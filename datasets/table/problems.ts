@@ -1,10 +1,10 @@
-// Aggregates a file's row problems into one message: the first line of each kind and a count of the rest. The message
-// leaves the node, so columns are identified by number unless a manifest names them.
+// Combines a file's row problems into one message. For each kind of problem, it gives the first line and a count. The
+// message leaves the node, so columns are identified by number unless a manifest names them.
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
 
 import { NoRowsError, UnreadableError } from './errors.ts'
 
-/** Stop reading after this many problem lines once the file is certain to be rejected. */
+/** If the file is certain to be rejected, stop reading after this many lines with problems. */
 const MAX_PROBLEM_LINES = 100_000
 const MAX_SHOWN = 10
 /** The bad-row limit, rounded up. More bad rows indicate a systematic cause that the user must see. */
@@ -21,7 +21,7 @@ interface Problem {
 
 export type Unit = 'line' | 'row'
 
-/** Returns the number of bad rows allowed among `all` rows: 0 if no row is usable. */
+/** Returns how many of `all` rows may be bad. Returns 0 if no row is usable. */
 export function getBadRowLimit(all: number, usable: number): number {
   return usable === 0 ? 0 : Math.ceil((all * TOLERATED_PERCENT) / 100)
 }
@@ -43,7 +43,7 @@ export class Problems {
     this.#record(kind, text, remedies)
   }
 
-  /** Records the problem of a skipped row; too many reject the file. Call it once per skipped row. */
+  /** Records why a row was skipped. Call it once per skipped row. Too many skipped rows reject the file. */
   tolerate(kind: string, text: string, remedies: readonly string[]): void {
     this.#tolerated += 1
     this.#record(kind, text, remedies)

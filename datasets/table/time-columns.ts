@@ -25,7 +25,7 @@ export interface TimeKeys {
 export const CLOCK_NUMBERS = 'times of day as numbers'
 
 const DAY_MS = 86_400_000
-/** Skipping rows shifts indices, so a clock change is encoded in the value: (index in #marked + 1) × MARK. */
+/** Encodes a clock change in the value as (index in #marked + 1) × MARK, because skipping rows shifts indices. */
 const MARK = 2 ** 60
 
 const NO_DATE: Diagnosis = {

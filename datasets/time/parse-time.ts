@@ -1,4 +1,4 @@
-// Parses timestamps in CSV and all other formats. Rejects an ambiguous notation and names the setting that resolves it.
+// Parses timestamps for all file formats. If a notation is ambiguous, the error names the setting to use.
 import { type LocalTime, TimeZone } from './time-zone.ts'
 
 export const TIME_FORMATS = [
@@ -38,7 +38,7 @@ const UNITS: Readonly<Record<string, (text: string) => number>> = {
 }
 const NUMBER = /^[+-]?\d+(?:[.,]\d+)?(?:[eE][+-]?\d+)?$/
 const DIGITS = /^(\d{10,19})(?:[.,]\d+)?$/
-/** Keyed by the number of digits that Unix time has between 2001 and 2286. */
+/** Units of Unix time, keyed by the number of digits that a time between 2001 and 2286 has in that unit. */
 const UNIX_UNITS: Readonly<Record<number, string>> = {
   10: 'Seconds',
   13: 'Milliseconds',
@@ -162,7 +162,7 @@ export class TimeParser {
   }
 }
 
-/** Parses 18:05, 18.05.00, 6:05 PM, 1805 or 18 as ms since midnight. Rejects three digits (maybe minutes). */
+/** Parses 18:05, 18.05.00, 6:05 PM, 1805 or 18 as ms since midnight. Rejects 3 digits, which may be minutes. */
 export function parseTimeOfDay(text: string): number | undefined {
   if (text.length > MAX_LENGTH || /^\d{3}$|^\d{5}$/.test(text)) return undefined
   const clock = CLOCK.exec(text.replace(/^(\d\d?)\.(\d\d)\.(?=\d\d$)/, '$1:$2:'))?.groups
@@ -173,7 +173,7 @@ export function parseTimeOfDay(text: string): number | undefined {
 
 /** Returns NaN for an invalid date. */
 function getMidnight({ year, month, day }: ParsedDate): number {
-  // Date.UTC would read the year 1, which .NET writes for an unset time, as 1901.
+  // .NET writes the year 1 for an unset time, and Date.UTC would read that year as 1901.
   const date = new Date(0)
   date.setUTCFullYear(year, month - 1, day)
   return date.getUTCMonth() === month - 1 && date.getUTCDate() === day ? date.getTime() : NaN
@@ -193,7 +193,7 @@ function parseCount(text: string, unit: string, prefix: string): ParsedTime | un
   return Number.isFinite(time) ? { time, format: prefix + unit.toLowerCase() } : undefined
 }
 
-/** Rounds only once, so that whole milliseconds stay exact although float64 cannot hold 19 digits. */
+/** Rounds only once. This keeps whole milliseconds exact, although float64 cannot hold all 19 digits. */
 function scaleDown(text: string, digits: number): number {
   const [mantissa = '', exponent = 0] = text.split(/e/i)
   return parseDecimal(`${mantissa}e${Number(exponent) - digits}`)

@@ -9,7 +9,7 @@ const OFFSET = /GMT(?:([+-])(\d\d):(\d\d)(?::(\d\d))?)?$/
 export interface LocalTime {
   /** UTC milliseconds. During a clock change, uses the offset from before the change. */
   readonly time: number
-  /** Set during a clock change. Positive: the time repeats this many ms later. Negative: it was skipped. */
+  /** Set during a clock change. If positive, the time repeats this many ms later. If negative, it never occurred. */
   readonly shift?: number
 }
 

@@ -1,5 +1,5 @@
-// Resolves local times that are ambiguous at a daylight saving change, using row order: in the repeated hour, times
-// jump back exactly once. Rows that stay ambiguous would scramble windows, so they are skipped if order matters.
+// Uses row order to resolve ambiguous local times at a daylight saving change: times jump back exactly once in the
+// repeated hour. If order matters, rows that remain ambiguous are skipped, because they would scramble windows.
 import type { Rows } from '../table/table.ts'
 import { dropRows } from './drop-rows.ts'
 import { withReport } from '../table/report.ts'
@@ -14,13 +14,13 @@ interface Run {
 }
 
 interface Options {
-  /** Maps a row to its series, which has one clock and one row per timestamp. */
+  /** Maps a row to its series. A series has a single clock and at most one row per timestamp. */
   readonly getSeries: (row: number) => number
   readonly needsOrder: boolean
 }
 
 const DAY_MS = 86_400_000
-/** Maximum ratio between steps in a regular series. Interleaving both repeated hours halves some steps. */
+/** Maximum ratio between the intervals of a regular series. Sorting the repeated hour halves some intervals. */
 const MAX_STEP_RATIO = 1.5
 const OFFSETS = 'check time.timeZone, or write times with their UTC offset'
 
@@ -137,7 +137,7 @@ function findTurn(steps: readonly number[], isHourly: boolean): number | undefin
   return first >= 0 && first === steps.findLastIndex((step) => step < 0) ? first + 1 : undefined
 }
 
-/** Handles times that never jump back: the data starts or ends here, covers the hour once, or is sorted. */
+/** Handles times that never jump back. The data starts or ends in this hour, covers it only once, or is sorted. */
 function resolveSinglePass(
   { rows, shift, before, after }: Run,
   runTimes: readonly number[],

@@ -1,4 +1,4 @@
-// Reads a data set's files with given settings, keeping each file's time format, which concatenation would lose.
+// Reads a data set's files. Remembers each file's time format, because the combined table does not record it.
 import { readRows } from '../formats/read.ts'
 import type { ReadFile, Rows } from '../table/table.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
@@ -66,7 +66,7 @@ export class DataSource {
     return await this.hasColumns([first], Object.fromEntries(others.map((name) => [name, first])))
   }
 
-  /** Whether the first file has these columns. Stops reading at their first cell. Call it after `read`. */
+  /** Whether the first file has these columns. Reads only up to their first cell. Call `read` first. */
   async hasColumns(names: readonly string[], aliases: TableSettings['rename'] = {}): Promise<boolean> {
     if (!this.#first) return false
     const { path, settings } = this.#first

@@ -1,5 +1,5 @@
-// Gives each sample its device's first label between the sample's end and the deadline. Expiry uses the newest row, not
-// the wall clock, so labels can still arrive after an outage and a restarted pod gets the same result.
+// Gives each sample its device's first label between the sample's end and the deadline. The newest row serves as the
+// current time. Labels can thus arrive after an outage, and a restarted pod gets the same result.
 import type { Rows } from '../table/table.ts'
 import { sortRows } from './row-order.ts'
 
@@ -37,7 +37,7 @@ export class DelayedLabels {
     })
   }
 
-  /** Returns each sample's label (NaN if none yet), given its group and end time and the newest row's time. */
+  /** Returns each sample's label, or NaN if it has none yet. `newest` is the time of the newest row. */
   match(groups: Uint32Array, ends: Float64Array, newest: number): Float32Array {
     const { withinMs, otherwise = NaN } = this.#settings
     const now = Math.max(newest, this.#newest)

@@ -1,5 +1,5 @@
-// Drops duplicate rows from overlapping exports, which would break the surrounding windows. Only exact copies are
-// removed: differing rows with the same timestamp may belong to different devices.
+// Drops the duplicate rows of overlapping exports, because duplicates break the surrounding windows. Removes only exact
+// copies: different rows with the same timestamp may belong to different devices.
 import type { Rows } from '../table/table.ts'
 import { dropRows } from './drop-rows.ts'
 import { withReport } from '../table/report.ts'

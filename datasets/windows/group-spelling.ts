@@ -1,5 +1,5 @@
-// Merges groups whose ids differ only in case, Unicode form or a trailing .0, which pandas adds once a column has a
-// missing value. Ids are compared as strings, so 007, 1.10 and long integers keep their digits.
+// Merges groups whose ids differ only in case, Unicode form or a trailing .0. (pandas adds .0 if a column has a missing
+// value.) Ids are compared as strings, so 007, 1.10 and long integers keep their digits.
 import type { Rows } from '../table/table.ts'
 import { withReport } from '../table/report.ts'
 import { forEachAdjacentPair, sortRows } from './row-order.ts'
@@ -39,7 +39,7 @@ function normalize(text: string): string {
     .replace(/^(-?\d+)\.0+$/, '$1')
 }
 
-/** Finds merged groups in which two spellings share a timestamp, which indicates two devices. */
+/** Finds merged groups in which two spellings have the same timestamp. That suggests two different devices. */
 function findSimultaneous(
   { rows, times, groups = new Uint32Array() }: Rows,
   merged: Uint32Array,

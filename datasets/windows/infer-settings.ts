@@ -1,5 +1,5 @@
 // Infers settings that only a whole column reveals: yyyymmddhh times, a separate time-of-day column, and long form.
-// Each guess reads the data again with the setting that the user could have written, and adds a note naming it.
+// After each guess, reads the data again with the guessed setting and adds a note that names the setting.
 import { toLooseName } from '../table/match-columns.ts'
 import type { Rows } from '../table/table.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
@@ -31,7 +31,7 @@ const TAG_COLUMNS = [
 const VALUE_COLUMNS = ['value', 'val', 'reading', 'state']
 
 const HOUR_MS = 3_600_000
-/** Fewer than 1 % of Unix times look like yyyymmddhh, and none before 2030. */
+/** Fewer than 1 % of Unix times look like yyyymmddhh. None of those times is before 2030. */
 const COMPACT_SHARE = 0.9
 const YEAR_1900_AS_UNIX_MS = 1_900_000_000_000
 /** 30,000 years. */
@@ -108,7 +108,7 @@ function looksCompact({ table: { times }, files }: RawTable): boolean {
   return compact > 0 && compact >= all * COMPACT_SHARE
 }
 
-/** Whether the times look like bare dates: some repeat, and the rest are at least 23 hours (a short day) apart. */
+/** Whether the times look like bare dates: some repeat, and distinct times are at least 23 hours apart. */
 function repeatsDates(table: Rows): boolean {
   const { times } = table
   if (!times?.every((time) => time % (HOUR_MS / 4) === 0)) return false

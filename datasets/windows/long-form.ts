@@ -1,5 +1,5 @@
-// Reads a long-form file (one tag value per row). Cells are interpreted after the read, because a value may precede its
-// tag and unused tags may contain any text. Messages quote only tags named in the manifests.
+// Reads a long-form file, which has one tag and one value per row. Cells are interpreted after reading, because a value
+// may precede its tag and unused tags may have any text. Messages quote only tags that a manifest names.
 import { parseNumber } from '../table/parse-cell.ts'
 import { Classes } from '../table/classes.ts'
 import { type CellFormat, type ColumnRole, readCell } from '../table/columns.ts'
@@ -17,11 +17,11 @@ import { withReport } from '../table/report.ts'
 export interface LongForm {
   readonly tagColumn: string
   readonly valueColumn: string
-  /** Values within one step form a row. Default: only values with identical timestamps do. */
+  /** Values within this interval form one row. By default, only values with identical timestamps form a row. */
   readonly stepSeconds?: number | undefined
 }
 
-/** Layout of a long-form row: the tag's index in `listTags` or UNUSED, then its value as an input and as a label. */
+/** Columns of a long-form row: the tag's index in `listTags` (or UNUSED), the input value and the label value. */
 export const [TAG, INPUT, LABEL, LONG_WIDTH] = [0, 1, 2, 3]
 export const UNUSED = -1
 

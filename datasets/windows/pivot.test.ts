@@ -1,4 +1,4 @@
-// Data sets in long form, from files to samples.
+// Tests how long-form files are turned into samples.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -104,7 +104,7 @@ describe('long form', () => {
   it.each([
     { origin: 0, stepSeconds: 0.01 },
     { origin: 1_772_323_200, stepSeconds: 0.0001 },
-  ])('keeps times at the start of a step of $stepSeconds s in that step', async ({ origin, stepSeconds }) => {
+  ])('assigns a time on a step boundary to the step that starts there (steps of $stepSeconds s)', async ({ origin, stepSeconds }) => {
     const times = Array.from({ length: 500 }, (_, at) => (origin + at * stepSeconds).toFixed(4))
     const rows = times.flatMap((time) => ['a', 'b', 'y'].map((tag) => `${time},${tag},1`))
     expect((await readRows(rows.join(' '), { longForm: { ...LONG, stepSeconds } })).rows).toBe(500)
@@ -125,7 +125,7 @@ describe('long form', () => {
     expect((await readRows(rows, {}, header)).notes).toContain(want)
   })
 
-  it('rejects 1.234 between semicolons, as in wide form', async () => {
+  it('rejects the number 1.234 in a semicolon-separated file, as it does for wide form', async () => {
     await expect(readRows('1;a;1.234 1;b;2.345 1;y;0', {}, 'time;tag;value')).rejects.toThrow('csv.decimal')
   })
 
@@ -209,7 +209,7 @@ it.each([
     settings: { longForm: undefined },
     want: 'columns "y", "a", "b" are not in the header',
   },
-])('rejects long-form data without quoting a cell if $name', async ({ rows, settings, want }) => {
+])('rejects long-form data if $name (the error quotes no cell)', async ({ rows, settings, want }) => {
   const message = await readRows(rows, settings).then(() => 'read', String)
   expect(message).toContain(want)
   expect(message).not.toContain('secret')

@@ -1,5 +1,5 @@
-// Pivots long form (time, tag, value) into one row per group and time and one column per tag. A tag without a value at
-// some time is NaN: nothing is interpolated or carried forward.
+// Pivots long form (time, tag, value) into a wide table. Each tag becomes a column, and each (group, time) pair becomes
+// a row. Missing values are NaN: nothing is interpolated or carried forward.
 import type { Rows } from '../table/table.ts'
 import type { TableSettings } from '../table/settings.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
@@ -101,7 +101,7 @@ function planPlacement(long: Rows, { stepSeconds }: LongForm): Placement {
   return { sources: order.rows, targets, times: times.slice(0, last + 1), groups: groups.slice(0, last + 1) }
 }
 
-/** The epsilon keeps a time that float64 rounds down, such as 2.01 s, in its own step. */
+/** float64 rounds some times down, such as 2.01 s. The epsilon keeps them out of the previous step. */
 function startOfStep(time: number, step: number): number {
   return Math.floor((time + 2 * Number.EPSILON * Math.abs(time)) / step) * step
 }

@@ -36,7 +36,7 @@ function sortByGroup(groups: Uint32Array): Omit<RowOrder, 'times'> {
   const sizes: number[] = []
   for (const group of groups) sizes[group] = (sizes[group] ?? 0) + 1
   let before = 0
-  // A group may be empty if its number was assigned for a skipped line.
+  // A group is empty if it appeared only on skipped lines.
   const next = Uint32Array.from(sizes, (size = 0) => (before += size) - size)
   const rows = new Uint32Array(groups.length)
   for (let row = 0; row < groups.length; row++) {

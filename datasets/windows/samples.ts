@@ -1,4 +1,4 @@
-// Builds labeled samples (windows or single rows) from a table, oldest first. Copies only the values they use.
+// Builds labeled samples (windows or single rows) from a table, oldest first. Unused values are not copied.
 import { type WindowShape, formatValueName, listWindowValues } from '#training/data/windows.ts'
 
 import type { Rows } from '../table/table.ts'

@@ -1,4 +1,4 @@
-// Times and groups of whole data sets, from files to samples.
+// Tests how times and groups are handled when files are turned into samples.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -81,7 +81,7 @@ describe('when the clocks go back', () => {
     expect((await read({ time: BERLIN }, night(clocks))).rows).toBe(6)
   })
 
-  it('keeps rows that cover the hour once at regular steps', async () => {
+  it('keeps regularly spaced rows that cover the repeated hour only once', async () => {
     expect((await read(pairs, night('01:30 02:00 02:30 03:00'))).x).toEqual(['0 1', '1 2', '2 3'])
   })
 

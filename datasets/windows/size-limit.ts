@@ -1,4 +1,4 @@
-// Windows and pivots can be 1000 times larger than their file. Reject them before the pod is OOM-killed.
+// Rejects windows and pivots that would exhaust the pod's memory. They can be 1000 times their file's size.
 import { totalmem } from 'node:os'
 
 import { memoryLimit } from '#lib/process/memory.ts'
@@ -6,8 +6,8 @@ import { memoryLimit } from '#lib/process/memory.ts'
 import { UnreadableError } from '../table/errors.ts'
 
 /**
- * Throws if `values` float32 numbers exceed the container's memory limit, or `maximumBytes` if it has none. `describe`
- * builds the message from a size text such as "7.4 GB, more than …".
+ * Throws if `values` float32 numbers exceed the container's memory limit. Without such a limit, `maximumBytes` applies.
+ * `describe` turns a size text such as "7.4 GB, more than …" into the message.
  */
 export function checkSize(values: number, maximumBytes: number, describe: (size: string) => string): void {
   const bytes = values * Float32Array.BYTES_PER_ELEMENT

@@ -1,5 +1,5 @@
-// Splits time-ordered samples at one instant, the border. Samples that end before it are for training and those that
-// start at or after it are held out. Samples that span it are dropped to prevent leakage.
+// Splits time-ordered samples at one instant, the border. Training samples end before the border. Held-out samples
+// start at or after it. Samples that span it are dropped to prevent leakage.
 
 export interface TimeSplit {
   readonly border: number

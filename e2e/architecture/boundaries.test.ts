@@ -1,5 +1,5 @@
-// Tests every import rule with an import that it must reject; otherwise a typo in a path pattern would silently disable
-// the rule. Also checks that the imports the architecture allows pass.
+// Tests every import rule with a forbidden import. Otherwise, a typo in a path pattern would silently disable the rule.
+// Also checks that allowed imports are accepted.
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Sandbox, type Violations } from './sandbox.ts'
@@ -7,7 +7,7 @@ import { Sandbox, type Violations } from './sandbox.ts'
 /** The importer is a file, or a directory if the file's name does not matter. */
 type Import = readonly [importer: string, specifier: string]
 
-/** Keyed by the rule that must reject them. */
+/** Forbidden imports, keyed by the rule that must reject them. */
 const REJECTED: Record<string, readonly Import[]> = {
   'no-cycles': [['hub/cycle-a.ts', './cycle-b.ts']],
   'no-unresolved': [['hub', './nowhere.ts']],
@@ -232,7 +232,7 @@ describe('import rules', () => {
     expect(violations.get(file) ?? []).toEqual([])
   })
 
-  it('each have a rejected import in this file', async () => {
+  it('are each tested with a forbidden import', async () => {
     const file = new URL('../../.dependency-cruiser.mjs', import.meta.url).href
     const { default: configuration } = (await import(file)) as { default: { forbidden: { name: string }[] } }
     expect(configuration.forbidden.map(({ name }) => name).filter((name) => !(name in REJECTED))).toEqual([])

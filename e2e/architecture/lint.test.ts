@@ -1,4 +1,4 @@
-// Lints sample files in a temporary checkout: mistakes that must be reported, and similar code that must pass.
+// Lints sample files in a temporary checkout. Mistakes must be reported, and similar correct code must pass.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Sandbox, type Violations } from './sandbox.ts'
 

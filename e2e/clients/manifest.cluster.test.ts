@@ -1,4 +1,5 @@
-// Verifies a version manifest with the DSSE library of cosign and in-toto. In the cluster suite because it needs Go.
+// Verifies a version manifest with the DSSE library that cosign and in-toto use. This test is in the cluster suite
+// because it needs Go.
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -99,7 +99,7 @@ it('writes only ONNX files that pass the ONNX checker', async () => {
     batchSize: 4,
   } as const
   await writeAll('old', { model: await withOutputTypes(buildIrVersion3Model()), configuration })
-  // These cover a sequence-of-maps output, which is converted to a tensor, and an untyped output.
+  // These models cover two cases: an untyped output, and a sequence-of-maps output that is converted to a tensor.
   await Promise.all(['logistic-default', 'binary'].map(pack))
   const script = new URL('onnx_files.py', import.meta.url).pathname
   expect(JSON.parse(await run(python, [script, folder]))).toEqual({ checked: written, complaints: {} })

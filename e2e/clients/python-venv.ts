@@ -1,5 +1,5 @@
-// Creates one cached Python venv per set of pinned requirements, under .tributary/bench-venv.
-// Benchmarks use TRIBUTARY_BENCH_PYTHON instead if it is set; its packages are not checked.
+// Caches one Python venv per set of pinned requirements, under .tributary/bench-venv. If TRIBUTARY_BENCH_PYTHON is set,
+// benchmarks use that interpreter without checking its packages.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { access, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'

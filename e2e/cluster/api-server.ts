@@ -34,7 +34,7 @@ export interface ApiServer {
   readonly folder: string
   readonly apiServer: ServerProcess
   readonly etcd: ServerProcess
-  /** Writes a kubeconfig for a user who has only the permissions granted by RBAC, and returns its path. */
+  /** Writes a kubeconfig and returns its path. The user has only the permissions that RBAC grants. */
   kubeconfigFor(user: string, groups?: readonly string[]): Promise<string>
   stop(): Promise<void>
 }

@@ -17,7 +17,7 @@ export interface Cluster {
 
   /** Returns the API server's audit log: JSON lines, at level Metadata. */
   readAuditLog(): Promise<string>
-  /** The node's internal IP, which serves its hostPorts and, on cloud nodes, NodePorts. */
+  /** The node's internal IP. Its hostPorts are reachable there, and so are NodePorts on a cloud node. */
   nodeAddress(node: string): string
   /** The host:port at which the host can reach the node's agent. */
   agentAddress(node: string): Promise<string>

@@ -32,7 +32,7 @@ export function etcdCommand(addresses: EtcdAddresses): string[] {
     `--listen-peer-urls=${addresses.peerUrl}`,
     `--initial-advertise-peer-urls=${addresses.peerUrl}`,
     `--initial-cluster=default=${addresses.peerUrl}`,
-    // A test cluster must survive killed processes, but not power loss.
+    // Without fsync, data still survives a killed process. A test cluster need not survive power loss.
     '--unsafe-no-fsync',
     '--log-level=warn',
   ]

@@ -100,7 +100,7 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     await execInPod('cloud-1', ['sh', '-c', connect])
   })
 
-  it('mounts hub-audience tokens whose TokenReview identifies the node and pod', async () => {
+  it('mounts tokens for the hub, and a TokenReview identifies their node and pod', async () => {
     const token = await execInPod('edge-a1', ['cat', '/var/run/secrets/tributary/token'])
     const review = {
       apiVersion: 'authentication.k8s.io/v1',
@@ -116,7 +116,7 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     expect(status.user.extra['authentication.kubernetes.io/pod-name']).toEqual([await getPodName('edge-a1')])
   })
 
-  it('denies a workload access that RBAC does not grant', async () => {
+  it("rejects a workload's request unless RBAC allows it", async () => {
     const asWorkload = ['auth', 'can-i', 'list', 'pods', '--as=system:serviceaccount:default:default']
     await expect(cluster.kubectl(asWorkload)).rejects.toThrow(CommandError)
   })

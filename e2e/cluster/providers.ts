@@ -1,4 +1,4 @@
-// Selects netns on Linux as root, otherwise kind if Docker is running. Set CLUSTER=kind or CLUSTER=netns to override.
+// Selects the provider: netns for root on Linux, else kind if Docker is running. CLUSTER overrides the choice.
 import type { Cluster, ClusterProvider, ProviderName } from './cluster.ts'
 import { kindProvider } from './kind/provider.ts'
 import { netnsProvider } from './netns/provider.ts'

@@ -1,5 +1,5 @@
-// Describes a test cluster's cloud nodes and zoned edge nodes. As on real edge platforms, edge nodes have a role label
-// and a taint, and no kube-proxy or cluster DNS.
+// Describes a test cluster's cloud nodes, edge nodes and zones. As on real edge platforms, edge nodes have a role label
+// and a taint. They have no kube-proxy or cluster DNS.
 
 export interface NodeTopology {
   readonly name: string

@@ -1,4 +1,4 @@
-// Extracts and builds any commit with its locked packages, so that its programs can run next to the current ones.
+// Extracts and builds a commit, using its lock file. Its programs can then run alongside the current ones.
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -37,7 +37,7 @@ export async function hasCommit(commit: string): Promise<boolean> {
   )
 }
 
-/** Returns a cached directory with the commit's sources and its programs, bundled as for the images. */
+/** Returns a cached directory with the commit's sources and the program bundles that its images would contain. */
 export async function ensureSources(commit: string): Promise<string> {
   const folder = join(stateFolder, 'releases', commit)
   if (existsSync(folder)) return folder

@@ -78,7 +78,7 @@ async function deployExample(
   return test
 }
 
-/** Prints like `kubectl get fr -w`. Returns every round's accuracy, as the status keeps only the latest rounds. */
+/** Prints like `kubectl get fr -w`. Returns each round's accuracy, because the status drops older rounds. */
 async function watchCampaign(cluster: Cluster, example: ExampleName): Promise<number[]> {
   print(`\n$ kubectl get federatedrounds --namespace=${example} --watch`)
   print(formatColumns(['NAME', 'PHASE', 'ROUND', 'UPDATES', 'METRIC', 'MODEL']))

@@ -32,7 +32,7 @@ async function startRound(round: number): Promise<void> {
   await campaign.apply(campaign.buildPlan(round, { round: { ...attempt, ...rest } }))
 }
 
-/** Runs a round, restarting one pod and the hub after the first update, and returns the final state. */
+/** Runs a round and returns the final state. Restarts one pod and the hub after the first update. */
 async function runRoundWithRestarts(round: number): Promise<CampaignState> {
   const killed = new AbortController()
   const first = campaign.startPod(RESTARTED_NODE, killed.signal)
@@ -94,7 +94,7 @@ describe('a FedBuff campaign with restarts in every round', () => {
       name: 'in int8 with error feedback and delta downloads',
       transfer: { upload: { codec: { type: 'Int8' }, errorFeedback: true }, download: { type: 'Delta' } },
     },
-  ])('merges each accepted update once, discounted by staleness, $name', async ({ transfer }) => {
+  ])('merges each accepted update once with a staleness discount ($name)', async ({ transfer }) => {
     campaign = await LocalCampaign.begin({
       training: { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 8 },
       strategy: { type: 'FedBuff', bufferSize: BUFFER, maxStaleness: 3 },

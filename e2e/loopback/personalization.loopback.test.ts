@@ -12,7 +12,7 @@ import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import { LocalCampaign, NODES } from './testing/local-campaign.ts'
 
 const ROUNDS = 3
-/** Index range of the output bias, which learns the label offset: the last 2 of 72 parameters. */
+/** Index range of the output bias (the last 2 of 72 parameters). This bias learns the label offset. */
 const HEAD = { start: 70, end: 72 }
 const LOCAL: Personalization = { type: 'LocalParameters', names: ['2.bias'] }
 const DITTO: Personalization = { type: 'Ditto', lambda: 0.1 }
@@ -143,7 +143,7 @@ describe('a personalized campaign', () => {
     { name: 'FedAdam', strategy: { type: 'FedAdam' } },
     { name: 'Median', strategy: { type: 'Median' } },
     { name: 'GeometricMedian', strategy: { type: 'GeometricMedian' } },
-  ])('never uploads local parameters, and $name leaves their global values unchanged', async (variant) => {
+  ])('$name neither uploads local parameters nor changes their global values', async (variant) => {
     const { sent, initial, merged } = await runBaseline({ personalization: LOCAL, ...variant })
     for (const update of Object.values(sent)) {
       const values = new Float32Array(Uint8Array.from(update).buffer)

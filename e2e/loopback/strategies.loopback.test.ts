@@ -1,4 +1,5 @@
-// Compares each strategy with a reference implementation of its paper, restarting the hub and a pod in every round.
+// Compares each strategy with a reference implementation based on the strategy's paper. The hub and a pod restart in
+// every round.
 import { afterEach, describe, expect, it } from 'vitest'
 
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
@@ -156,7 +157,7 @@ const krum: ReferenceStrategy = {
   merge: (parameters, results) => {
     const distance = (a: NodeResult, b: NodeResult): number =>
       zip(a.change, b.change, (x, y) => (x - y) ** 2).reduce((all, value) => all + value, 0)
-    // Krum scores an update by its n - f - 2 nearest neighbors, which is one here.
+    // Krum scores an update by its n - f - 2 nearest neighbors. Here, n - f - 2 = 1.
     const score = (one: NodeResult): number =>
       Math.min(...results.filter((other) => other !== one).map((other) => distance(one, other)))
     const chosen = results.toSorted((a, b) => score(a) - score(b))[0]!

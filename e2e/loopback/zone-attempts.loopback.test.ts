@@ -1,5 +1,6 @@
-// Tests round attempts that end with some or all of a zone's updates missing. If the hub misses its quorum after a zone
-// has committed, the zone sends the rest in the next attempt and the result matches a flat campaign.
+// Tests round attempts that end while some or all of a zone's updates are missing. If the hub misses its quorum after a
+// zone has committed, the zone sends its remaining updates in the next attempt. The result must match a campaign
+// without zones.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { createHubClient } from '#federation/wire/channel.ts'
@@ -63,13 +64,14 @@ const received = async (): Promise<unknown> => {
 const phase = async (): Promise<unknown> => (await zones.campaign.state()).current?.phase
 
 describe('a second attempt at a round', () => {
-  it('collects the updates missing from a committed zone sum without merging any update twice', async () => {
+  it("adds the updates that a zone's committed sum lacks, and merges no update twice", async () => {
     await attempt(1)
     await zones.startPods(A, C)
     await expect.poll(received).toEqual({ east: 1, hub: 1 })
     await failToTrain(B)
     await expect.poll(phase).toBe(RoundState_Phase.SHORT)
-    // The zone's sum races with B's failure report, which ends the attempt, so check the commit at the controller.
+    // Check the commit at the controller. B's failure report ends the attempt and may reach the hub before the zone's
+    // sum does.
     await expect.poll(async () => await east.hasCommitted(1)).toBe(true)
     await zones.startPods(B)
     await east.kill()

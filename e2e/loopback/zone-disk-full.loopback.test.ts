@@ -77,7 +77,7 @@ async function expectFlatModel(): Promise<void> {
 }
 
 describe('an edge controller whose disk is full', () => {
-  it('rejects uploads, reports DiskFull to pods and the hub, and resumes when space is freed', async () => {
+  it('rejects uploads and reports DiskFull to pods and the hub until space is freed', async () => {
     await east.start()
     await zones.startPods(A, C)
     await startRound(2)
@@ -98,7 +98,7 @@ describe('an edge controller whose disk is full', () => {
     expect(await tier()).toMatchObject({ received: 2, delivered: true, problemReason: '' })
   })
 
-  it('keeps accepted updates across a crash with zero bytes free, and sends them when space is freed', async () => {
+  it('recovers from a crash on a full disk and sends its accepted updates once space is freed', async () => {
     await east.startProcess()
     await zones.startPods(A, C)
     await startRound(2)
@@ -117,7 +117,7 @@ describe('an edge controller whose disk is full', () => {
     expect(await tier()).toMatchObject({ received: 2, delivered: true, problemReason: '' })
   })
 
-  it('applies plans received while the disk was full, including its first plan', async () => {
+  it('applies the plans that arrived while the disk was full, even the very first plan', async () => {
     await east.start()
     await disk.fillLeaving(0)
     await zones.startPods(A, B, C)

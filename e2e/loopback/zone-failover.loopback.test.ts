@@ -49,14 +49,14 @@ async function expectFlatModel(): Promise<void> {
 }
 
 describe('training pods of a zone', () => {
-  it('are redirected by the hub to their edge controllers and finish the round through them', async () => {
+  it('finish the round through the edge controllers that the hub redirects them to', async () => {
     await plan([east.node, west.node])
     await zones.startPods(A, B, C)
     await expectFlatModel()
     expect([await received('east'), await received('west')]).toEqual([2, 1])
   })
 
-  it('resend updates to the hub without retraining after their controller is lost', async () => {
+  it('resend their existing updates to the hub when their controller is lost', async () => {
     await plan([east.node, west.node])
     await zones.startPods(A, C)
     await expect.poll(async () => await received('east')).toBe(1)

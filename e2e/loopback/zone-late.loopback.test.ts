@@ -1,5 +1,5 @@
-// Tests updates that miss their zone's deadline. With carry-over enabled, the edge controller still accepts and
-// forwards the update, and the hub counts it exactly once, even if the controller is killed in between.
+// Tests updates that miss their zone's deadline. If carry-over is enabled, the edge controller still accepts and
+// forwards such an update. The hub must merge it exactly once, even if the controller is killed before forwarding it.
 import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -103,7 +103,7 @@ async function listStoredUpdates(): Promise<string[]> {
 }
 
 describe('an update that arrives after its zone has closed the round', () => {
-  it('is merged once in the next round with carry-over enabled, even if the controller is killed', async () => {
+  it('is carried over and merged once in the next round, even if the controller is killed', async () => {
     await startZones({ lateUpdates: LateUpdates.CARRY })
     // The deadline is long enough for the other two nodes on a busy machine. The slow node has no pod.
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 1, deadlineSeconds: 30 })
@@ -117,7 +117,8 @@ describe('an update that arrives after its zone has closed the round', () => {
     await east.startProcess()
     await plan(2)
     expect(await waitForRound(2)).toMatchObject({ received: 3, late: { counted: 1, dropped: 0 } })
-    // Forwarded updates must be deleted without waiting for the hub to finalize their rounds, or they fill the disk.
+    // The controller must delete forwarded updates before the hub finalizes their rounds. Otherwise they would fill the
+    // disk.
     await expect.poll(listStoredUpdates).toEqual([])
     expect(await uploadLate()).toEqual({ kind: 'accepted' })
     await plan(3, { participants: [FAST, OTHER] })

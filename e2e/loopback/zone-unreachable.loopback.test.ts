@@ -37,7 +37,7 @@ async function beginRound(quorum: Quorum = { zone: 2, round: NODES.length }): Pr
   const planned = campaign.buildPlan(1)
   await campaign.apply({ ...planned, round: undefined })
   await east.start()
-  // Skip the initial grace period, during which the hub sends pods back to a controller that just connected.
+  // Skip the grace period after a controller connects. During that period, the hub sends pods back to the controller.
   aheadMs = 30_000
   await campaign.apply({ ...planned, round: { ...planned.round!, minimumUpdates: quorum.round } })
 }
@@ -59,7 +59,7 @@ it('trains nodes directly through the hub when their controller is unreachable',
   expect((await tier())?.problemMessage).toMatch(new RegExp(`fell back to the hub: ${A}, ${B}$`))
 })
 
-it('counts an update once when the controller accepted it and the node resends it to the hub', async () => {
+it('merges an update only once if the node resends it to the hub after the controller accepted it', async () => {
   await beginRound()
   const { campaign } = zones
   const pod = new AbortController()

@@ -67,7 +67,7 @@ async function receivedBy({ zones }: ZonedCampaign, tier: string): Promise<numbe
 
 // Each test either runs a campaign twice or kills and restarts processes.
 describe('a campaign in zones', () => {
-  it('produces the same model as a flat campaign and sends each blob to a zone once', async () => {
+  it('produces the same model as a flat campaign while each zone downloads each blob only once', async () => {
     const expected = await flatModel(3)
     const all = await startZoned()
     await startPods(all)
@@ -81,7 +81,7 @@ describe('a campaign in zones', () => {
     })
   })
 
-  it('matches a flat campaign in model and blob traffic with LoRA, Float16 uploads and Ditto', async () => {
+  it('gives the same model and blob traffic as a flat campaign when both use LoRA, Float16 uploads and Ditto', async () => {
     const settings = {
       training: { ...SETTINGS.training, adapters: { type: 'LoRA', rank: 1 } },
       strategy: { type: 'FedAvgM' },
@@ -169,7 +169,7 @@ describe('a campaign in zones', () => {
     expect(await east.ended).toContain('another edge controller has replaced')
   })
 
-  it('keeps a controller running to notify its pods of completion, then stops it', async () => {
+  it('stops a controller only after the controller has told its pods that the campaign is complete', async () => {
     const { zones, east } = await startZoned()
     const { campaign } = zones
     const over = { round: undefined, finished: true, finishedReason: 'RoundsDone' }

@@ -1,4 +1,4 @@
-// Runs a full campaign in an isolated network namespace with every program under strace. Prints the traces as JSON.
+// Runs a full campaign in an isolated network namespace. Traces every program with strace and prints JSON.
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -111,7 +111,7 @@ async function operatorToken(): Promise<string> {
   })
 }
 
-/** Starts the cloud side in installation order. The operator is stopped once it has contacted the hub. */
+/** Starts the cloud components in installation order. Stops the operator once it has contacted the hub. */
 async function startCloud(): Promise<string> {
   const server = `http://127.0.0.1:${api.port}`
   const cluster = { cluster: { server, 'insecure-skip-tls-verify': true }, name: 'stand-in' }

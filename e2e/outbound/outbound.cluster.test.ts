@@ -1,5 +1,5 @@
-// Checks that no program phones home. Each runs a full campaign in an isolated network namespace, and must connect only
-// to the expected servers and write only to its own directories.
+// Checks that no program phones home. The programs run a full campaign in an isolated network namespace. Each program
+// must connect only to the expected servers and write only to its own directories.
 import { beforeAll, describe, expect, it } from 'vitest'
 import { ensurePackages } from '#build/common/system-packages.ts'
 import { checkoutFolder } from '#build/common/paths.ts'

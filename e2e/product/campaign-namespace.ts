@@ -1,4 +1,4 @@
-// Deploys the digits example into its own namespace, so that campaigns are independent and all start from version 1.
+// Deploys the digits example into a new namespace, so that each campaign is isolated and starts from version 1.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { applyManifests, applyModelFile } from './example.ts'
 import type { Manifest } from './example.ts'
@@ -16,7 +16,7 @@ export async function startCampaign(
   await startRound(cluster, namespace, spec)
 }
 
-/** Creates the namespace, the DeviceProfile and the EdgeModel, which agents then start to serve. */
+/** Creates the namespace, the DeviceProfile and the EdgeModel. Agents then start to serve the model. */
 export async function deployModel(cluster: Cluster, namespace: string): Promise<void> {
   await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(namespaceManifest(namespace)) })
   await applyModelFile(cluster, EXAMPLE, namespace)

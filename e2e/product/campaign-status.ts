@@ -29,7 +29,7 @@ export function getModel(cluster: Cluster, ref: Ref): Promise<ModelObject | unde
   return getObject<ModelObject>(cluster, 'edgemodels.tributary.dev', ref)
 }
 
-/** Waits until the status satisfies `when`. Fails immediately if the campaign fails and `when` does not match. */
+/** Waits until the status satisfies `when`. Throws at once if the campaign fails without satisfying it. */
 export async function waitForRound(
   cluster: Cluster,
   ref: Ref,
@@ -74,7 +74,7 @@ export function waitForCompletion(
   })
 }
 
-/** Waits until the agents on all serving nodes have loaded `version`, or the latest version if it is unset. */
+/** Waits until the agents on all serving nodes have loaded `version` (default: the latest). */
 export async function waitForRollout(
   cluster: Cluster,
   ref: Ref,

@@ -1,4 +1,4 @@
-// Simulates accidental loss of the hub's volume or of Kubernetes objects, without the product being notified.
+// Simulates the accidental loss of the hub's volume or of Kubernetes objects. Tributary is not notified.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { cloudNode, hubVolume, listObjects, NAMESPACE } from './install.ts'

@@ -29,7 +29,7 @@ const FREE = { ...roadReadings(1, 0.1), entered: 0.5, left: 0.5 }
 export interface DeviceResult {
   readonly profile: DeviceProfileStatus | undefined
   readonly round: RoundObject
-  /** The commands that one road's signal received for a jammed road and then for a free road. */
+  /** The commands that a traffic signal received while its road was first jammed and then free. */
   readonly signals: readonly string[]
 }
 
@@ -87,7 +87,7 @@ function withSignals(profile: Manifest, address: string): Manifest {
   return { ...profile, spec: { ...profile.spec, actuators: [signals] } }
 }
 
-/** Publishes readings for a jammed road and then a free one, and returns the commands sent to its signal. */
+/** Publishes readings that show a road first jammed and then free. Returns the commands sent to its signal. */
 async function collectSignalCommands(cluster: Cluster, client: MqttClient, ref: Ref): Promise<string[]> {
   const [node = ''] = edgeNodes(cluster)
   const daemonSets = ['rollout', 'status', 'daemonset', `--namespace=${ref.namespace}`, '--timeout=120s']

@@ -1,4 +1,4 @@
-// Deploys an example as its README tells the user to: data on each node, the model ConfigMap, then the manifests.
+// Deploys an example as its README describes: first the nodes' data, then the model ConfigMap and manifests.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

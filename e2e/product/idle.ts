@@ -1,4 +1,4 @@
-// Helpers for checking, with the API server's audit log, that Tributary makes no writes on an idle cluster.
+// Uses the API server's audit log to check that Tributary makes no writes on an idle cluster.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { listObjects, NAMESPACE } from './install.ts'

@@ -24,7 +24,7 @@ export interface Release {
   /** If true, running agents are not upgraded. */
   readonly keepAgents?: boolean
   readonly values?: Readonly<Record<string, unknown>>
-  /** Additional values under `hub`, merged with its address and volume. */
+  /** Additional chart values under `hub`. They are merged with the hub's address and volume settings. */
   readonly hubValues?: Readonly<Record<string, unknown>>
 }
 

@@ -1,4 +1,4 @@
-// Crashes a component by sending SIGKILL to one of its containers, which Kubernetes then restarts.
+// Crashes a component by sending SIGKILL to one of its containers. Kubernetes then restarts the container.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { listObjects, NAMESPACE } from './install.ts'
 

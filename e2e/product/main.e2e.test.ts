@@ -55,7 +55,7 @@ async function withNamespace(
 }
 
 describe('a campaign', () => {
-  it('trains from manifests, serves predictions on every edge node and deletes cleanly', () =>
+  it('trains from manifests, serves predictions on every edge node and leaves nothing behind when deleted', () =>
     withNamespace('e2e-main', async (ref) => {
       await startCampaign(cluster, ref.namespace, deterministicSpec(cluster))
       const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
@@ -130,7 +130,7 @@ describe('a campaign', () => {
 })
 
 describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
-  it('produce the same metrics as on the CPU and report the GPU in the status', ({ skip }) =>
+  it('report the GPU in the status, with the same metrics as a CPU run', ({ skip }) =>
     withNamespace('e2e-gpu', async (ref) => {
       skip(cluster.provider !== 'netns', 'kind nodes have no container runtime that provides the GPU driver')
       const { cpu, gpu } = await trainOnCpuAndGpu(cluster, ref)
@@ -150,14 +150,14 @@ describe('nodes with sensors and actuators', () => {
       const result = await trainOnSensorData(cluster, { namespace, name: 'traffic' })
       expect(result.profile).toMatchObject({ devices: 80 })
       expect(result.round.status).toMatchObject({ roundProgress: '10/10', updatesProgress: '4/4' })
-      // Training on the same data from files reaches 0.747.
+      // For comparison, training reaches 0.747 when the same data comes from files.
       expect(Number(result.round.status?.metric)).toBeGreaterThan(0.72)
       expect(result.signals).toEqual(['relief', 'normal'])
     }))
 })
 
 describe('a campaign in zones', () => {
-  it('recovers from the loss of an edge controller node without duplicate updates or serving downtime', () =>
+  it("survives the loss of an edge controller's node without duplicate updates or serving downtime", () =>
     withNamespace('e2e-controller', async (ref) => {
       const result = await loseControllerNode(cluster, ref, 'zone-a')
       expect(result.without).toMatchObject({ updates: 3 })
@@ -190,7 +190,7 @@ describe('a campaign with random kills', () => {
 })
 
 describe('the commands of docs/guides/backup.md', () => {
-  it('restore the volume and objects while every request is served by the trained version', () =>
+  it('restore the volume and objects while the trained version keeps serving every request', () =>
     withNamespace('e2e-restore', async (ref) => {
       const result = await loseVolumeThenObjects(cluster, ref)
       expect(result.requests).toMatchObject({ older: 0, different: 0, failed: 0, examples: [] })
@@ -206,7 +206,7 @@ describe('the commands of docs/guides/backup.md', () => {
     }))
 })
 
-// These tests can run concurrently: the first does not use the cluster, and the second needs it idle.
+// These tests can run concurrently. The second needs an idle cluster, and the first does not use the cluster.
 describe.concurrent('after the campaigns', () => {
   beforeAll(async () => {
     baselineDigest ??= (await runBaseline(cluster, 'e2e-calm')).digest

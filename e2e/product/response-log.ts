@@ -1,5 +1,5 @@
-// Counts inference responses from the wrong model: a version older than one the node already served, or a different
-// prediction for the same input and version.
+// Counts inference responses that come from the wrong model. A response is wrong if its node already served a newer
+// version, or if the same input and version gave a different prediction before.
 const MAX_EXAMPLES = 5
 
 export interface ResponseCounts {

@@ -1,4 +1,4 @@
-// Restore scenario: a short version of `make faults T=e2e/faults/restores`, plus the steps that both share.
+// Restore scenario: a short version of `make faults T=e2e/faults/restores`. That suite reuses these steps.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { runSection, withBackup } from './backup-page.ts'
@@ -53,7 +53,7 @@ export async function deployTrainedModel(cluster: Cluster, ref: Ref): Promise<Mo
   return waitForRollout(cluster, ref, TIMEOUT_MS, 'v2')
 }
 
-/** Runs the cheapest campaign that publishes a version in each round. */
+/** Runs a minimal campaign. Each round publishes a version. */
 export async function train(
   cluster: Cluster,
   { namespace }: Ref,

@@ -25,7 +25,7 @@ export interface ControllerLossResult {
   serving: boolean
   /** The first round in which the node participated again. */
   again: RoundSummary
-  /** The largest number of updates that any round received beyond those it expected. */
+  /** The most extra updates that any round received, compared with the number it expected. */
   surplus: number
   /** Output of `kubectl describe` after the node returned. */
   described: string
@@ -99,9 +99,9 @@ export async function loseControllerNode(
 export interface ZonePartitionResult {
   /** The round that ran during the partition. */
   missed: RoundSummary
-  /** Counts from the first round after the partition that reports late updates. Slow machines may report more later. */
+  /** Late update totals from the first round that reports any. On slow machines, later rounds may report more. */
   late: { counted: number; dropped: number }
-  /** The number of readiness probes sent to the zone's agents during the partition, and the failed ones. */
+  /** How many readiness probes the zone's agents were sent during the partition, and which probes failed. */
   served: { asked: number; failures: string[] }
 }
 
@@ -111,7 +111,7 @@ export async function partitionZone(cluster: Cluster, ref: Ref, zone: string): P
     rounds: 200,
     lateUpdates: 'Carry',
     completion: { minUpdates: 2, deadlineSeconds: 60 },
-    // Slow enough to partition the zone mid-training, yet fast enough for the other zone to meet the deadline.
+    // Training must last long enough to be interrupted, but the other zone must still meet the deadline.
     training: { epochs: 16 },
     evaluation: EVALUATION,
     hierarchy: {

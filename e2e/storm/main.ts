@@ -1,5 +1,5 @@
-// `node e2e/storm/main.ts`: runs one baseline campaign and many with random kills. All must finish with the same digest
-// and clean up. Then restarts everything and checks that nothing is written for five minutes.
+// `node e2e/storm/main.ts`: runs a baseline campaign, then many campaigns with random kills. All must publish the same
+// digest and clean up. Finally, restarts everything and checks that nothing is written for five minutes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command } from 'commander'
 import { createProgress } from '#build/common/progress.ts'

@@ -1,5 +1,6 @@
-// Runs the blocks of docs/tutorial.md verbatim. Without TUTORIAL_PYTHON (see CONTRIBUTING.md), the commands that need
-// PyTorch are skipped, and testdata/model.onnx replaces the export. It is export.py's output without stack traces.
+// Runs the code blocks of docs/tutorial.md verbatim. If TUTORIAL_PYTHON is unset (see CONTRIBUTING.md), the test skips
+// the commands that need PyTorch and uses testdata/model.onnx. That file is the output of export.py, with stack traces
+// removed.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -58,7 +59,7 @@ async function startServing(script: string): Promise<string> {
   return output
 }
 
-/** @param earlier output of the previous commands, which has the agents' URLs */
+/** @param earlier output of the previous commands; it contains the agents' URLs */
 async function runCommands(script: string, earlier: string): Promise<string> {
   if (script.includes('--serve')) return startServing(script)
   if (script.startsWith('python ') && PYTHON === undefined) {

@@ -1,5 +1,5 @@
-// Entry point of the edge controller, which collects its zone's updates with the hub's coordinator code and sends the
-// hub one sum per round. It serves the zone's nodes from its own disk, even while the hub is unreachable.
+// Entry point of the edge controller. It collects its zone's updates and sends the hub one sum per round, reusing the
+// hub's coordinator code. It serves the zone's nodes from its own disk, even while the hub is unreachable.
 import { join } from 'node:path'
 
 import { Registry, collectDefaultMetrics } from 'prom-client'

@@ -1,8 +1,7 @@
-// Groups a round's updates into batches, each sent to the hub as one sum. The first holds the updates present when the
-// round closes here; later ones hold late updates and those of further attempts. A batch is persisted before it is
-// offered, and is split only if the hub counts its updates in different rounds.
-//   batches/<n>/commit.json      the batch's updates
-//   batches/<n>/outgoing         the delivery state of their sum
+// Groups a round's updates into batches. Each batch goes to the hub as one sum. The first batch has the updates that
+// were present when the round closed here. Later batches have late updates and updates from further attempts. A batch
+// is persisted before it is offered, and is split only if the hub assigns its updates to different rounds.
+// batches/<n>/commit.json lists the updates; batches/<n>/outgoing has the delivery state.
 import { join } from 'node:path'
 
 import { isOver } from '#federation/coordinator/placement.ts'

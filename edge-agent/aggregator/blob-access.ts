@@ -31,7 +31,7 @@ export function listPlanBlobs({ start, basis, merged }: TierPlan): Blob[] {
   return [...getGraphBlobs(start), ...offers].filter((blob) => blob !== undefined)
 }
 
-/** Most pods already have the previous parameters, so the newest delta, if any, replaces the full parameters. */
+/** Prefetches the newest delta, if any, instead of the full parameters. Most pods have the previous parameters. */
 export function listPrefetchBlobs({ start, basis, merged }: TierPlan): Blob[] {
   const offers = [basis, merged].map((offer) => getDeltaBlobs(offer)[0] ?? offer?.parameters)
   return [...getGraphBlobs(start), ...offers].filter((blob) => blob !== undefined)

@@ -114,7 +114,7 @@ describe('BlobCache', () => {
     expect(body.equals(bytes.subarray(2_999_000))).toBe(true)
   })
 
-  it('protects published models from garbage collection, and campaign blobs only while referenced', async () => {
+  it('always protects published models from garbage collection, but campaign blobs only while they are referenced', async () => {
     const [named, model] = [hub.addBlob(bytes), hub.addBlob(Buffer.from('model'))]
     referenced.set(named.digest, named.size)
     await getBlob(named.digest)
@@ -127,7 +127,7 @@ describe('BlobCache', () => {
   it('evicts models when the disk is full, and downloads them again on demand', async () => {
     const model = hub.addBlob(bytes)
     await getBlob(model.digest)
-    // The response can finish before the download is renamed, and an unfinished download is not evicted.
+    // The response can finish before the downloaded file is renamed. Until then, the file cannot be evicted.
     const sizeAfterEviction = async (): Promise<number | undefined> => {
       await reclaimSpace()
       return await blobs.size(model.digest)

@@ -1,5 +1,5 @@
-// Caches blobs that this controller may read from the hub. Concurrent clients share one download, streamed as it
-// arrives. Campaign blobs stay while referenced; published models are evicted (LRU) above a size limit.
+// Caches the hub's blobs. Concurrent clients share one download and receive its bytes as they arrive. Campaign blobs
+// stay while they are referenced. Published models are evicted (LRU) above a size limit.
 import { open, readdir, rm, stat } from 'node:fs/promises'
 import type { ServerResponse } from 'node:http'
 import { dirname, join } from 'node:path'

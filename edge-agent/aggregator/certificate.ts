@@ -1,5 +1,5 @@
-// The controller's self-signed TLS certificate is created once per state directory, so the copy that nodes were given
-// stays valid across restarts and epochs.
+// Creates the controller's self-signed TLS certificate once per state directory. The nodes' copy therefore stays valid
+// across restarts and epochs.
 import { chmod, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -1,5 +1,5 @@
-// The round stages in which an edge controller differs from the hub: it uses the graphs that the hub compiled, opens
-// rounds when the hub's plan does, and sends committed updates to the hub, which returns the merged result.
+// The round stages in which an edge controller differs from the hub. It uses the hub's compiled graphs and opens the
+// rounds in the hub's plan. It sends committed updates to the hub, and the hub returns the merged result.
 import type { Logger } from 'pino'
 
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'

@@ -49,7 +49,7 @@ export interface ControllerParts extends AggregateOptions {
 
 const KEEPALIVE_MS = 14_000
 const IDLE_MS = 30_000
-/** The controller never counts a late update in a later round. It forwards it, and the hub applies `lateUpdates`. */
+/** The controller forwards late updates instead of carrying them over. Only the hub applies `lateUpdates`. */
 const PLAN_OVERRIDES = { lateUpdates: 'DROP' } as const
 
 /** Components that are created once the first plan is available. */

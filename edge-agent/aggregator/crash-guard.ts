@@ -1,5 +1,5 @@
-// Guards tasks that may get the edge controller OOM-killed. A task that crashed the process twice is not retried with
-// the same memory limit: the zone's updates stay on disk, and the remedy is reported to the hub.
+// Guards tasks that may get the edge controller OOM-killed. After two crashes, a task is not retried with the same
+// memory limit. The zone's updates stay on disk, and the controller tells the hub how to fix the problem.
 import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
 import { memoryLimit } from '#lib/process/memory.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'

@@ -181,14 +181,14 @@ describe('delivery of a round sum', () => {
     expect(hub.offers).toHaveLength(1)
   })
 
-  it('omits updates that the hub has already counted from the sum', async () => {
+  it('builds the sum without the updates that the hub has already counted', async () => {
     hub.offerAnswers = [{ counted: ['a'] }]
     await deliver()
     expect(hub.offers).toEqual([['a', 'b'], ['b']])
     expect(hub.bodies).toEqual([[30, 60]])
   })
 
-  it('repeats the offer without updates that the hub counted during the upload', async () => {
+  it('makes a new offer that omits the updates that the hub counted during the upload', async () => {
     hub.replies = [{ status: 409, title: 'MembersCounted' }]
     hub.offerAnswers = [{}, { counted: ['b'] }]
     const outgoing = await deliver()
@@ -273,7 +273,7 @@ describe('delivery of a round sum', () => {
     const outgoing = await deliver()
     expect(hub.offers).toEqual([])
     expect((await outgoing.readDelivered())?.outcome).toBe('settled')
-    // The nodes saw these updates accepted, so they must be reported as dropped.
+    // The controller acknowledged these updates to the nodes, so it must report them as dropped.
     expect([...(await Round.load(round.directory))!.dropped.keys()]).toEqual(['a', 'b'])
   })
 })
@@ -309,7 +309,7 @@ describe('failures while summing', () => {
     expect(delivery.problem).toBeUndefined()
   })
 
-  it('retries a sum that crashed the controller twice only after the memory limit is raised', async () => {
+  it('waits for a higher memory limit before retrying a sum that crashed the controller twice', async () => {
     for (let death = 1; death <= 2; death++) {
       const process = await startCrashGuard()
       await new Promise<void>((resolve, reject) => {
@@ -352,7 +352,7 @@ describe('a new attempt at a committed round', () => {
   const again = async () => await round.saveAttempt({ ...round.attempt, attempt: 2 })
   const commit = async () => await round.save('commit', buildCommit(campaign.counted.get(1).values(), 0))
 
-  it('collects updates again, even after a restart, and sends only the new ones', async () => {
+  it('collects more updates and sends only the new ones, even after a restart', async () => {
     await deliver()
     await again()
     round = (await Round.load(round.directory))!
@@ -367,7 +367,7 @@ describe('a new attempt at a committed round', () => {
     expect(hub.bodies.at(-1)).toEqual([10, 12])
   })
 
-  it('offers a late sum again only once the new attempt has opened', async () => {
+  it('waits until the new attempt has opened before offering a late sum again', async () => {
     hub.offerAnswers = [rejection('RoundClosed')]
     await deliver()
     await deliver()
@@ -437,7 +437,7 @@ describe('updates that arrive after their round has closed', () => {
     expect([...round.dropped.keys()]).toEqual([])
   })
 
-  it('sends all updates of a round that missed its quorum as one sum once the next round opens', async () => {
+  it('sends the updates of a round that missed its quorum as a single sum when the next round opens', async () => {
     const second = await Round.create(campaign.roundDirectory(2), { ...round.attempt, round: 2 })
     campaign.add(second)
     round = second

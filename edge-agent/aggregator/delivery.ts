@@ -102,7 +102,7 @@ export class Delivery {
     this.#campaign.changed()
   }
 
-  /** Delivers each round independently, so a failure in one does not block the others. */
+  /** Delivers each round independently, so a failing round does not block other rounds. */
   async #deliverAll(): Promise<{ failure: Problem | undefined; newest: Delivered | undefined }> {
     const rounds = [...this.#campaign.rounds.values()].sort((a, b) => a.number - b.number)
     let failure: Problem | undefined
@@ -145,7 +145,7 @@ export class Delivery {
     await outgoing.dropBytes()
   }
 
-  /** Records updates that were accepted here but never reached the hub, so that the hub reports them as dropped. */
+  /** Records updates that were accepted here but never reached the hub. The hub then reports them as dropped. */
   async #recordDropped(round: Round, { commit }: Batch): Promise<void> {
     await this.#campaign.locked(async () => {
       for (const { participant } of commit.updates) await round.addDropped({ participant })
@@ -195,7 +195,7 @@ export class Delivery {
     return undefined
   }
 
-  /** Repeats the offer without already counted updates. Returns undefined if some moved to the next batch. */
+  /** Offers the batch, omitting updates the hub already has. Returns undefined if updates move to the next batch. */
   async #offer(batch: Batch): Promise<Offer | DeliveryResult | undefined> {
     const { number: round, commit, outgoing } = batch
     const { zone: tier, hub } = this.#context

@@ -22,7 +22,7 @@ import type { Hub } from './delivery.ts'
 
 export interface HubClientOptions {
   readonly hub: HubEndpoint
-  /** Rate limit for all uploads together, and for each download. Unlimited if undefined. */
+  /** Rate limit. All uploads share it, but it applies to each download separately. Unlimited if undefined. */
   readonly bytesPerSecond?: number | undefined
   readonly log: Logger
   /** Uniform in [0, 1). */
@@ -44,7 +44,7 @@ const OFFER_TIMEOUT_MS = 30_000
 export class HubClient implements Hub {
   readonly #options: HubClientOptions
   readonly #http: HubHttp
-  /** The current stream's client. Offers share its connection, because a separate one would back off independently. */
+  /** The current stream's client. Offers reuse it, because a separate connection would have its own backoff. */
   #client: AggregationClient
 
   constructor(options: HubClientOptions) {

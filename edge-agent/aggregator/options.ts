@@ -20,7 +20,7 @@ export interface AggregateOptions {
   readonly host?: string | undefined
   /** Port for health checks and metrics on 127.0.0.1. Disabled if undefined. */
   readonly healthPort?: number | undefined
-  /** Rate limit for all uploads to the hub together, and for each download. Unlimited if undefined. */
+  /** Rate limit toward the hub. All uploads share it; it applies to each download separately. Default: unlimited. */
   readonly bytesPerSecond?: number | undefined
   readonly stateFolder: string
   readonly softwareVersion: string

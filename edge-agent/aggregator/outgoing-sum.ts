@@ -74,7 +74,7 @@ export class OutgoingSum {
     return store
   }
 
-  /** Deletes all state after the hub rejects the offer, so that delivery restarts with a new one. */
+  /** Deletes all state after the hub rejects the offer, so that delivery restarts with a new offer. */
   async withdraw(): Promise<void> {
     await removeTree(this.#dir)
   }

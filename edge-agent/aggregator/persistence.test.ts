@@ -42,7 +42,7 @@ describe('persistent state of an edge controller', () => {
     await expect(PlanStore.open(folder)).rejects.toThrow('tier-plan.bin is corrupt')
   })
 
-  it('creates one certificate for the controller name, with a key that only its owner can read', async () => {
+  it("creates a single certificate in the controller's name, with an owner-only key file", async () => {
     const own = await loadOrCreateCertificate(folder, Date.now())
     expect(new X509Certificate(own.certificate).checkHost('tributary-controller')).toBe(
       'tributary-controller',

@@ -1,5 +1,5 @@
-// Persists the hub's newest plan before it is applied. A controller that restarts while the hub is unreachable uses it
-// to resume the campaign, verify tokens and serve cached blobs.
+// Persists the hub's newest plan before it is applied. If the hub is unreachable after a restart, the controller uses
+// the stored plan to resume the campaign, verify tokens and serve cached blobs.
 import { join } from 'node:path'
 
 import { ignoreMissing } from '#lib/files/disk-errors.ts'

@@ -66,7 +66,7 @@ function current(changes: Partial<Round> = {}, collecting = true): Known['curren
 }
 
 describe('decideAttempt', () => {
-  it("opens the round of the hub's plan with the zone's quorum and deadline", () => {
+  it("applies the zone's quorum and deadline to the round that the hub planned", () => {
     expect(attempt).toEqual({
       ...{
         round: 2,
@@ -80,7 +80,7 @@ describe('decideAttempt', () => {
     })
   })
 
-  it('skips ahead when the hub is several rounds further', () => {
+  it('skips rounds when the hub is several rounds ahead', () => {
     const far = decideAttempt(
       tierPlan({ round: 40 }),
       campaign({ round: { round: 40 }, current: current()! }),
@@ -89,7 +89,7 @@ describe('decideAttempt', () => {
     expect(far).toMatchObject({ round: 40, openedMs: NOW })
   })
 
-  it('excludes nodes that are already counted and lowers the quorum accordingly', () => {
+  it('excludes nodes whose update the hub already has, and lowers the quorum accordingly', () => {
     const opened = decideAttempt(tierPlan({ counted: ['b'] }), campaign(), NOW)
     expect(opened).toMatchObject({ participants: ['a', 'c'], minimumUpdates: 1 })
     const shrunk = decideAttempt(tierPlan({ counted: ['b'] }), campaign({ current: current()! }), NOW + 5)
@@ -102,7 +102,7 @@ describe('decideAttempt', () => {
     expect(shrunk).toMatchObject({ participants: ['a', 'c'], askedBefore: ['b'] })
   })
 
-  it('excludes nodes that reported a failure to the hub without lowering the quorum', () => {
+  it('keeps the quorum but excludes nodes that reported a failure to the hub', () => {
     const opened = decideAttempt(tierPlan({ failed: ['b'] }), campaign(), NOW)
     expect(opened).toMatchObject({ participants: ['a', 'c'], minimumUpdates: 2 })
     const shrunk = decideAttempt(tierPlan({ failed: ['b'] }), campaign({ current: current()! }), NOW + 5)

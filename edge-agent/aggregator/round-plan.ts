@@ -73,7 +73,7 @@ function findLocalRound(current: Round | undefined, wanted: number): Round | und
   return current.number > wanted || current.result ? 'over' : current
 }
 
-/** Lists nodes whose late update was counted in this round. Their running job goes toward the next round. */
+/** Lists nodes whose late update was counted in this round. The update they are training is for the next round. */
 function trackCountedNodes(
   { participants, askedBefore = [] }: AttemptRecord,
   { counted }: Pick<RoundBasis, 'counted'>,
@@ -117,7 +117,7 @@ function createAttempt(
   }
 }
 
-/** A placeholder, so that the zone's pods can evaluate a round that this controller did not collect. */
+/** Creates a placeholder attempt, so that the zone's pods can evaluate a round this controller did not run. */
 export function createEvalOnlyAttempt(
   { round, parameters }: MergedRound,
   nowMs: number,
@@ -150,13 +150,13 @@ export function toResultRecord(merged: MergedRound, mergedMs: number): ResultRec
   }
 }
 
-/** Deltas form a chain, so all are dropped if any lacks its blob. */
+/** Deltas form a chain, so one missing blob invalidates all of them. */
 function toDeltas(deltas: readonly ParameterDelta[]): Deltas {
   const complete = deltas.flatMap(({ baseDigest, blob }) => (blob ? [{ baseDigest, blob }] : []))
   return complete.length === deltas.length ? complete : []
 }
 
-/** How to close a round that the hub has moved past. Its updates are committed, as they may be accepted late. */
+/** Decides how to close a round that the hub has left. Its updates are committed: the hub may accept them late. */
 export function decideOvertakenEnd(
   round: Pick<Round, 'updates' | 'commit' | 'isCollecting'>,
 ): 'commit' | 'short' | undefined {

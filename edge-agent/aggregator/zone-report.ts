@@ -1,5 +1,5 @@
-// Reports to the hub: the round's progress at most once per second, and each evaluation, failure and permanently
-// rejected update once per stream. Reports are idempotent, so everything is resent on a new stream.
+// Sends reports to the hub. Progress is sent at most once per second. Each evaluation, failure and permanently rejected
+// update is sent once per stream. Reports are idempotent, so a new stream resends them all.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
@@ -35,13 +35,13 @@ function hasMissedQuorum(round: Round): boolean {
 function getQuorumProblem(round: Round | undefined): Problem | undefined {
   if (!round || !hasMissedQuorum(round)) return undefined
   const { participants, minimumUpdates } = round.attempt
-  // Every node of the zone has already submitted or failed directly at the hub.
+  // Every node of the zone has already sent its update or failure directly to the hub.
   if (participants.length === 0) return undefined
   const submitted = `${round.updates.size} of ${participants.length} nodes submitted an update`
   return { reason: 'QuorumNotReached', message: `${submitted}; the quorum of the zone is ${minimumUpdates}` }
 }
 
-/** Nodes from which no update is expected. Missing the deadline is not final if the hub accepts late updates. */
+/** Lists nodes from which no update is expected. If the hub accepts late updates, late nodes are still expected. */
 function listAbandonedNodes({ current, hubRules }: Pick<Campaign, 'current' | 'hubRules'>): string[] {
   if (!current || current.isCollecting() || current.result) return []
   const isShort = hasMissedQuorum(current)

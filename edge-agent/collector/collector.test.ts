@@ -20,7 +20,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-/** Runs a collector that receives one value `second` seconds after noon and then stops. */
+/** Runs a collector, sends it one value at `second` seconds after noon, and stops it. */
 async function collect(second: number, value: number): Promise<void> {
   const nowMs = NOON + second * 1000
   const collector = new Collector({
@@ -73,7 +73,7 @@ it.each([
   },
   { edit: { aggregate: 'Last' }, carried: 20, logged: [{ properties: [], steps: true }] },
 ])(
-  'warns about the sensor edit $edit and drops carried-forward values that it invalidates',
+  'warns about the sensor edit $edit and stops carrying the affected values forward',
   async ({ edit, carried, logged }) => {
     const lines: unknown[] = []
     const rows: unknown[] = []

@@ -1,5 +1,5 @@
-// Schedules the collector's writes: once a second, and in between when a source is waiting to acknowledge messages.
-// Requests that arrive during a write share the next write.
+// Schedules the collector's writes. Writes once a second, and also whenever a source is waiting to acknowledge
+// messages. Requests that arrive during a write share the next write.
 
 export interface CommitSchedulerOptions {
   /** The periodic write. */
@@ -10,7 +10,7 @@ export interface CommitSchedulerOptions {
 
 /** Upper bound on the age of unpersisted data when the process is killed. */
 const COMMIT_MS = 1_000
-/** Timeout for commit requests. Brokers pause until acknowledged, so a hung disk would starve actuators. */
+/** Timeout for commit requests. A broker pauses until it gets its acks, so a hung disk would starve actuators. */
 const STALLED_MS = 5_000
 
 export class CommitScheduler {

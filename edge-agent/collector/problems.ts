@@ -1,15 +1,15 @@
-// All problem reasons of sensors and actuators, shown in the Collecting condition and documented in crds/. Problem
-// messages leave the node, so they may name addresses, fields and manifest values but never device data.
+// Lists the problem reasons of sensors and actuators. The Collecting condition shows them, and crds/ documents them. A
+// problem message leaves the node: it may name addresses, fields and manifest values, but never device data.
 export const PROBLEMS = [
   // The broker or PLC does not respond, or rejects the collector.
   'SourceUnreachable',
   // The Secret's directory has no files.
   'SecretNotFound',
-  // Messages are not valid readings: no device, no number, too large.
+  // Messages are not valid readings: they name no device, contain no number, or are too large.
   'MessagesRefused',
   // A high share of the readings is late or invalid.
   'ReadingsDropped',
-  // The OPC UA server does not have a node, or returns only bad values for it.
+  // A configured node is missing from the OPC UA server, or has only bad values.
   'ValuesUnavailable',
   // An actuator's payload does not fit the type of its OPC UA node.
   'PayloadMismatch',

@@ -1,4 +1,5 @@
-// Tests the sensor settings in docs/guides/devices.md against traffic reconstructed from each system's docs and source code.
+// Tests the sensor settings in docs/guides/devices.md. The sample traffic is reconstructed from each system's docs and
+// source code.
 import { readFileSync } from 'node:fs'
 
 import { expect, it } from 'vitest'
@@ -27,7 +28,7 @@ function getDocumentedSettings(system: string) {
   return { topic, fields: { device, timestamp, properties: [{ name: 'temperature', field }] } }
 }
 
-/** Whether a broker would deliver the topic. */
+/** Whether the topic matches the MQTT filter. */
 function matches(filter: string, topic: string): boolean {
   const pattern = filter.replaceAll('.', '\\.').replaceAll('+', '[^/]*').replace('/#', '(/.*)?')
   return new RegExp(`^${pattern}$`).test(topic)
@@ -40,7 +41,7 @@ interface Traffic {
   readonly device: string
   /** Defaults to MEASURED. */
   readonly timeMs?: number
-  /** Extra sensor settings from the notes below the table. */
+  /** Extra sensor settings, taken from the notes below the table in docs/guides/devices.md. */
   readonly fields?: object
   /** Expected skip reasons other than unrelatedMessage. */
   readonly skipped?: string[]

@@ -1,5 +1,5 @@
-// Reports the collector's status to the hub every minute, and within seconds when a problem or fail-safe changes or a
-// sensor sees its first device. Collection continues while the hub is unreachable.
+// Sends the collector's status to the hub every minute. A changed problem or fail-safe, or a sensor's first device,
+// triggers a report within seconds. Collection continues while the hub is unreachable.
 import type { Logger } from 'pino'
 
 import { createHubClient } from '#federation/wire/channel.ts'
@@ -21,7 +21,7 @@ export interface ReporterOptions {
 }
 
 const REPORT_MS = 60_000
-/** How often to check for changes. It also rate-limits reports about flapping problems. */
+/** How often to check for changes. This interval also limits the report rate when a problem flaps. */
 const POLL_MS = 5_000
 
 /** Runs until the signal aborts, then rejects with its reason. */

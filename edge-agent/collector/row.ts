@@ -4,11 +4,11 @@ import type { Sensor } from './configuration.ts'
 export interface Row {
   readonly sensor: string
   readonly device: string
-  /** Unix milliseconds. For a step, its start. */
+  /** Unix milliseconds. If the row covers a step, this is the start of the step. */
   readonly timeMs: number
   /** In the order of the sensor's properties; null is a missing value. */
   readonly values: readonly (number | null)[]
-  /** Set if built from queued or retained messages without a timestamp. Such rows never drive an actuator. */
+  /** Set if the row comes from queued or retained messages with no timestamp. It then never drives an actuator. */
   readonly isQueued?: boolean
   /** Steps only: Unix time at which the newest reading arrived. Not stored with the row. */
   readonly heardMs?: number
@@ -24,7 +24,7 @@ export interface StepOrigin {
 
 export type RowListener = (row: Row, origin?: StepOrigin) => void
 
-/** When the row was complete. For OPC UA, the time of its last reading, since a hung server cuts a step short. */
+/** Returns the row's end time. OPC UA rows end at their last reading, as a hung server cuts a step short. */
 export function getRowEndMs({ timeMs, heardMs }: Row, { opcua, stepSeconds = 0 }: Sensor): number {
   return opcua && heardMs !== undefined ? heardMs : timeMs + stepSeconds * 1000
 }

@@ -1,4 +1,4 @@
-// Tests the collector as a separate process, as it runs in a pod.
+// Runs the collector in a separate process, the way a pod does.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'

@@ -28,7 +28,7 @@ export interface CollectOptions {
   readonly readingsFolder: string
   /** Contains one directory per mounted Secret. */
   readonly secretsFolder: string
-  /** Stores the OPC UA client key; created on demand. */
+  /** Directory for the OPC UA client key. It is created on demand. */
   readonly certificatesFolder: string
   readonly hub: HubEndpoint
   /** Address of the node's agent, such as http://192.0.2.7:8000 */
@@ -73,7 +73,7 @@ export async function runCollector(options: CollectOptions): Promise<never> {
     const confirm = (device: string) => {
       actuators.confirm(sensor.name, device)
     }
-    // Withholding acknowledgements while the disk is full would stop the messages that actuators need.
+    // If the disk is full, acknowledge anyway. Otherwise the broker would stop the messages that actuators need.
     const persist = async () => {
       if (!collector.isFailing(index)) await commits.request()
     }

@@ -38,7 +38,7 @@ beforeEach(async () => {
   source = startSource()
 })
 
-/** `baseMs` is the timeout for the edge controller, `hubMs` for the hub. */
+/** `baseMs` is the timeout for the edge controller. `hubMs` is the timeout for the hub. */
 function startSource(baseMs = 60_000, hubMs = 60_000): BlobSource {
   return new BlobSource({
     hub: hub.endpoint,
@@ -59,7 +59,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** Fetches the blob. Returns whether it is intact, and the request counts of controller and hub. */
+/** Fetches the blob. Returns whether it is intact, and how many requests the edge controller and the hub received. */
 async function fetchBlob(
   from: Parent | undefined = mirror,
 ): Promise<{ whole: boolean; asked: [number, number] }> {
@@ -136,7 +136,7 @@ describe('BlobSource', () => {
     expect(asked[1]).toBeGreaterThan(0)
   })
 
-  it("resumes the edge controller's partial download from the hub", async () => {
+  it('resumes from the hub a download that the edge controller left incomplete', async () => {
     controller.faults = [{ silentAfter: 60_000 }]
     const fetching = fetchBlob()
     await expect.poll(bytesOnDisk).toBe(60_000)

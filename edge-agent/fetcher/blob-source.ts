@@ -1,5 +1,5 @@
-// Downloads and verifies the blobs of published models, resuming partial downloads. Tries the mirror (an edge
-// controller) first, so that a model crosses a zone's uplink only once, and falls back to the hub after a timeout.
+// Downloads and verifies model blobs, and resumes partial downloads. Tries the mirror (an edge controller) first, so
+// that a model crosses a zone's uplink only once. After a timeout, falls back to the hub.
 import type { Logger } from 'pino'
 
 import { downloadBlob } from '#federation/wire/transfer/download.ts'
@@ -12,17 +12,17 @@ import { getErrorMessage } from '#lib/errors.ts'
 
 /** Few retries per download, because the whole sync is retried later. */
 const HUB_ATTEMPTS = 3
-/** Generous: the mirror may still be downloading over a slow uplink, and a fallback would cross it again. */
+/** Long timeouts: the mirror may be downloading over a slow uplink, which a fallback would use a second time. */
 export const MIRROR_TIMEOUTS: MirrorTimeouts = {
   baseMs: 60_000,
   bytesPerSecond: 16 * 1024,
   pauseMs: 120_000,
 }
-/** Stops a server that trickles bytes from stalling a transfer forever. The next sync resumes the download. */
+/** These timeouts end a transfer from a server that only trickles bytes. The next sync resumes the download. */
 const HUB_TIMEOUTS = { baseMs: 600_000, bytesPerSecond: MIN_BYTES_PER_SECOND }
-/** Maximum cached mirror connections. Edge controllers of several campaigns may have models for this node. */
+/** Limit on cached mirror connections. This node may get models from several campaigns' edge controllers. */
 const MAX_MIRRORS = 8
-/** Consecutive attempts without progress. Their backoff delays add up to less than `baseMs`. */
+/** Limit on consecutive attempts without progress. Their backoff delays add up to less than `baseMs`. */
 const MIRROR_ATTEMPTS = 6
 
 export interface MirrorTimeouts {

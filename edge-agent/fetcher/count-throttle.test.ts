@@ -20,7 +20,7 @@ const served = (version: number, total: number): ServedModel => ({
   },
 })
 
-it('refreshes counts once a minute or on a version change, and passes other fields through', () => {
+it('refreshes inference counts once a minute or on a version change, but never delays other fields', () => {
   let now = 0
   const counts = new CountThrottle(
     () => 0.5,
@@ -39,7 +39,7 @@ it('refreshes counts once a minute or on a version change, and passes other fiel
   expect(report(served(2, 2))).toEqual(details(1, 2, 2))
 })
 
-it('leaves a report from an older server, which has no details, unchanged', () => {
+it('does not change a report without details, as an older server sends it', () => {
   const { details: _, ...older } = served(1, 0)
   expect(new CountThrottle(() => 0).apply([older])).toEqual([older])
 })

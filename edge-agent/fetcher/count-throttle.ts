@@ -1,5 +1,5 @@
-// Throttles inference counts, which change with every request, so that they do not trigger a report each time. Counts
-// are refreshed once a minute, when the loaded version changes, and on every report during a rollout step.
+// Throttles updates to the inference counts, so that not every request triggers a report. The counts are refreshed once
+// a minute, when the loaded version changes, and on every report during a rollout step.
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
 
 import { modelKey } from '../server/store/verify.ts'
@@ -19,13 +19,13 @@ export class CountThrottle {
     this.#now = now
   }
 
-  /** Returns the models with their counts replaced by the last reported ones, unless a refresh is due. */
+  /** Returns the models. Unless a refresh is due, they carry the counts that were last reported. */
   apply(models: readonly ServedModel[], isMeasuring = false): ServedModel[] {
     const loaded = JSON.stringify(models.map((model) => [modelKey(model), model.version, model.digest]))
     if (isMeasuring || loaded !== this.#loaded || this.#now() >= this.#refreshAtMs) {
       this.#loaded = loaded
       this.#lastReported = models
-      // Jitter, so that agents that received a version together do not report in lockstep.
+      // Add jitter, so that agents do not report in lockstep after they receive a version at the same time.
       this.#refreshAtMs = this.#now() + INTERVAL_MS * (0.75 + this.#random() / 2)
     }
     return models.map(({ details, ...model }, index) => {

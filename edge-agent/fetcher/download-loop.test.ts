@@ -11,7 +11,7 @@ class FakeNode {
   readonly present = new Set<string>()
   readonly transfers = new Map<string, PromiseWithResolvers<string>>()
   readonly refused: string[] = []
-  /** If true, completed downloads are not visible to the install pass. */
+  /** If true, the installer does not see completed downloads. */
   losesDownloads = false
 
   install(wanted: readonly string[], signal = never): Promise<boolean> {

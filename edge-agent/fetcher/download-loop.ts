@@ -14,7 +14,7 @@ const POLL_INTERVAL_MS = 30_000
 type Missing = SyncResult['missing'][number]
 type Failures = DesiredState['failures']
 
-/** Calls `sync` after each download. True if every desired version is active or staged; rejects on abort. */
+/** Calls `sync` after each download. Returns whether all versions are active or staged. Rejects on abort. */
 export async function installWhileFetching(
   sync: (failures: Failures) => Promise<SyncResult>,
   download: InstallerContext['download'],
@@ -49,7 +49,7 @@ export async function installWhileFetching(
   }
 }
 
-/** Also returns after the poll interval, because a staged version's activation window may have opened. */
+/** Waits at most one poll interval, because a staged version's activation window may have opened. */
 async function waitForAnyTransfer(transfers: readonly Promise<void>[], signal: AbortSignal): Promise<void> {
   const cancelSleep = new AbortController()
   const pause = sleep(POLL_INTERVAL_MS, AbortSignal.any([signal, cancelSleep.signal])).catch(() => undefined)

@@ -23,10 +23,10 @@ import { advanceWindow } from '../server/install/activation-rules.ts'
 import { modelKey } from '../server/store/verify.ts'
 import type { VersionUploads } from './version-uploads.ts'
 
-/** Can be long, because the hub keeps the last report for as long as the stream is open. */
+/** This interval can be long, because the hub keeps the last report while the stream is open. */
 const REPORT_INTERVAL_MS = 120_000
 const POLL_INTERVAL_MS = 5_000
-/** Resync interval after a complete install: a restarted server may have fallen back to an older version. */
+/** Resync this often even after a complete install: a restarted server may be serving an older version. */
 const RESYNC_INTERVAL_MS = 30_000
 const RETRY_BACKOFF = { initialMs: 2_000, maximumMs: 300_000 }
 
@@ -53,7 +53,7 @@ export interface HubFollowerOptions {
 }
 
 interface SyncTarget {
-  /** The serialized desired state without activation windows, whose relative times differ in every message. */
+  /** The serialized desired state. It omits activation windows, because their times differ in every message. */
   readonly text: string
   desired: readonly InstallTarget[]
   /** Monotonic time at which the state was received. */
@@ -68,7 +68,7 @@ export class HubFollower {
   #send: (report: AgentReport) => void = () => {}
   /** The last report sent on this stream. Cleared periodically to force a resend. */
   #reported = ''
-  /** The loaded versions at the time this stream last sent the list of stored versions. */
+  /** The versions that were loaded when the stored versions were last listed on this stream. */
   #listedFor: string | undefined
   #pollsStarted = 0
   #lastCompletedPoll = 0
@@ -84,7 +84,7 @@ export class HubFollower {
     this.#counts = new CountThrottle(options.random)
   }
 
-  /** Rejects with the signal's reason, and never otherwise. */
+  /** Rejects only when the signal aborts, with the signal's reason. */
   async run(): Promise<never> {
     const { hub, log, random, signal, keepOpen = keepStreamOpen } = this.#options
     const pollTimer = setInterval(() => this.#report(), POLL_INTERVAL_MS)
@@ -144,8 +144,8 @@ export class HubFollower {
     const isMeasuring = this.#current?.desired.some(({ rules }) => rules?.candidate) ?? false
     const models = this.#counts.apply(served, isMeasuring)
     const report = JSON.stringify(models)
-    // If a new stream opened during this poll, its first report must list the stored versions. Leave that to its own
-    // poll.
+    // A new stream opened during this poll. Its first report must list the stored versions, so let the new stream's
+    // poll send that report.
     if (!envelopes && this.#options.uploads && loaded !== this.#listedFor) return
     if (report === this.#reported && !envelopes) return
     this.#reported = report
@@ -162,8 +162,8 @@ export class HubFollower {
   }
 
   /**
-   * A changed state aborts the running install. The same state, resent on reconnect, must not, or an install over a
-   * flaky link would never finish.
+   * Aborts the running install only if the desired state has changed. The hub resends the same state on every
+   * reconnect, and aborting each time would keep an install over a flaky link from ever finishing.
    */
   #setDesiredState(models: readonly DesiredModel[]): void {
     const { log, random, signal } = this.#options

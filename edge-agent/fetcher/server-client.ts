@@ -94,7 +94,7 @@ export class ServerClient implements ModelServer {
     })
   }
 
-  /** Report requests have a timeout. Sync requests do not, because they may load large models. */
+  /** Report requests have a timeout. Sync requests have none, because they may load large models. */
   async #request<Schema extends z.ZodType>(
     path: string,
     schema: Schema,

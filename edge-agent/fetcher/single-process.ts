@@ -17,7 +17,7 @@ export interface AgentOptions extends ServerOptions {
   readonly random: () => number
 }
 
-/** Rejects with the signal's reason, or if the port or the state directory is unusable. */
+/** Rejects when the signal aborts, or if the port or the state directory is unusable. */
 export async function runAgent(options: AgentOptions): Promise<never> {
   const source = createBlobSource(options, getDownloadDir(options.stateFolder))
   try {

@@ -1,4 +1,5 @@
-// Runs `serve` and `fetch` as separate processes that share a directory, start in any order and are killed at any time.
+// Runs `serve` and `fetch` as separate processes that share a directory. Either process may start first or be killed at
+// any time.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -48,7 +49,7 @@ const reported = () => distribution.reported?.version
 const servedVersion = async () => await probeServedVersion(port)
 
 describe('server and fetcher as separate processes', () => {
-  it("reports the server's loaded version, and AgentSilent while the server is down", async () => {
+  it("reports the server's loaded version, or AgentSilent while the server is down", async () => {
     distribution.rollOut({ version: 1 })
     await fetchModels()
     const first = serve()
@@ -65,7 +66,7 @@ describe('server and fetcher as separate processes', () => {
     expect(await servedVersion()).toBe(2)
   })
 
-  it('serves after a restart without the hub, the token or the fetcher', async () => {
+  it('serves after a restart, even if the hub, the token and the fetcher are missing', async () => {
     distribution.rollOut({ version: 1 })
     const fetching = await fetchModels()
     const first = serve()
@@ -143,7 +144,7 @@ describe('server and fetcher as separate processes', () => {
     expect(await servedVersion()).toBe(1)
   })
 
-  it('builds a version from the previous one when the hub offers a delta', async () => {
+  it('builds a new version from the previous version when the hub offers a delta', async () => {
     const [base, next] = [largeModel(1), largeModel(2)]
     distribution.rollOut({ version: 1, model: base })
     await fetchModels()
@@ -173,7 +174,8 @@ describe('server and fetcher as separate processes', () => {
     expect(distribution.reported).toMatchObject({ details: { counts } })
     const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()
     const silence = /^tributary_agent_hub_silence_seconds (.+)$/m.exec(metrics)?.[1]
-    // Only the fetcher knows that there was hub contact after the inference, so it must have told the server.
+    // Only the fetcher talks to the hub. A silence this short proves that the fetcher told the server about the latest
+    // contact.
     expect(Number(silence)).toBeLessThan((performance.now() - before) / 1000)
   })
 

@@ -1,5 +1,5 @@
-// Helps a hub that lost its data recover versions from this node: lists the stored signed manifests and uploads the
-// model file that the hub requests. The hub verifies both. Only published models leave the node.
+// Lets the hub recover lost versions from this node. Lists the stored signed manifests, and uploads the model file that
+// the hub requests. The hub verifies both. Only published models leave the node.
 import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
 import type { Writable } from 'node:stream'
@@ -30,7 +30,7 @@ export interface VersionUploadsOptions {
 export class VersionUploads {
   readonly #options: VersionUploadsOptions
   readonly #store: ModelStore
-  /** Serial number of the last upload request, which the hub repeats in every message until the upload ends. */
+  /** Serial number of the last upload request. The hub repeats a request until the upload ends. */
   #serial: number | undefined
 
   constructor(options: VersionUploadsOptions) {
@@ -48,7 +48,7 @@ export class VersionUploads {
     this.#serial = undefined
   }
 
-  /** Starts the upload in the background. If it fails, the hub asks this or another node again. */
+  /** Starts the upload in the background. If the upload fails, the hub asks again, possibly another node. */
   handle(request: UploadRequest | undefined): void {
     if (!request || request.serial === this.#serial) return
     this.#serial = request.serial

@@ -54,9 +54,9 @@ export interface ServerOptions {
 const MAX_BODY_BYTES = 16 * 1024 * 1024
 const RELOAD_INTERVAL_MS = 10_000
 const CANARY_INTERVAL_MS = 2_000
-/** Polled, because the kubelet updates a mounted Secret by swapping symlinks. */
+/** Secrets are polled, because the kubelet updates a mounted Secret by swapping symlinks. */
 const SECRETS_INTERVAL_MS = 2_000
-/** A failed restore may be transient, for example from low memory while all pods of a node start. */
+/** Retry failed restores. The cause may be temporary, such as low memory while a node's pods all start. */
 const RESTORE_INTERVAL_MS = 3_600_000
 /** A crash loses the drift counts since the last save. */
 const SAVE_DRIFT_INTERVAL_MS = 3_600_000

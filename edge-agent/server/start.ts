@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { startSyncServer } from './sync-server.ts'
 import { type ServerOptions, withServer } from './lifecycle.ts'
 
-/** Rejects with the signal's reason, or if the port or the state directory is unusable. */
+/** Rejects when the signal aborts, or if the port or the state directory is unusable. */
 export async function runServer(options: ServerOptions): Promise<never> {
   const { signal } = options
   return await withServer(options, async (context) => {

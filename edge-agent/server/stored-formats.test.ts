@@ -1,4 +1,4 @@
-// The server's state files may contain `formatVersion`, but are written without it.
+// The server accepts `formatVersion` when it reads its state files, but does not write that field.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -68,7 +68,7 @@ it.each<{ file: string; content: string; read: (store: ModelStore) => Promise<un
     read: (store) => new CrashLoopGuard({ store, circumstances: '' }).assertAllowed(manifest, ''),
   },
 ])(
-  'ignores $file with a warning if it is from a newer release or corrupt',
+  'warns about and ignores $file if the file is corrupt or comes from a newer release',
   async ({ file, content, read }) => {
     const warn = vi.fn()
     const store = new ModelStore(folder, { warn })

@@ -1,5 +1,5 @@
 // The server's API for the fetcher: HTTP on a Unix socket. The server verifies and loads the desired models itself, and
-// returns the missing blobs. Requests are stateless, so either process can restart at any time.
+// tells the fetcher which blobs are missing. Requests are stateless, so either process can restart at any time.
 import { rm } from 'node:fs/promises'
 
 import { createAdaptorServer } from '@hono/node-server'
@@ -64,7 +64,7 @@ function createSyncApp(context: ServerContext): Hono {
   return app
 }
 
-/** Installs from the blobs in the download directory and returns the ones that are missing. */
+/** Installs models from the blobs in the download directory. Returns which blobs are still missing. */
 export async function syncOnce(
   context: ServerContext,
   desired: DesiredState,

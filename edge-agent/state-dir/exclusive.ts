@@ -1,5 +1,5 @@
-// Gives a pod exclusive use of its state directory. If another pod still holds the lock (after a node reconnects or a
-// forced deletion), this one waits until a timeout, then exits with an error and is restarted.
+// Gives a pod exclusive use of its state directory. After a node reconnect or a forced deletion, an old pod may still
+// hold the lock. The new pod then waits. On timeout, it exits with an error and is restarted.
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 

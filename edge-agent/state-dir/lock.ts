@@ -1,5 +1,5 @@
-// An exclusive directory lock across a node's pods. It is a POSIX lock taken through SQLite, so the kernel releases it
-// when its owner exits, and locks never go stale.
+// Locks a directory against the other pods on the node. This is a POSIX lock, taken through SQLite. The kernel releases
+// it when its owner exits, so it never goes stale.
 import { utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'

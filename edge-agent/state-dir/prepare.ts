@@ -1,5 +1,5 @@
-// Hands a campaign's directory to the training user, because the kubelet creates it owned by root. Rejects an
-// unexpected owner or file type. Also removes unlocked directories of deleted or long-unused campaigns.
+// Makes the training user the owner of a campaign's directory, which the kubelet creates as root. Rejects an unexpected
+// owner or file type. Also removes the directories of deleted or long-unused campaigns, unless they are locked.
 import type { Stats } from 'node:fs'
 import { chmod, chown, lstat, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -56,7 +56,7 @@ export async function ensureOwnedDir(folder: string, owner: number): Promise<str
   return folder
 }
 
-/** Lists the per-zone directories of edge controllers. Empty in a controller's own init container. */
+/** Lists the edge controllers' zone directories. The list is empty in an edge controller's init container. */
 async function listZoneDirs(campaignsFolder: string): Promise<string[]> {
   const controllers = join(campaignsFolder, CONTROLLERS)
   const entries = await readdir(controllers, { withFileTypes: true }).catch(() => [])

@@ -81,21 +81,21 @@ describe('preparing a campaign directory', () => {
     expect(await readdir(path)).toEqual(['state'])
   })
 
-  it.runIf(USER === 0)('transfers a directory created by the kubelet to the training user', async () => {
+  it.runIf(USER === 0)('makes the training user the owner of a directory that the kubelet created', async () => {
     const path = await createDir(CAMPAIGN)
     await prepare({ owner: 12_345 })
     const { uid, gid, mode } = await stat(path)
     expect([uid, gid, mode & 0o777]).toEqual([12_345, 12_345, 0o700])
   })
 
-  it.runIf(USER === 0)('rejects a directory owned by another user and names it in the error', async () => {
+  it.runIf(USER === 0)('rejects a directory that another user owns, and names the directory in the error', async () => {
     await chown(await createDir(CAMPAIGN), 12_345, 12_345)
     await expect(prepare({ owner: 65_532 })).rejects.toThrow(
       `${join(campaignsFolder, CAMPAIGN)} belongs to user 12345; expected user 65532`,
     )
   })
 
-  it('leaves sibling directories untouched when preparing a directory without a campaign', async () => {
+  it('leaves sibling directories untouched if no campaign is given', async () => {
     const long = new Date(0)
     await utimes(await createDir('old'), long, long)
     expect(await ensureOwnedDir(join(campaignsFolder, 'city_gateway'), USER)).toMatch(/city_gateway$/)
@@ -133,7 +133,7 @@ describe("cleanup of other campaigns' directories", () => {
     expect((await readdir(campaignsFolder)).sort()).toEqual([CAMPAIGN, 'used'].sort())
   })
 
-  it("removes directories of deleted campaigns, including edge controllers'", async () => {
+  it("removes the directories of deleted campaigns, including their edge controllers' directories", async () => {
     const now = new Date()
     await mkdir(join(campaignsFolder, '.controllers', 'north'), { recursive: true })
     for (const name of ['deleted', 'unknown', '.controllers/north/deleted', '.controllers/north/unknown'])

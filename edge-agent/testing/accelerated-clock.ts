@@ -1,9 +1,9 @@
-// A test clock that runs in real time until accelerated, to shorten the 30 s failover timeout. If it always ran fast,
-// pods would also fail over from a hub or controller that is merely slow.
+// A test clock that runs in real time until a test speeds it up to shorten the 30 s failover timeout. If the clock
+// always ran fast, pods would also fail over from a hub or controller that is merely slow.
 export class AcceleratedClock {
   readonly #fastSpeed: number
   #speed = 1
-  /** This clock's time and the real time at the last speed change. */
+  /** The values of this clock and of the real clock when the speed last changed. */
   #from = { ownMs: 0, machineMs: 0 }
 
   /** @param speed speed factor after `accelerate()` */
@@ -11,7 +11,7 @@ export class AcceleratedClock {
     this.#fastSpeed = speed
   }
 
-  /** Call this once a parent has stopped responding. */
+  /** Call this once the hub or edge controller has stopped responding. */
   accelerate(): void {
     this.#setSpeed(this.#fastSpeed)
   }

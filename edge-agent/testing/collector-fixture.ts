@@ -39,7 +39,7 @@ export class CollectorFixture {
     ;[this.#hub, this.#reports] = hub
   }
 
-  /** `settings` are Mosquitto options. The default removes the queue limit, which silently drops messages. */
+  /** `settings` are Mosquitto options. By default the queue is unlimited, so that no message is dropped. */
   static async create(settings: readonly string[] = ['max_queued_messages 0']): Promise<CollectorFixture> {
     const folder = await mkdtemp(join(tmpdir(), 'collector-'))
     const broker = await Mosquitto.start({ settings })

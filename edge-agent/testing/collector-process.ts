@@ -31,7 +31,7 @@ export async function startCollector(
     ...[`--${name}-folder`, join(dir, name)],
   ])
   const environment = {
-    // Same value as the operator sets.
+    // The operator sets the same value.
     NODE_OPTIONS: '--max-semi-space-size=1',
     TRIBUTARY_PROFILE: PROFILE,
     TRIBUTARY_NODE_NAME: 'edge-a',

@@ -1,4 +1,4 @@
-// Restarts a collector while devices send readings with QoS 1, and compares the stored and the sent readings.
+// Restarts a collector while devices send QoS 1 readings, then compares what was stored with what was sent.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { readReadings } from './collector-process.ts'
@@ -69,7 +69,7 @@ export async function restartUnderTraffic(
 
 class Traffic {
   readonly #fixture: CollectorFixture
-  /** The number of sent readings per ID, and per device and step. */
+  /** How many readings were sent: `#ids` counts them by ID, and `#steps` by device and step. */
   readonly #ids = new Map<string, number>()
   readonly #steps = new Map<string, number>()
 
@@ -86,7 +86,7 @@ class Traffic {
     this.#publish(device, { time, id, one: 1 })
   }
 
-  /** Closes the open steps by sending zero readings in a later step. */
+  /** Closes the open steps: each device sends a reading with the value 0 in a later step. */
   closeSteps(): void {
     for (let device = 0; device < DEVICES; device++)
       this.#publish(`d${device}`, { time: Date.now() + STEP_MS, one: 0 })

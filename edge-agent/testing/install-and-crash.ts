@@ -1,5 +1,5 @@
-// Installs a model version and kills itself at the given file system operation. Run by the model store's tests:
-//   node install-and-crash.ts <root> <model file> <envelope file> <manifest JSON> <step>
+// The model store's tests run this script. It installs a model version and kills itself at file system operation number
+// <step>. Usage: node install-and-crash.ts <root> <model file> <envelope file> <manifest JSON> <step>
 import promises from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 

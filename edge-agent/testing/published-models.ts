@@ -26,7 +26,7 @@ export function scalingModel(factor: number): Uint8Array {
   })
 }
 
-/** Multiplies two square matrices of this size for each request. x has the shape [1, 1]. */
+/** A model that multiplies two `size` × `size` matrices for each request. Its input x has the shape [1, 1]. */
 export function slowModel(size: number): Uint8Array {
   return modelBytes({
     nodes: [node('Expand', ['x', 's'], 'a'), node('MatMul', ['a', 'a'], 'b'), node('ReduceMean', ['b'], 'y')],
@@ -61,7 +61,7 @@ export interface PublishOptions {
   readonly version?: number
   readonly model?: Uint8Array
   readonly key?: KeyObject
-  /** Overrides for the signed manifest, to make it differ from the published version. */
+  /** Fields to override in the signed manifest, so that the manifest does not match the published version. */
   readonly signed?: Partial<ModelVersionManifest>
 }
 

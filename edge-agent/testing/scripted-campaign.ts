@@ -1,5 +1,5 @@
-// A scripted campaign for training pod tests: a small compiled model served by a test hub, matching CSV rows, and a
-// stream on which the test sends the hub's assignments.
+// A scripted campaign for testing training pods. A test hub serves a small compiled model, and the test sends the hub's
+// assignments on a stream. This file also generates CSV rows that fit the model.
 import { readFileSync } from 'node:fs'
 
 import type { ServerDuplexStream, ServiceError } from '@grpc/grpc-js'
@@ -101,7 +101,7 @@ export class ScriptedCampaign {
     this.#stream?.write(assignment)
   }
 
-  /** Introduces another ScriptedCampaign to the pods as their edge controller. */
+  /** Tells the pods to use another ScriptedCampaign as their edge controller. */
   introduce(controller: ScriptedCampaign, epoch = 1): void {
     this.assign({ kind: { $case: 'parent', value: controller.hub.parent('north', epoch) } })
   }

@@ -62,7 +62,7 @@ export class ScriptedDistribution {
   }
 }
 
-/** Returns the model version served on this port, as shown by a prediction, or undefined if the request fails. */
+/** Infers from a prediction which model version is served on this port. Returns undefined if the request fails. */
 export async function probeServedVersion(port: number): Promise<number | undefined> {
   const inputs = [{ name: 'x', shape: [1, 3], datatype: 'FP32', data: [1, 1, 1] }]
   const url = `http://127.0.0.1:${port}/v2/models/traffic/infer`

@@ -61,7 +61,7 @@ async function killPods(): Promise<void> {
   stop = new AbortController()
 }
 
-/** Resets the node to one that has never participated. */
+/** Resets the node, as if it had never taken part in a round. */
 async function resetNode(): Promise<void> {
   await killPods()
   await rm(join(folder, 'work'), { recursive: true, force: true })
@@ -76,7 +76,7 @@ async function waitForAccepted(round: number): Promise<Buffer> {
   return upload(round)!.received
 }
 
-/** Returns the node's evaluation of the initial parameters combined with its local parameters. */
+/** Returns the node's evaluation of a model that combines the initial parameters with the node's local parameters. */
 async function evaluate(): Promise<unknown> {
   campaign.messages.length = 0
   campaign.assignEvaluation()
@@ -91,7 +91,7 @@ async function waitForResponse(status: number): Promise<void> {
 }
 
 describe('local parameters and update acceptance', () => {
-  it('evaluates with the new local parameters even if killed before the acceptance response', async () => {
+  it('evaluates with the new local parameters even if the pod was killed before it learned that its update was accepted', async () => {
     startPod()
     const withGlobal = await evaluate()
     campaign.assignTraining()
@@ -100,7 +100,8 @@ describe('local parameters and update acceptance', () => {
     expect(withLocal).not.toEqual(withGlobal)
 
     await resetNode()
-    // Let the graphs, parameters and update through, cut the response to the update, then fail all requests.
+    // The requests for the graphs and parameters succeed. The update arrives, but its response is cut off. All later
+    // requests fail.
     campaign.hub.faults = [
       ...new Array<object>(4).fill({}),
       { cutBeforeAnswer: true },

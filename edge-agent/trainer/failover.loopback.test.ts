@@ -1,5 +1,6 @@
-// Tests a training pod's failover between the hub and edge controllers over real TLS. Training must continue, and an
-// update that one parent accepted must reach the next byte for byte. The pod's clock is accelerated in outages.
+// Tests a training pod's failover between the hub and edge controllers, over real TLS. Training must continue. If one
+// parent has accepted an update, the next parent must receive the same bytes. The tests speed up the pod's clock during
+// outages.
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -98,7 +99,7 @@ const waitForHello = async (at: ScriptedCampaign, streams = 1) =>
   await expect.poll(() => at.received('hello').length).toBe(streams)
 
 describe('a training pod with an edge controller', () => {
-  it('trains, uploads and evaluates only through the controller once it is introduced', async () => {
+  it('trains, uploads and evaluates only through the controller once the hub has introduced that controller', async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
@@ -161,7 +162,7 @@ describe('a training pod with an edge controller', () => {
     expect(first?.method).toBe('HEAD')
   })
 
-  it("uploads nothing if the hub has already counted the lost controller's update", async () => {
+  it('uploads nothing if the hub has already counted the update that the lost controller accepted', async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
@@ -206,7 +207,7 @@ describe('a training pod with an edge controller', () => {
     expect(controller.streams).toBe(1)
   })
 
-  it('reconnects to the controller after a restart while the hub is unreachable', async () => {
+  it('reconnects to the controller after a pod restart, even if the hub is unreachable', async () => {
     hub.introduce(controller)
     startPod()
     await waitForHello(controller)
@@ -220,7 +221,7 @@ describe('a training pod with an edge controller', () => {
 })
 
 describe('an update accepted by an edge controller', () => {
-  /** Runs two rounds at the controller while the hub has not yet finalized the first. */
+  /** Runs two rounds through the controller. The hub does not finalize the first round in the meantime. */
   async function twoRounds(): Promise<[Buffer, Buffer]> {
     hub.introduce(controller)
     controller.assignTraining()
@@ -244,7 +245,7 @@ describe('an update accepted by an edge controller', () => {
     expect(hub.received('progress')).toEqual([])
   })
 
-  it('is listed in the hello with the controller that accepted it, even after a pod restart', async () => {
+  it('is listed in the hello message along with that controller, even after a pod restart', async () => {
     await twoRounds()
     await killPods()
     startPod()
@@ -253,7 +254,7 @@ describe('an update accepted by an edge controller', () => {
     await expect.poll(() => hub.received('hello').at(-1)).toMatchObject({ round: 2, kept: { updates } })
   })
 
-  it('is resent to the hub on request while the node trains at the next controller', async () => {
+  it('is resent to the hub on request, even if the node has moved to the next controller', async () => {
     const [first, second] = await twoRounds()
     const next = await startController()
     next.assignTraining({ round: 3 })
@@ -274,7 +275,7 @@ describe('an update accepted by an edge controller', () => {
     await expect.poll(unsettled).toEqual([])
   })
 
-  it("advances the node's state only once, even if another parent accepts it again", async () => {
+  it("advances the node's state only once, even if a second parent also accepts the update", async () => {
     hub.hub.close()
     controller.hub.close()
     await startParents({ type: 'FedDyn', alpha: 0.5 })

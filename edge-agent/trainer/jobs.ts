@@ -1,4 +1,4 @@
-// Messages between the main thread and the training thread. Files, verified on download, are passed by path.
+// Messages between the main thread and the training thread. They refer to already verified files by path.
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
@@ -17,12 +17,12 @@ export interface GraphFiles extends StepFiles {
   readonly evaluation: string
   /** The frozen base weights, when adapters are used. */
   readonly base?: string | undefined
-  /** The graphs of the node's personal model, with Ditto. */
+  /** The graphs of the node's personal model. Set only for Ditto. */
   readonly personal?: StepFiles | undefined
 }
 
 export interface DataJob {
-  /** The simulated node whose samples to use, if one thread trains for several. */
+  /** If one thread trains for several simulated nodes, this selects the node whose samples are used. */
   readonly device?: string
   readonly holdoutFraction: number
   readonly holdoutSplit: HoldoutSplit
@@ -32,7 +32,7 @@ export interface DataJob {
 
 export interface GraphJob extends DataJob {
   readonly graphs: GraphFiles
-  /** If set, the reason that the GPU must not be used again. */
+  /** If set, the GPU must not be used again. The value is the reason. */
   readonly gpuFailure?: string | undefined
   /** Path of a flat little-endian float32 vector. */
   readonly parameters: string
@@ -52,7 +52,7 @@ export interface TrainJob extends GraphJob {
   readonly serverControl: string | undefined
   readonly measureInitialLoss: boolean
   readonly encoding: EncodingSettings
-  /** Directory for the state vectors, which are committed once the update is accepted. */
+  /** Directory for the state vectors. They are committed once the update is accepted. */
   readonly stateFolder: string
   /** Directory for the update file. */
   readonly outputFolder: string
@@ -61,7 +61,7 @@ export interface TrainJob extends GraphJob {
 
 export interface EvaluateJob extends GraphJob {
   readonly kind: 'evaluate'
-  /** Learning rate for the CPU/GPU benchmark steps, which run if this is the pod's first job. */
+  /** Learning rate for the benchmark that compares CPU and GPU. The benchmark runs in the pod's first job. */
   readonly learningRate?: number
 }
 
@@ -79,7 +79,7 @@ export interface TrainJobResult {
   readonly samples: number
   /** Optimizer steps. */
   readonly steps: number
-  /** Mean over the samples of the last epoch. */
+  /** Mean loss over the samples of the last epoch. */
   readonly loss: number
   /** Loss of the initial parameters on the training samples, if requested. */
   readonly initialLoss?: number
@@ -102,7 +102,7 @@ export interface EvaluateJobResult {
 export interface TrainerProgress {
   readonly steps: number
   readonly totalSteps: number
-  /** Mean over the samples seen so far. */
+  /** Mean loss over the samples seen so far. */
   readonly loss: number
 }
 

@@ -1,5 +1,5 @@
-// Checks that data leaves the node only through updates. However malformed the file is, no cell, column name or path
-// appears in messages to the hub, request headers or the pod's log.
+// Checks that data leaves the node only through updates. Even with a malformed data file, no cell, column name or path
+// may appear in messages to the hub, in request headers or in the pod's log.
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import { LOCAL, ScriptedCampaign, rowsAsCsv } from '../testing/scripted-campaign
 import { ENTRY } from '../testing/edge-process.ts'
 import { runTraining } from './trainer.ts'
 
-/** Appears in every cell. It is exactly representable as float32. */
+/** This marker appears in every cell. It is exactly representable as float32. */
 const MARKER = '7319046'
 
 const cell = fc.constantFrom(

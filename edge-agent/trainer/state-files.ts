@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 const Epoch = z.int().min(0)
 
-/** The last edge controller (used while the hub is down) and each zone's highest epoch, to fence old ones. */
+/** The last edge controller, for hub outages, and each zone's highest epoch, for rejecting old controllers. */
 export const ParentRecord = z.strictObject({
   parent: z
     .strictObject({ tier: z.string(), epoch: Epoch, address: z.string(), certificate: z.string() })
@@ -12,7 +12,7 @@ export const ParentRecord = z.strictObject({
 })
 export type ParentRecord = z.infer<typeof ParentRecord>
 
-/** The edge controller that accepted each round's update. The hub asks again only if that controller is lost. */
+/** The edge controller that accepted each round's update. If it is lost, the hub requests the update again. */
 export const AcceptancesRecord = z.array(
   z.tuple([z.int().min(0), z.strictObject({ tier: z.string(), epoch: Epoch })]),
 )

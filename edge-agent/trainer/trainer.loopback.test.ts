@@ -124,7 +124,7 @@ describe('a training pod', () => {
     })
   })
 
-  it('trains on the same samples after being killed mid-round, even if new rows have arrived', async () => {
+  it('trains on the same samples after a mid-round kill, even if new rows have arrived', async () => {
     const dataset = JSON.stringify({
       ...(JSON.parse(datasetJson('rows.csv')) as object),
       reread: 'EachRound',
@@ -143,7 +143,7 @@ describe('a training pod', () => {
     expect(upload()?.headers['update-samples']).toBe('30')
   })
 
-  it('reports that a sensor has no readings yet, and trains once it has some', async () => {
+  it('reports that a sensor has no readings yet, and trains once readings arrive', async () => {
     const dataset = JSON.stringify({
       ...(JSON.parse(datasetJson('presses.sqlite')) as object),
       ...{ sqlite: { table: 'readings' }, time: { column: 'time', format: 'Milliseconds' } },
@@ -304,7 +304,7 @@ describe('a training pod', () => {
     await second
   })
 
-  it('reports and uploads a finished update after a restart without retraining', async () => {
+  it('does not retrain after a restart, but reports and uploads the finished update', async () => {
     campaign.assignTraining()
     campaign.hub.faults = Array.from({ length: 10_000 }, () => ({})).map((fault, index) =>
       index < 4 ? fault : { status: 503 },

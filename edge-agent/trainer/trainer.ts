@@ -103,7 +103,7 @@ export async function runTraining(options: TrainOptions): Promise<string> {
     shutdown.abort(new Error('the campaign is over'))
     participant.stop('the process is stopping')
     await trainer.close()
-    // Wait for pending writes, which would otherwise corrupt the state of the next pod in this directory.
+    // Wait for pending writes. Otherwise they could corrupt the state of the next pod that uses this directory.
     await Promise.all([participant.idle(), resender.idle()])
     await Promise.all([memories.parent.flush(), memories.acceptances.flush()])
   }

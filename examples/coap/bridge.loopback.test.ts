@@ -9,7 +9,7 @@ import { Mosquitto } from '#e2e/broker/mosquitto.ts'
 
 import { runBridge } from './bridge.ts'
 
-it('publishes a CoAP resource to MQTT and writes MQTT commands back to it', async () => {
+it('publishes a CoAP resource to MQTT and writes MQTT commands to that resource', async () => {
   const broker = await Mosquitto.start()
   let value = '7.5'
   const device = createServer((request, response) => {

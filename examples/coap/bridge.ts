@@ -1,5 +1,5 @@
-// Bridges CoAP devices and an MQTT broker. Polls each resource and publishes its value to coap/<name>, and PUTs
-// messages from coap/<name>/set to the resource. A device that does not respond is polled again.
+// Bridges CoAP devices and an MQTT broker. Polls each resource and publishes its value to coap/<name>. Writes each
+// message on coap/<name>/set to the resource with a PUT. Keeps polling a device that does not respond.
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 

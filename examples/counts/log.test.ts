@@ -19,7 +19,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true })
 })
 
-it('yields the same samples and labels from the raw log as the traffic example', async () => {
+it("turns the raw log into the same samples and labels as the traffic example's", async () => {
   const [counts, traffic] = [await openExample('counts'), await openExample('traffic')]
   const log = prepare({ nodes: NODES, outDir: join(folder, 'counts'), seed: 1 })
   const prepared = prepareTraffic({ nodes: NODES, outDir: join(folder, 'traffic'), seed: 1 })
@@ -30,7 +30,7 @@ it('yields the same samples and labels from the raw log as the traffic example',
   expect(own.count).toBe(other.count)
   const differ = [...own.y].filter((label, sample) => label !== other.y[sample])
   expect(differ).toEqual([])
-  // The second series is the density: vehicles per kilometer in the log, scaled in the prepared files.
+  // The second series is the density. The log gives it in vehicles per kilometer, whereas the prepared files scale it.
   const density = (samples: typeof own) => [...samples.x.subarray(10, 20)]
   expect(density(own).map((value) => Math.round((1000 * value) / 60) / 1000)).toEqual(
     density(other).map((value) => Math.round(1000 * value) / 1000),

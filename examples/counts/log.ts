@@ -81,7 +81,7 @@ function readStations(): Map<string, Station> {
   )
 }
 
-/** Records a minute and returns the recent mean vehicle speed as a fraction of the limit; 1 on an empty road. */
+/** Records a minute. Returns the recent mean speed as a fraction of the limit, or 1 if the road was empty. */
 function updateServiceLevel({ minutes, limit }: Station, speed: number, density: number): number {
   minutes.push({ density, speed: Math.min(speed / limit, 1) })
   if (minutes.length > MEAN_MINUTES) minutes.shift()

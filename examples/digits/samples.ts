@@ -1,6 +1,6 @@
 /*
- * Holds out 1,000 of 5,000 handwritten digits and splits the rest across nodes with label skew: each digit's shares are
- * drawn from Dirichlet(0.5), so some nodes have almost no samples of some digits.
+ * Holds out 1,000 of 5,000 handwritten digits and splits the rest unevenly across nodes. For each digit, the nodes'
+ * shares are drawn from Dirichlet(0.5), so some nodes have almost no samples of some digits.
  */
 import { join } from 'node:path'
 

@@ -20,7 +20,7 @@ interface Road {
 }
 
 export interface Segment extends Road {
-  /** Indices of the adjacent segments in the same district, or this segment's own index if there are none. */
+  /** Indices of the adjacent segments in the same district. A segment without any lists its own index. */
   upstream: readonly number[]
   downstream: readonly number[]
 }

@@ -2,11 +2,11 @@
 export const LEVELS = ['free', 'slow', 'jammed'] as const
 export const HISTORY_MINUTES = 10
 
-/** Speed thresholds, as fractions of the limit, between Highway Capacity Manual levels of service A-B, C-D and E-F. */
+/** Speeds, as fractions of the limit, that separate the Highway Capacity Manual's levels A-B, C-D and E-F. */
 const FREE_FROM = 0.67
 const JAMMED_BELOW = 0.4
 
-/** Density-weighted mean of per-minute speeds (fractions of the limit). Returns 1, free flow, for an empty road. */
+/** Averages the per-minute speeds (fractions of the limit), weighted by density. An empty road gives 1. */
 export function computeServiceLevel(speed: ArrayLike<number>, density: ArrayLike<number>): number {
   let [vehicles, weighted] = [0, 0]
   for (let minute = 0; minute < speed.length; minute++) {

@@ -1,4 +1,4 @@
-/* The persistence baseline: predicts that congestion in ten minutes equals that of the last five minutes. */
+/* The persistence baseline: predicts that the congestion of the last five minutes is unchanged in ten minutes. */
 import type { Samples } from '#training/index.ts'
 
 import { HISTORY_MINUTES, classifyCongestion } from './level.ts'

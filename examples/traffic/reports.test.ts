@@ -1,4 +1,7 @@
-/* Checks that roadside messages, stored by the collector and read back, yield the example's prepared samples. */
+/*
+ * Stores roadside messages with the collector, reads them back, and checks that they yield the example's prepared
+ * samples.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -24,7 +27,7 @@ import { readDay, readSegments } from './history.ts'
 import { generateReports } from './reports.ts'
 import { generateSamples } from './samples.ts'
 
-/** One day and district keep the test fast; the others have the same structure. */
+/** Use one day and one district to keep the test fast. All days and districts have the same structure. */
 const [DAY, DISTRICT] = [1, 'northwest']
 const BEGIN = Date.UTC(2026, 2, 1, 7)
 const HOUR_MS = 3_600_000

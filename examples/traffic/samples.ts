@@ -97,7 +97,7 @@ function buildFeatures(measurements: Measurements, place: Place, now: number): s
   )
 }
 
-/** Returns one function per series that gives its value at a minute. */
+/** Returns one function per series. Each function maps a minute to the value of its series. */
 export function getSeries(measurements: Measurements, place: Place): ((minute: number) => number)[] {
   const { segments, segment, index } = place
   const at = (series: Float64Array, minute: number, where: number): number =>

@@ -100,7 +100,7 @@ describe('UpdateCheck on a resumed upload', () => {
 })
 
 describe('Float32Scan', () => {
-  it('reports the first non-finite value, or the same norm, for any bit pattern and chunking', () => {
+  it('reports the first non-finite value, or else the norm, regardless of the bit patterns and chunk boundaries', () => {
     const special = fc.constantFrom(0x7f800000, 0xff800000, 0x7fc00000)
     const patterns = fc.array(fc.oneof({ weight: 6, arbitrary: fc.nat(0xffffffff) }, special), {
       maxLength: 12,

@@ -1,4 +1,4 @@
-// Validates an update's size, digest and values (all finite) in one streaming pass, in constant memory.
+// Checks an update's size and digest, and that all values are finite. Streams the data in constant memory.
 import { createHash } from 'node:crypto'
 import { GRAM_LANES, sumLanes, type Kernels } from '#kernels/kernels.ts'
 
@@ -98,7 +98,7 @@ export class Float32Scan implements ValueScan {
   /** @param bytes complete values only */
   #scanValues(bytes: Uint8Array): void {
     this.#kernels.addSquares(this.#lanes, bytes, this.#values)
-    // Sums of squares of finite float32 values cannot overflow float64, so checking the sum covers every value.
+    // Squares of finite float32 values cannot overflow a float64 sum, so a finite sum means finite values.
     if (this.#firstNotFinite === undefined && !Number.isFinite(this.squaredNorm)) {
       this.#firstNotFinite = this.#values + findFirstNonFinite(bytes)
     }

@@ -1,4 +1,4 @@
-// Combines one slice of the updates in float64. Weighted sums add in update order and skip zero weights.
+// Combines one slice of the updates in float64. Weighted sums follow the update order and skip zero weights.
 import type { Kernels } from '#kernels/kernels.ts'
 import type { RowReader } from './row-reader.ts'
 import { UPDATES_PER_PASS, type Slice } from './slices.ts'
@@ -7,7 +7,7 @@ import type { Combination } from './strategy.ts'
 type WeightedSum = Extract<Combination, { how: 'WeightedSum' }>
 type Sorted = Exclude<Combination, WeightedSum>
 
-/** The nonzero terms of a weighted sum, as a single list and batched into passes. */
+/** The nonzero terms of a weighted sum, in two forms: as one list, and split into one batch per pass. */
 interface Terms {
   readonly members: readonly number[]
   readonly weights: Float64Array

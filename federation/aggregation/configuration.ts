@@ -1,4 +1,4 @@
-// The strategy table, from which plan and manifest schemas, validation and `kubectl explain` text are derived.
+// The table of strategies. The plan and manifest schemas, validation and `kubectl explain` all derive from it.
 import { z } from 'zod'
 import { choiceSchema, type Row, type TypeIn } from '#training/choice.ts'
 import type { Objective } from '#training/configuration.ts'
@@ -28,9 +28,9 @@ export interface CountBound {
 
 export interface StrategyRow<Parameters extends z.core.$ZodShape> extends Row<Parameters> {
   readonly merge: (parameters: z.output<z.ZodObject<Parameters>>) => MergingRule
-  /** Lower bounds on the number of updates, all of which must hold. Defaults to 1. */
+  /** Lower bounds on the number of updates. All bounds must be met. The default minimum is 1. */
   readonly minUpdates?: readonly CountBound[]
-  /** True if the strategy compares updates pairwise, which caps their number. */
+  /** True if the strategy compares updates pairwise. The number of updates is then limited. */
   readonly comparesUpdates?: true
   /** True if an edge controller may replace its nodes' updates with Σ samples · update and Σ samples. */
   readonly allowsTiers?: true
@@ -69,7 +69,7 @@ const serverOptimizer = {
 const forNonIid = { meaning: 'for heterogeneous (non-IID) data' } as const
 const byzantineRobust = { meaning: 'robust to malicious or faulty participants' } as const
 
-/** Minimum counts: Yin 2018 (trimmed mean), Blanchard 2017 (Krum), El Mhamdi 2018 (Bulyan), Allouah 2023. */
+/** Sources of `minUpdates`: Yin 2018, Blanchard 2017 (Krum), El Mhamdi 2018 (Bulyan) and Allouah 2023. */
 export const STRATEGIES = {
   FedAvg: row({
     meaning: 'mean of the updates weighted by training samples (McMahan et al. 2017)',

@@ -1,5 +1,5 @@
-// Contract tests for every strategy: results are bit-identical for any arrival order and slice length, no update counts
-// twice, memory is bounded, and server state carries over between rounds.
+// Contract tests that every strategy must pass. Results are bit-identical for any arrival order and slice length. No
+// update is counted twice. Memory is bounded. Server state carries over between rounds.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { StrategyConfigurationInput } from './configuration.ts'
@@ -16,7 +16,7 @@ import { mergeInMemory, type MergeResult, type TestUpdate } from './testing/merg
 export interface ContractCase {
   readonly configuration: StrategyConfigurationInput
   readonly minUpdates: number
-  /** Expected parameter value after rounds 1 and 2, starting from 0, when every update value is 1. */
+  /** The expected parameter value after rounds 1 and 2. Parameters start at 0, and every update value is 1. */
   readonly rounds: readonly [number, number]
   /** Server state after these two rounds. */
   readonly state?: readonly number[]
@@ -30,9 +30,9 @@ const yogi1 = (0.01 * 0.1) / (Math.sqrt(0.01) + 1e-3)
 const yogi2 = yogi1 + (0.01 * 0.19) / (Math.sqrt(0.02) + 1e-3)
 const adagrad1 = 0.1 / (1 + 1e-3)
 const adagrad2 = adagrad1 + 0.1 / (Math.SQRT2 + 1e-3)
-/** With learning rate 0.1, initial loss 1 and 3 values of 1: L·Δ/(q·L²·‖Δ‖² + L) = 10/(0.5·100·3 + 10). */
+/** Learning rate 0.1, initial loss 1, update (1, 1, 1): L·Δ/(q·L²·‖Δ‖² + L) = 10/(0.5·100·3 + 10). */
 const fair = 10 / (0.5 * 300 + 10)
-/** The norm of 3 values of 1 is √3. */
+/** The norm of (1, 1, 1) is √3. */
 const clipped = 1 / Math.sqrt(3)
 
 export const contractCases: readonly ContractCase[] = [
@@ -133,7 +133,7 @@ function testSet(strategy: Strategy, { minUpdates }: ContractCase): void {
     expect(strategy.precondition(minUpdates)).toBeUndefined()
   })
 
-  it('gives a different result on per-zone means unless the strategy supports zones', async () => {
+  it('gives a different result when it merges per-zone means, unless the strategy supports zones', async () => {
     if (strategy.allowsTiers || strategy.precondition(2) !== undefined) return
     const updates = variedUpdates(strategy, minUpdates + 4, 20)
     const means = [updates.slice(0, 2), updates.slice(2)].map((group, k): TestUpdate => {
@@ -158,7 +158,7 @@ function expectClose(got: Float32Array, want: readonly number[], tolerance = 1e-
 }
 
 function testValues(strategy: Strategy, { minUpdates, rounds, state }: ContractCase): void {
-  it('matches its formula over two rounds, carrying server state over', async () => {
+  it('matches its formula over two rounds that share server state', async () => {
     const count = Math.max(3, minUpdates)
     const updates = equalUpdates(strategy, count, [1, 1, 1])
     const context = { round: 1, participants: 2 * count, learningRate: 0.1 }

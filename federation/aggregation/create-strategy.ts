@@ -16,7 +16,7 @@ export function createStrategy(configuration: StrategyConfiguration): Strategy {
   }
 }
 
-/** The strategy's term in the training step. The operator adds it to the plan and the hub verifies it. */
+/** Returns the strategy's local training objective. The operator adds it to the plan, and the hub verifies it. */
 export function getLocalObjective(configuration: StrategyConfiguration): Objective {
   return getRow(configuration).objective?.(configuration as never) ?? { type: 'Plain' }
 }

@@ -1,5 +1,5 @@
-// Compares results, to 1e-6, with Flower, ByzFL and an independent implementation of the papers. The scripts in
-// testdata/ generated the golden files.
+// Compares results with Flower, ByzFL and an independent implementation of the papers. The tolerance is 1e-6. The
+// scripts in testdata/ generated the golden files.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { readStrategyConfiguration, type StrategyConfigurationInput } from './configuration.ts'
@@ -28,7 +28,10 @@ interface RoundsFile {
 interface RobustFile {
   readonly aggregators: readonly string[]
   readonly maximumNorm: number
-  /** Seed, updates, length, byzantine, results in the order of `aggregators`. */
+  /**
+   * Each case lists the seed, the number of updates, their length, the number of Byzantine updates, and one result for
+   * each entry of `aggregators`.
+   */
   readonly cases: readonly (readonly [number, number, number, number, number[][]])[]
 }
 
@@ -36,7 +39,7 @@ function readGolden(name: string): unknown {
   return JSON.parse(readFileSync(new URL(`testdata/${name}`, import.meta.url), 'utf8'))
 }
 
-/** The largest error: absolute for values up to 1, relative above. */
+/** Returns the largest error. The error is absolute for values up to 1, and relative for larger values. */
 function distance(got: Float32Array, want: readonly number[]): number {
   expect(got).toHaveLength(want.length)
   return Math.max(...want.map((value, i) => Math.abs(got[i]! - value) / Math.max(1, Math.abs(value))))

@@ -94,7 +94,7 @@ describe.each(strategies)(
   },
 )
 
-it('lets the kernels read files directly and does not copy in-memory updates', async () => {
+it('lets the kernels read files and in-memory updates directly, without a copy', async () => {
   const calls = { accumulateFiles: 0, readFiles: 0, copies: 0 }
   const counting: Kernels = {
     ...compiled,

@@ -59,7 +59,7 @@ it('scales down a discounted update or partial sum without reweighting the other
 })
 
 describe('mergeUpdates', () => {
-  it('adds the mean of the updates, weighted by samples, to the base', async () => {
+  it('adds the sample-weighted mean of the updates to the base', async () => {
     const base = await writeUpdate('base', 0, [10, 20, 30])
     const updates = [await writeUpdate('a', 1, [1, -2, 0]), await writeUpdate('b', 3, [5, 2, 0])]
     expect(await merge(updates, 3, { base: base.open })).toEqual(Float32Array.of(14, 21, 30))
@@ -103,7 +103,7 @@ describe('mergeUpdates', () => {
     expect(await merge(updates, 3)).toEqual(Float32Array.from(want))
   })
 
-  it('counts each of 500 updates exactly once with bounded open files and memory', async () => {
+  it('counts each of 500 updates exactly once, while open files and memory stay bounded', async () => {
     // Participant i contributes 1 at coordinate i. Any result other than 1/n means a lost or duplicated update.
     const participants = 500
     const count = 2 ** 16
@@ -157,7 +157,7 @@ describe('mergeUpdates', () => {
     await reader.close()
   })
 
-  it('does not apply the server optimizer to running state', async () => {
+  it('does not apply the server optimizer to running state, such as BatchNormalization statistics', async () => {
     const strategy = createStrategy({ type: 'FedAvgM', serverLearningRate: 10, serverMomentum: 0.5 })
     const { parameters, state } = await mergeInMemory({
       strategy,
@@ -213,7 +213,7 @@ describe('mergeUpdates', () => {
     )
   })
 
-  it('rejects updates with zero samples in total', async () => {
+  it('rejects updates whose sample counts add up to zero', async () => {
     const updates = [{ participant: 'a', values: [1], samples: 0 }]
     await expect(mergeInMemory({ strategy: fedAvg, updates })).rejects.toThrow(
       'the updates have 0 samples in total; a weighted mean needs at least 1',

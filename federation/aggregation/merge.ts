@@ -18,10 +18,10 @@ import type {
   UpdateDescription,
 } from './strategy.ts'
 
-/** Trained minus starting parameters: trainable values, running state, then the strategy's extra sections. */
+/** The change in the parameters. Layout: trainable values, running state, then the strategy's extra sections. */
 export interface AcceptedUpdate extends UpdateDescription {
   readonly open: OpenReader
-  /** True for a zone's Σ samples · update; `samples` is then the zone's total. Requires `allowsTiers`. */
+  /** True if the values are a zone's Σ samples · update and `samples` is its total. Requires `allowsTiers`. */
   readonly summed?: boolean
 }
 
@@ -184,7 +184,7 @@ class Merge {
     for (let i = 0; i < into.length; i++) into[i] = (into[i] as number) / divisor
   }
 
-  /** New parameters = base + mean. For running state, and for trainable values without a custom step. */
+  /** Computes base + mean. Used for running state, and for trainable values if the strategy has no custom step. */
   async #addMean(combination: Combination, slice: Slice, buffers: SliceBuffers): Promise<void> {
     const { kernels = referenceKernels, write } = this.#options
     const { base, aggregate, out } = buffers.view(slice.length)

@@ -1,5 +1,5 @@
-// Checks on random trees that merging through zones equals a flat merge, including running state and nodes outside any
-// zone. Integer inputs match exactly; other inputs match to a relative 1e-6.
+// Checks that merging through a random tree of zones equals a flat merge. The cases include running state and nodes
+// outside any zone. Integer inputs must match exactly, and other inputs within a relative error of 1e-6.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readStrategyConfiguration } from './configuration.ts'
@@ -86,7 +86,7 @@ describe.each(tiered)('merging through zones with $type', (strategy) => {
     )
   })
 
-  it('matches a flat merge to a relative 1e-6', async () => {
+  it('matches a flat merge within a relative error of 1e-6', async () => {
     // Use one sign per coordinate, because cancellation would destroy relative precision.
     const sign = (i: number): number => (i % 2 === 0 ? 1 : -1)
     const updates = members((k, i) => sign(i) * 10 ** ((i % 5) - 2) * (1 + 0.9 * Math.sin(k * 5 + i * i)))
@@ -141,7 +141,7 @@ describe('sumUpdates', () => {
     await expect(sum).rejects.toThrow('participant node-00 has two updates; each counts once')
   })
 
-  it('produces a sum that is rejected by strategies that need individual updates', async () => {
+  it('produces a sum that a strategy rejects if it needs the individual updates', async () => {
     const strategy = createStrategy(readStrategyConfiguration({ type: 'Median' }))
     const sums = [{ ...updates[0]!, summed: true }]
     await expect(mergeInMemory({ strategy, updates: sums })).rejects.toThrow(

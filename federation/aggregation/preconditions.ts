@@ -1,4 +1,4 @@
-// Limits on a strategy's update count. Checked when a manifest is applied, a round is planned, and at merge time.
+// Limits on how many updates a strategy can merge. Checked on apply, at round planning and at merge time.
 import { type CountBound, STRATEGIES, type StrategyConfiguration, type StrategyRow } from './configuration.ts'
 
 /** Pairwise strategies store a float64 per pair, which is 8 MiB at this limit. */

@@ -1,4 +1,4 @@
-// Random-access readers that feed the merging engine. They are opened lazily, and the number open at once is bounded.
+// Random-access readers that feed the merge. They open lazily, and only a limited number are open at once.
 
 /** Float32 values with random access. One read at a time. */
 export interface UpdateReader {
@@ -46,7 +46,7 @@ export interface Source {
   readonly open: OpenReader
 }
 
-/** Where kernels can access a set of sources directly. `Readers` means no direct access: call `read` on each source. */
+/** Where the kernels can read a set of sources directly. With `Readers` they cannot, so call `read` instead. */
 export type ValueLocation =
   | { readonly in: 'Memory'; readonly values: readonly Float32Array[] }
   | { readonly in: 'Files'; readonly descriptors: Int32Array; readonly offset: number }
@@ -73,7 +73,7 @@ export class Sources {
     }
   }
 
-  /** Allows direct access only if all sources are in memory, or all are in files, and they can all stay open. */
+  /** Direct access requires that the sources are all in memory or all in files, and that all can stay open. */
   async locate(indices: readonly number[]): Promise<ValueLocation> {
     if (!this.#canKeepOpen()) return { in: 'Readers' }
     const readers: UpdateReader[] = []

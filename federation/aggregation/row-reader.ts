@@ -1,4 +1,4 @@
-// Gathers the same slice of several updates for the kernels, in place if they are in memory. One buffer is reused for
+// Reads the same slice of several updates for the kernels. In-memory updates are not copied. One buffer is reused for
 // the whole merge, so memory does not grow with the number of slices or updates.
 import type { Kernels } from '#kernels/kernels.ts'
 import type { ValueLocation, Sources } from './reader.ts'

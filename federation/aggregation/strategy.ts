@@ -1,5 +1,5 @@
-// The interface between a strategy and merge.ts. Strategies are pure: they choose how to combine updates from their
-// metadata and, optionally, inner products, then apply the server step slice by slice.
+// The interface between a strategy and merge.ts. Strategies are pure. A strategy uses the updates' metadata, and
+// optionally their inner products, to decide how to combine them. It then applies the server step slice by slice.
 
 export interface UpdateDescription {
   readonly participant: string
@@ -24,7 +24,7 @@ export interface RoundContext {
   readonly learningRate: number
 }
 
-/** Extra data after the parameters in an update. `control` is the control variate's delta, one per trainable value. */
+/** Data that follows an update's parameters. `control` has one control variate change per trainable value. */
 export type Section = 'control'
 
 /** `Norms`: n squared norms of the trainable values. `Pairs`: the n × n Gram matrix over all parameters. */

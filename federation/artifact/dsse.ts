@@ -1,6 +1,6 @@
 // DSSE 1.0 (Dead Simple Signing Envelope) with Ed25519. The signature covers the payload type and the exact payload
-// bytes, which avoids canonicalization and type confusion. Key IDs are OpenSSH fingerprints, as in the Go library that
-// cosign and in-toto use.
+// bytes. This prevents type confusion and needs no canonicalization. Key IDs are OpenSSH fingerprints, as in the Go
+// library that cosign and in-toto use.
 import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import { z } from 'zod'
 
@@ -36,7 +36,7 @@ export function preAuthenticationEncoding(payloadType: string, payload: Uint8Arr
   ])
 }
 
-/** The key's OpenSSH SHA-256 fingerprint. Go verifiers skip signatures with another key ID; ours ignores IDs. */
+/** Returns the key's OpenSSH SHA-256 fingerprint. Go verifiers need this exact key ID; Tributary ignores it. */
 export function keyId(key: KeyObject): string {
   const publicKey = key.type === 'public' ? key : createPublicKey(key)
   const { x = '' } = publicKey.export({ format: 'jwk' })

@@ -98,7 +98,7 @@ describe('signed version manifests', () => {
     expect(verifyManifest(envelope, [others.publicKey, keys.publicKey])).toEqual(manifest)
   })
 
-  it('accepts key IDs from the first release and URL-safe base64', () => {
+  it("accepts the first release's key IDs, and also accepts URL-safe base64", () => {
     const envelope = modifyEnvelope(signManifest(manifest, keys.privateKey), (json) => {
       const der = keys.publicKey.export({ type: 'spki', format: 'der' })
       const urlSafe = (text: string) => text.replaceAll('+', '-').replaceAll('/', '_')

@@ -61,7 +61,7 @@ describe('model deltas', () => {
     expect(await encodeModelDelta(other, next)).toBeUndefined()
   })
 
-  it('throws or yields different bytes for a corrupt delta or the wrong base', async () => {
+  it('throws or returns different bytes if the delta is corrupt or the base is wrong', async () => {
     const cases = [{ from: version(5), bytes: delta }]
     for (let at = 0; at < delta.length; at += 397) {
       const bytes = Uint8Array.from(delta)
@@ -124,7 +124,7 @@ describe('model deltas with quantized parameters', () => {
     },
   )
 
-  it('derives two parameters from a tied weight in the user-supplied file', async () => {
+  it('derives two parameters from one tied weight of a user-supplied file', async () => {
     const shared = modelBytes({
       nodes: [node('MatMul', ['x', 'w'], 'h'), node('MatMul', ['h', 'w'], 'y')],
       initializers: { w: floatTensor(someNumbers(INPUTS * INPUTS), [INPUTS, INPUTS]) },
@@ -165,7 +165,7 @@ describe('model deltas with quantized parameters', () => {
     expect(delta).toEqual(await encodeModelDelta(base, next))
   })
 
-  it('throws or yields different bytes for a corrupt delta', async () => {
+  it('throws or returns different bytes if the delta is corrupt', async () => {
     const { deltas, next } = await quantizeSteps('Int4', 1)
     const delta = (await encodeModelDelta(base, next, { parameters, deltas }))!
     for (let at = 0; at < delta.length; at += 97) {

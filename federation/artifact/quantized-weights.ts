@@ -1,5 +1,5 @@
-// The quantized part of a model delta. It reuses the hub's quantized parameter deltas, which take a few bits per
-// weight, compared with about 20 for a lossless delta. Covers only parameter tensors, in training order.
+// The quantized part of a model delta. It reuses the hub's quantized parameter deltas: a few bits per weight, where a
+// lossless delta takes about 20. It covers only parameter tensors, in training order.
 import { applyDelta } from '../codecs/deltas/apply-delta.ts'
 import type { ByteReader, ByteWriter } from '../codecs/bytes.ts'
 import { EncodingError } from '../codecs/errors.ts'
@@ -29,7 +29,7 @@ export interface QuantizedWeights {
 const MAX_DELTAS = 64
 const NONE: QuantizedWeights = { tensors: [], deltas: [] }
 
-/** @param names the weights common to both files. If any parameter is missing from them, no deltas are used. */
+/** @param names the weights common to both files. Deltas are used only if every parameter is in this list. */
 export function selectQuantized(
   names: readonly string[],
   { parameters, deltas }: QuantizedSteps,

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// The CLI path documented in release 0.1.0, kept for old scripts. It execs cli/main.ts, because federation/ may not
-// import the CLI; signals and the exit status pass through unchanged.
+// Release 0.1.0 documented this path for the CLI, so old scripts use it. This file execs cli/main.ts because
+// federation/ may not import the CLI. Signals and the exit status pass through unchanged.
 import { fileURLToPath } from 'node:url'
 
 const tool = fileURLToPath(new URL('../../cli/main.ts', import.meta.url))

@@ -53,7 +53,7 @@ export class BitReader {
     return low + this.#takeShort(length - 16) * 0x10000
   }
 
-  /** Checks that exactly all bytes were consumed and that the padding bits are 0. */
+  /** Checks that the reader stopped exactly at the last byte and that the padding bits are 0. */
   end(): void {
     if (this.#at === this.#bytes.length && this.#pending === 0) return
     throw new EncodingError("a block's raw bit count does not match its tokens")

@@ -143,7 +143,7 @@ describe('encoding error', () => {
     { codec: { type: 'Int8', rank: 16 } as const, below: 0.0147, above: 0.013 },
     { codec: { type: 'Int8', rank: 0 } as const, below: 0.0147, above: 0.013 },
     { codec: { type: 'Int4', rank: 16 } as const, below: 0.099, above: 0.09 },
-  ])('has a relative error between $above and $below with $codec.type', async ({ codec, below, above }) => {
+  ])('keeps the relative error between $above and $below ($codec.type)', async ({ codec, below, above }) => {
     const got = await decode(encodeUpdate(values, layout, codec, 9), codec)
     const error = relativeError(got, values)
     expect(error).toBeLessThan(below)
@@ -170,7 +170,7 @@ describe('encoding error', () => {
     }
   })
 
-  it('keeps exactly the largest values with TopK, to a relative 2^-11', async () => {
+  it('keeps only the largest values with TopK, each with a relative error of at most 2^-11', async () => {
     const codec = { type: 'TopK', fraction: 0.01 } as const
     const one = buildLayout([{ shape: [1000], group: 0 }])
     const update = randomUpdate(4, one)
@@ -218,7 +218,7 @@ describe('quantization', () => {
 
 describe('error feedback', () => {
   it.each(named.filter(({ codec }) => codec.type !== 'Float32'))(
-    'keeps sent values plus residual equal to the sum of updates with $name',
+    'keeps the sum of the sent values and the residual equal to the sum of the updates ($name)',
     async ({ codec }) => {
       let residual: Float32Array | undefined
       const sent = new Float64Array(layout.length)

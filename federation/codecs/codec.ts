@@ -10,7 +10,7 @@ import { decodeAll, float32Reader } from './reader.ts'
 import { bytesSource, type ByteSource } from './source.ts'
 import { encodeSparse, openSparse, sparseSizeBound } from './sparse.ts'
 
-/** Expected relative error 0.0146, matching 8-bit quantization with one scale per 4,096 values on real updates. */
+/** Expected relative error: 0.0146. On real updates, 8-bit quantization in blocks of 4,096 has the same error. */
 const INT8_STEP = 0.0505
 /** Expected relative error 0.094: NF4 with a scale for every 64 values reaches 0.095 to 0.099 on real updates. */
 const INT4_STEP = 0.325

@@ -1,5 +1,5 @@
-// Checks that the native Int8 and Int4 decoder matches the TypeScript decoder in both output and errors. Input that the
-// native decoder rejects falls back to TypeScript, so the tests also check the native return value.
+// Checks that the native Int8 and Int4 decoder gives the same output and errors as the TypeScript decoder. TypeScript
+// decodes any input that the native decoder rejects, so the tests also check the native return value.
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -125,7 +125,8 @@ describe.each(cases)('native decoder: $name', ({ kernels, codec }) => {
     const outcomes = new Set<boolean>()
     await fc.assert(
       fc.asyncProperty(changes, fc.boolean(), async (list, atTheBeginning) => {
-        // The header starts with steps, scales and running state; changing those can still give a valid update.
+        // The header starts with the quantization steps, the scales and the running state. An update can remain valid
+        // when these bytes change.
         const first = atTheBeginning ? 100 : header.length
         const other = Buffer.concat([applyChanges(header.subarray(0, first), list), header.subarray(first)])
         const frame = zstdCompressSync(other)
@@ -152,7 +153,7 @@ it.each([0, 2])('matches TypeScript when block boundaries fall inside rows, with
 })
 
 describe.each(loadCompiledKernels())('native decoder: $variant', (kernels) => {
-  it('decodes any integer in any class and rejects a wrong length', async () => {
+  it('decodes any integer in any magnitude class, but only at the correct length', async () => {
     const integer = fc.oneof(fc.integer(), fc.integer({ min: -3, max: 3 }), fc.constant(-(2 ** 31)))
     await fc.assert(
       fc.asyncProperty(

@@ -18,7 +18,7 @@ const fraction = withRule(z.number().gt(0).lt(1).default(0.01), {
 }).describe('Fraction of the values to send.')
 
 interface CodecRow extends Row {
-  /** True if the codec drops most values, which must then be carried over to the next update. */
+  /** True if the codec drops most values. The dropped values must be added to the next update. */
   readonly needsFeedback?: true
 }
 

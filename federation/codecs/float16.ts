@@ -1,6 +1,6 @@
-// The Float16 codec: half the size, with a relative error of at most 2^-11 (absolute 2^-25 below 6.1e-5). Rounds to
-// nearest even, so it is deterministic and unbiased only on average. The format is the running state as float32,
-// followed by one float16 per value.
+// The Float16 codec halves the size. The relative error is at most 2^-11; for values below 6.1e-5, the absolute error
+// is at most 2^-25. Rounding is to nearest even: deterministic, and unbiased only on average. The format is the running
+// state as float32, followed by one float16 per value.
 import type { UpdateReader } from '../aggregation/reader.ts'
 import { ByteReader, ByteWriter } from './bytes.ts'
 import { EncodingError } from './errors.ts'

@@ -1,5 +1,5 @@
-// Describes how a flat vector splits into tensors. Both sides know the layout, so it is never sent. Modeling row and
-// column magnitudes, which vary by orders of magnitude, saves codecs over a bit per value.
+// Describes how a flat vector splits into tensors. Both sides know the layout, so it is never sent. Rows and columns
+// differ greatly in magnitude. Codecs save more than one bit per value by modeling these differences.
 
 export interface Tensor {
   readonly shape: readonly number[]
@@ -7,10 +7,10 @@ export interface Tensor {
   readonly group: number
 }
 
-/** The lossless group, for running state: it is small, and a variance quantized below zero would break the model. */
+/** The lossless group. Running state uses it, because quantization could make a variance negative. */
 export const EXACT = -1
 
-/** A tensor viewed as `rows` × `columns` values at `offset`. Tensors too small to benefit are treated as one row. */
+/** A tensor viewed as `rows` × `columns` values at `offset`. A small tensor is treated as a single row. */
 export interface Matrix {
   readonly offset: number
   readonly length: number

@@ -59,7 +59,7 @@ export function quantizedSizeBound(layout: Layout): number {
   return containerSizeBound(layout, fieldsSize(layout))
 }
 
-/** The reader owns the source. It holds the factors, the tables and at most one decoded block in memory. */
+/** The reader owns the source. Only the factors, the tables and one decoded block stay in memory. */
 export async function openQuantized(
   source: ByteSource,
   layout: Layout,
@@ -187,7 +187,7 @@ function computeSteps(values: Float32Array, layout: Layout, share: number): Floa
   })
 }
 
-/** Counts the elements outside all-zero rows and columns. Only they contribute to the error. */
+/** Counts the elements that are not in an all-zero row or column. Only these contribute to the error. */
 function countCoded({ offset, rows, columns }: Matrix, values: Float32Array): number {
   const usedRows = new Uint8Array(rows)
   const usedColumns = new Uint8Array(columns)

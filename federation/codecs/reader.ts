@@ -1,4 +1,4 @@
-// Random-access readers for encoded updates. Corrupt sizes (on open) or values (on read) throw EncodingError.
+// Random-access readers for updates. A corrupt size throws EncodingError on open, and a corrupt value on read.
 import type { UpdateReader } from '../aggregation/reader.ts'
 import { EncodingError } from './errors.ts'
 import type { ByteSource } from './source.ts'

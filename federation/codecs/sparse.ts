@@ -49,7 +49,7 @@ export function sparseSizeBound(layout: Layout, { type, fraction }: Sparsity): n
   return headerSize(layout) + Math.ceil(bits / 8) + countBlocks(layout)
 }
 
-/** The reader takes ownership of the source. It holds the header and one decoded block in memory. */
+/** The reader owns the source. Only the header and one decoded block stay in memory. */
 export async function openSparse(
   source: ByteSource,
   layout: Layout,

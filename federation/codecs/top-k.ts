@@ -1,5 +1,5 @@
-// Top-k selection by magnitude, per group, without sorting the values. Float magnitudes order like their bit patterns,
-// so two histograms (upper and lower 16 bits) give the exact threshold.
+// Selects each group's k largest magnitudes without sorting. Float magnitudes have the same order as their bit
+// patterns, so two histograms (of the upper and lower 16 bits) give the exact threshold.
 import type { Layout } from './layout.ts'
 
 const HALF = 1 << 16
@@ -50,7 +50,7 @@ interface Threshold {
   readonly keyOf: (size: number) => number
 }
 
-/** Finds the largest key with at least `wanted` values at or above it, and counts the values strictly above it. */
+/** Finds the largest key that at least `wanted` values reach. Also counts the values that exceed that key. */
 function findThreshold(
   bits: Int32Array,
   matrices: Layout['matrices'],

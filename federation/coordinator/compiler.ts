@@ -1,4 +1,4 @@
-// The hub's interface to the compiler process. Model-sized data is passed as files, never in the hub's memory.
+// The hub's interface to the compiler process. Large data is passed as files and never enters the hub's memory.
 import type { ColumnStatistics } from '#training/data/learned-scales.ts'
 import type { Range } from '#training/compiler/personalization.ts'
 
@@ -20,7 +20,7 @@ export interface CompiledTraining {
   readonly gpuStep?: CompilerOutput
   /** The model's own parameters: float32, little-endian, in the manifest's order. */
   readonly parameters: CompilerOutput
-  /** Number of trainable values, which come first. The rest is running state. */
+  /** The number of trainable values. They come first in the parameters, followed by the running state. */
   readonly trainableCount: number
   /** The tensors that make up the parameters, in order. */
   readonly tensors: readonly { readonly shape: number[]; readonly trainable: boolean }[]
@@ -34,7 +34,7 @@ export interface CompiledTraining {
   }
   /** Warnings for the user: the model trains, but probably not as intended. */
   readonly warnings?: readonly string[]
-  /** The model with the scales computed from the survey, if there was a survey. */
+  /** The model with its input scales set from the survey. Absent if there was no survey. */
   readonly model?: CompilerOutput
 }
 
@@ -65,9 +65,9 @@ export interface ModelCompiler {
   publish(parts: PublishParts, signal?: AbortSignal): Promise<CompilerOutput>
   /** Computes the exact delta from `base` to `next`. */
   delta(parts: DeltaParts, signal?: AbortSignal): Promise<CompilerOutput>
-  /** Approximates `next` with parameters whose quantized delta from `base` is small. */
+  /** Approximates `next` by adding a small quantized delta to `base`. */
   quantize(parts: QuantizeParts, signal?: AbortSignal): Promise<QuantizedParameters>
-  /** Computes the delta between two .onnx files. Returns undefined if it would save too little. */
+  /** Computes the delta between two .onnx files. Returns undefined if the delta would save too few bytes. */
   modelDelta(parts: ModelDeltaParts, signal?: AbortSignal): Promise<CompilerOutput | undefined>
   close(): Promise<void>
 }

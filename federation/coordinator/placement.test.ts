@@ -27,7 +27,7 @@ interface Situation {
   readonly current?: number
   readonly is?: 'collecting' | 'short' | 'committed'
   readonly lastRound?: number
-  /** By round, the nodes whose update is merged in that round. */
+  /** Maps each round to the nodes whose updates it merges. */
   readonly counted?: Readonly<Record<number, readonly string[]>>
   /** Nodes selected in the newest round. Earlier rounds selected all nodes. */
   readonly asked?: readonly string[]
@@ -35,7 +35,7 @@ interface Situation {
   readonly hub?: CampaignView['hubRules']
   /** The zone of all nodes, and whether its edge controller is available. */
   readonly zone?: { readonly epoch: number; readonly isThere: boolean }
-  /** For each round whose update the nodes still store, the controller epoch that accepted the update. */
+  /** Maps the round of each update that the nodes still store to the epoch of the controller that accepted it. */
   readonly kept?: Readonly<Record<number, number>>
 }
 
@@ -417,7 +417,7 @@ describe('toLateRule', () => {
     { of: { type: 'FedAvg' } as const, late: LateUpdates.DROP, are: undefined },
     { of: { type: 'FedAvg' } as const, late: LateUpdates.CARRY, are: CARRY },
     { of: { type: 'FedAvg' } as const, late: LateUpdates.DISCOUNT, are: { ...CARRY, isDiscounted: true } },
-  ])('returns $are for $of.type with $late', ({ of, late, are }) => {
+  ])('returns $are for strategy $of.type and late-update policy $late', ({ of, late, are }) => {
     expect(toLateRule(of, late)).toEqual(are)
   })
 })

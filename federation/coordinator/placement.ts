@@ -16,7 +16,7 @@ import type { ControllerReference, KeptUpdate, LateUpdates } from '#federation/w
 /** Minimum number of finished rounds to retain, besides the current one. */
 export const RETAINED_ROUNDS = 10
 
-/** Allows a late update to be merged in a later round than the one it was trained from. */
+/** Allows a late update to be merged in a later round instead of being dropped. */
 export interface LateRule {
   /** Number of updates that closes a round early. Undefined: wait for all selected participants. */
   readonly bufferSize: number | undefined
@@ -30,7 +30,7 @@ export interface LateRule {
 export interface HubRules {
   /** The outcome of every update up to this round is final. */
   readonly settledRound: number
-  /** Whether the hub accepts late updates to closed rounds after `settledRound`. */
+  /** Whether the hub accepts late updates to closed rounds that are newer than `settledRound`. */
   readonly takesLate: boolean
 }
 
@@ -52,7 +52,7 @@ export interface PresenceView {
   trainsFrom(node: string): number
   getRoute(node: string): { readonly to: 'here' | 'controller' | 'nowhere' }
   getZone(node: string): { readonly name: string; readonly epoch: number } | undefined
-  /** The round that the node's edge controller reports it is collecting. */
+  /** The round that the node's edge controller is collecting, according to its last report. */
   getControllerRound(node: string): number | undefined
   hasController(node: string): boolean
 }
@@ -82,7 +82,7 @@ export function toLateRule(strategy: StrategyConfiguration, late: LateUpdates): 
   return { bufferSize: undefined, maxStaleness: RETAINED_ROUNDS - 1, isDiscounted: late === 'DISCOUNT' }
 }
 
-/** Finds the round that would merge a node's update to `round`, or a sum of several nodes' updates. */
+/** Finds the round that would merge an update trained from `round`. The update may be a sum of several nodes. */
 export function placeUpdate(
   campaign: CampaignView,
   round: RoundView,
@@ -91,7 +91,7 @@ export function placeUpdate(
   return place(campaign, round, { nodes, skipsCurrent: false })
 }
 
-/** Places a direct upload. If the node is training with its zone, the current round is kept for that update. */
+/** Places a direct upload. If the node is training with its zone, the upload skips the current round. */
 export function placeDirectUpload(campaign: CampaignView, round: RoundView, node: string): Placement {
   const { current, presence } = campaign
   const isParticipating = current !== undefined && current.isChosen(node) && !current.getFailure(node)
@@ -126,7 +126,7 @@ function placeLater(
   const last = Math.min(lastRound, round.number + maxStaleness)
   for (let number = current.commit ? current.number + 1 : current.number; number <= last; number++) {
     const occupants = counted.get(number)
-    // All nodes of a sum go into the same round, and no node may count twice in a round.
+    // All updates in a sum go into the same round, and a round merges at most one update per node.
     const isTaken = nodes.some((node) => occupants.has(node)) || (skipsCurrent && number === current.number)
     if (occupants.size < bufferSize && !isTaken) return { round: number }
   }
@@ -148,12 +148,12 @@ function stillAcceptsUpdates(campaign: CampaignView, round: RoundView): boolean 
   return hubRules.takesLate && round.number > hubRules.settledRound
 }
 
-/** A round is over once it is committed or a later round has begun. An attempt below quorum is only retried. */
+/** A round is over once it is committed or a later round has begun. A missed quorum does not end the round. */
 export function isOver({ current }: Pick<CampaignView, 'current'>, round: RoundView): boolean {
   return Boolean(round.commit) || round !== current
 }
 
-/** Whether the hub may ask this edge controller to reopen a closed round. Until then, nodes keep their updates. */
+/** Whether the hub may ask this edge controller to reopen a closed round. While it may, nodes keep their updates. */
 export function mayReopen(campaign: CampaignView, round: RoundView): boolean {
   return campaign.hubRules !== undefined && !isOver(campaign, round) && !round.result
 }
@@ -172,7 +172,7 @@ export interface ExcludedMembers {
   readonly apart: string[]
 }
 
-/** Returns the members that do not fit into the earliest round open to any member. Undefined if no member fits. */
+/** Finds the earliest round that admits any member and returns the members it excludes. Undefined if no round does. */
 export function findExcludedMembers(
   campaign: CampaignView,
   round: RoundView,
@@ -216,7 +216,7 @@ export function findTrainingRound<R extends RoundView>(
   return findAwaitedRound(campaign, node, campaign.presence.trainsFrom(node))
 }
 
-/** Rounds, ascending, whose update the node must re-upload because its edge controller never forwarded it. */
+/** Lists the rounds, ascending, for which the node must upload again because its controller lost the update. */
 export function findLostUpdates(campaign: CampaignView, node: string): number[] {
   if (campaign.hubRules) return []
   const { kept } = campaign.presence.get(node)
@@ -232,7 +232,7 @@ function isLost(campaign: CampaignView, node: string, { round: number, acceptedB
   return 'round' in placeDirectUpload(campaign, round, node)
 }
 
-/** Edge controller only: a closed round whose update the pod still stores but this controller never received. */
+/** Edge controller only. Finds a closed round whose update is still on the pod and never reached this controller. */
 export function findRetainedUpdateRound<R extends RoundView>(
   campaign: CampaignView<R>,
   node: string,
@@ -243,8 +243,8 @@ export function findRetainedUpdateRound<R extends RoundView>(
 }
 
 /**
- * Whether the node stores an update to the current round, which its controller has not opened yet. The node must then
- * wait before connecting: if the round closed first, only the hub would request that update.
+ * Whether the node stores an update to the current round although its controller has not opened that round. If so, the
+ * node must wait before connecting. If the round closed first, only the hub would request the update.
  */
 export function isAheadOfController(campaign: CampaignView, node: string): boolean {
   const { current, lateRule, presence } = campaign

@@ -26,7 +26,7 @@ export interface SurveySamples {
 }
 
 export interface SurveyOptions {
-  /** Data sets with fewer samples, and columns with fewer values, are not reported. */
+  /** A data set needs this many samples to be reported, and a column needs this many values. */
   readonly minimum: number
   readonly columns: number
   /** Maps a value's index within a sample to its column. */

@@ -65,7 +65,7 @@ describe('data survey', () => {
   it('matches centralized statistics and is bit-identical for any node order', () => {
     const random = new Random(7, 1)
     const rows = Array.from({ length: 300 }, () => {
-      // A large mean with a small spread, which a naive sum of squares would lose.
+      // The mean is large and the spread is small. A naive sum of squares would lose the spread.
       return [
         1e6 + random.below(1e6) / 1e6,
         (random.below(1e6) / 1e6) * 1e-3,

@@ -1,4 +1,4 @@
-// Names and verifies downloaded blobs on disk. Imports no HTTP code, so processes without the token can use it.
+// Names and verifies downloaded blobs. It imports no HTTP code, so processes that have no hub token can use it.
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -37,7 +37,7 @@ export function partialFile(path: string): string {
   return `${path}.partial`
 }
 
-/** Whether the file matches the blob's size and digest. Skips hashing if it is in the verified cache. */
+/** Whether the file matches the blob's size and digest. A file in the verified cache is not hashed again. */
 export async function isBlobComplete(
   path: string,
   blob: BlobReference,

@@ -1,6 +1,6 @@
 // Creates gRPC clients for the hub or an edge controller. TLS trusts only the endpoint's certificates and verifies a
-// fixed server name for any address. Every call carries the current bearer token. Keepalives are sent only during
-// calls, so an idle client uses no traffic on a metered link.
+// fixed server name, whatever the address. Every call carries the current bearer token. Keepalives are sent only during
+// calls, so an idle client causes no traffic on a metered link.
 import {
   type ChannelCredentials,
   type ClientOptions,

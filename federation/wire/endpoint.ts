@@ -12,7 +12,7 @@ export interface HubEndpoint {
   readonly port: number
   /** The only trusted certificate, as PEM: the CA or, if pinned, the server's own certificate. */
   readonly authority: string
-  /** The name to verify in the server's certificate, regardless of the address. Defaults to the hub's. */
+  /** The name to verify in the server's certificate, whatever the address. Defaults to the hub's name. */
   readonly serverName?: string
   /** If true, the server must present `authority` itself, not a certificate signed by it. */
   readonly pinned?: boolean
@@ -23,7 +23,7 @@ export interface HubEndpoint {
   readonly proxy?: URL | undefined
 }
 
-/** Builds the endpoint of an edge controller, pinned to the certificate that the hub supplied. */
+/** Builds the endpoint of an edge controller. The endpoint pins the certificate that the hub supplied. */
 export function controllerEndpoint(
   { tier, address, certificate }: Parent,
   readToken: HubEndpoint['readToken'],

@@ -12,7 +12,7 @@ import { TestHub } from './testing/test-hub.ts'
 let controller: TestHub | undefined
 afterEach(() => controller?.close())
 
-/** Connects by gRPC and HTTP to a server that presents `shown`, with the client pinned to `introduced`. */
+/** Connects over gRPC and HTTP. The server presents the certificate `shown`, and the client pins `introduced`. */
 async function connectPinned(
   shown: TestCertificate,
   introduced: string,

@@ -2,16 +2,16 @@
 
 /** Audience of the projected service-account tokens that identify pods to the hub. */
 export const TOKEN_AUDIENCE = 'tributary-hub'
-/** A week, although the kubelet renews daily: KubeEdge misses renewals after its edge component restarts. */
+/** Tokens last a week. The kubelet renews them daily, but KubeEdge misses renewals after an edge-side restart. */
 export const EDGE_TOKEN_SECONDS = 7 * 86_400
 
-/** The name in the hub's certificate. Clients verify it instead of the address, which NAT may change. */
+/** The name in the hub's certificate. Clients verify this name because NAT may change the address. */
 export const HUB_SERVER_NAME = 'tributary-hub'
 
 /** The name in an edge controller's certificate. Clients pin the certificate that the controller's parent supplies. */
 export const CONTROLLER_SERVER_NAME = 'tributary-controller'
 
-/** Idle reasons under which training continues and its update waits. Any other reason cancels the pod's task. */
+/** If a pod is idle for one of these reasons, it keeps training and holds its update. Other reasons cancel its task. */
 export const WAITING_IDLE_REASONS: ReadonlySet<string> = new Set([
   'WaitingForRound',
   'CompilingTraining',
@@ -26,7 +26,7 @@ export const REASON_TRAILER = 'tributary-reason'
 /** gRPC trailer on a rejected call: the retry delay in milliseconds (a standard name, from gRPC proposal A6). */
 export const PUSHBACK_TRAILER = 'grpc-retry-pushback-ms'
 
-/** Non-retryable error reason for an edge controller that has been replaced by a later epoch. */
+/** Error reason: a controller with a later epoch has replaced this edge controller. Do not retry. */
 export const EPOCH_FENCED = 'EpochFenced'
 
 /** Largest gRPC message in bytes, both ways. */

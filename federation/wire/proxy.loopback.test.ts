@@ -1,4 +1,4 @@
-// Tests gRPC and HTTP through a real proxy. Nothing listens at the hub's address, so only the proxy can reach it.
+// Tests gRPC and HTTP through a real proxy. Nothing listens at the hub's address, so a direct connection would fail.
 import { afterEach, expect, it } from 'vitest'
 
 import { createHubClient } from './channel.ts'

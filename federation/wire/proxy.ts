@@ -1,4 +1,4 @@
-// Selects a proxy from HTTPS_PROXY and NO_PROXY, in either case. It tunnels with CONNECT and sees only TLS.
+// Selects a proxy from HTTPS_PROXY and NO_PROXY (upper or lower case). The proxy sees only tunneled TLS.
 import { BlockList, isIP } from 'node:net'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -29,7 +29,7 @@ function readVariable(environment: Environment, ...names: readonly [string, stri
   return [name, environment[name]?.trim() ?? '']
 }
 
-/** Matches a NO_PROXY entry: `*`, an IP, a CIDR range, or a domain and subdomains. All but ranges allow a port. */
+/** An entry is `*`, an IP, a CIDR range, or a domain with its subdomains. Only a range cannot have a port. */
 function matchesNoProxy({ host, port }: Target, exception: string): boolean {
   if (exception === '') return false
   const [, name = exception, onlyPort] = isIP(exception) ? [] : (/^(.*):(\d+)$/.exec(exception) ?? [])

@@ -1,4 +1,4 @@
-// Generates a key and a self-signed certificate, which clients must receive over a trusted channel and pin.
+// Generates a key and a self-signed certificate. Clients must get the certificate securely and pin it.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 

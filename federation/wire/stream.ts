@@ -1,5 +1,5 @@
-// Keeps a gRPC stream to the hub open until aborted, reconnecting after an error, a timeout or a clean close. `onOpen`
-// sends the initial messages of each new stream. Messages are delivered in order.
+// Keeps a gRPC stream to the hub open until the signal aborts. Reconnects after an error, a timeout or a clean close.
+// `onOpen` sends the initial messages of each new stream. Messages are delivered in order.
 import type { ClientDuplexStream } from '@grpc/grpc-js'
 
 import { Backoff, type BackoffOptions } from '#lib/backoff.ts'

@@ -99,7 +99,7 @@ describe('PodToken', () => {
     { name: "another pod's token", next: createToken({ pod: 'other', issued: 10 }), replaces: false },
     { name: 'an expired token', next: createToken({ issued: -2 * HOUR }), replaces: false },
     { name: 'a non-JWT token', next: 'a-word', replaces: false },
-  ])('replaces a valid cached token with $name: $replaces', async ({ next, replaces }) => {
+  ])('decides whether $name replaces a valid cached token (expected: $replaces)', async ({ next, replaces }) => {
     await writeFile(path, good)
     expect(await token.read()).toBe(good)
     await writeFile(path, next)
@@ -148,7 +148,7 @@ describe('PodToken', () => {
     },
     { name: 'a token without an audience', text: withoutAudience, want: 'not issued to this pod' },
     { name: 'a non-JWT token', text: 'a-word', want: undefined },
-  ])('requests no exit in the first hour after starting with $name', async ({ text, want }) => {
+  ])('does not request an exit during the first hour if it started with $name', async ({ text, want }) => {
     await writeFile(path, text)
     await token.read()
     expect(await token.reasonToExit()).toBeUndefined()

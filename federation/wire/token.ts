@@ -1,6 +1,6 @@
-// Reads the pod's hub token from the kubelet-managed file on every call. A wrong token never replaces a valid cached
-// one: OpenYurt writes tokens without our audience while offline, and KubeEdge another pod's token. KubeEdge may also
-// stop renewing the file until the container restarts, so the process must then exit.
+// Reads the pod's hub token from the kubelet's file on every call. A wrong token never replaces a valid cached one.
+// (OpenYurt writes tokens without our audience while offline. KubeEdge may write another pod's token.) KubeEdge may
+// also stop renewing the file until the container restarts, so the process must then exit.
 import { open } from 'node:fs/promises'
 import { decodeJwt } from 'jose'
 import { z } from 'zod'
@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { TOKEN_AUDIENCE } from './protocol.ts'
 
 const MAX_TOKEN_BYTES = 64 * 1024
-/** Delay before exiting if the process already started without a valid token, since a restart did not help. */
+/** If the process started without a valid token, restarting did not help. It then waits this long before exiting. */
 const RESTART_DELAY_MS = 3_600_000
 
 const Claims = z.object({
@@ -92,7 +92,7 @@ export class PodToken {
     return isOurs && (!cached || this.#hasExpired(cached) || !this.#hasExpired(found))
   }
 
-  /** Checks both the wall clock and the elapsed lifetime, so that a slow clock cannot hide expiry. */
+  /** Checks both the wall clock and the elapsed time, so that expiry is detected even if the clock is behind. */
   #hasExpired({ claims, seenMs }: Token): boolean {
     if (!claims) return false
     const { iat, exp } = claims

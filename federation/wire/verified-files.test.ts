@@ -40,7 +40,7 @@ describe('VerifiedFiles', () => {
     expect(await files.has(path)).toBe(false)
   })
 
-  it('evicts the oldest entry beyond 64 files', async () => {
+  it('evicts the oldest entry when there are more than 64 files', async () => {
     await files.add(path)
     for (let i = 0; i < 64; i++) {
       const other = join(dir, String(i))

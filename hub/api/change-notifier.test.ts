@@ -45,7 +45,7 @@ describe('ChangeNotifier', () => {
     expect(batches).toEqual(['first', 'second first'])
   })
 
-  it('delays a throttled object until its interval has passed or its stage changes', () => {
+  it('delays notifications for a throttled object until its interval ends or its stage changes', () => {
     const fleet = change('fleet')
     changes.notify(fleet, '', 5_000)
     vi.advanceTimersByTime(0)

@@ -1,5 +1,5 @@
 // The gRPC Collection service: collectors stream the health of their sensors and actuators. The pod's token determines
-// the node, and the namespace whose profiles the collector may report on.
+// the node and the namespace. A collector may report only on profiles in that namespace.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { Gauge, type Registry } from 'prom-client'
 import type {

@@ -1,4 +1,4 @@
-// The connection limit over real TLS: clients beyond it are rejected with a retry delay, and connected clients are
+// Tests the connection limit over real TLS. Excess clients are rejected with a retry delay. Connected clients are
 // unaffected.
 import type { ServiceError } from '@grpc/grpc-js'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -39,7 +39,7 @@ async function readMetric(name: string): Promise<string | undefined> {
   return text.split('\n').find((line) => line.startsWith(name))
 }
 
-it('rejects agents at the connection limit until a slot is free, but never the operator', async () => {
+it('rejects agents until a connection slot is free, but always admits the operator', async () => {
   await scenario.modelReady()
   const [first, second] = [connectAgent('a'), connectAgent('b')]
   expect([await first.answer, await second.answer]).toEqual([undefined, undefined])

@@ -1,5 +1,5 @@
-// The gRPC Control service, called by the operator. Every call is idempotent. The watch only names the changed object
-// and the operator rereads its state, so missed or duplicate notifications are harmless.
+// The gRPC Control service that the operator calls. Every call is idempotent. A notification only names the changed
+// object, and the operator then rereads its state. Missed or duplicate notifications are therefore harmless.
 import { Metadata, type ServerReadableStream, type ServerWritableStream } from '@grpc/grpc-js'
 import {
   Change_Kind,

@@ -1,5 +1,5 @@
-// The gRPC Distribution service: agents report their loaded models and receive their desired models. Nothing is sent
-// before the first report, because that could remove or replace a version that the hub has lost.
+// The gRPC Distribution service: agents report their loaded models and receive their desired models. The hub waits for
+// the first report. An earlier message could make the agent drop a version that the hub has lost.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type {
   AgentReport,
@@ -83,7 +83,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
       key === 'deltas' ? undefined : value,
     )
     const offered = models.flatMap(({ deltas }) => deltas.map(({ blob }) => blob?.digest))
-    // A withdrawn delta offer needs no message, because the node already has the target version.
+    // Do not send a message just to withdraw a delta offer: the node already has the target version.
     if (text === this.#lastSent && offered.every((digest) => this.#offered.includes(digest))) return false
     this.#lastSent = text
     this.#offered = offered

@@ -51,7 +51,7 @@ describe('StateDiffer', () => {
     expect(next).toMatchObject({ whole: true, changed: [state('a', 1)] })
   })
 
-  it('returns the nodes of an attempt only once', () => {
+  it("includes an attempt's node list only in the first response", () => {
     const differ = new StateDiffer('hub')
     const [asked, others] = [['a'], ['b']]
     const first = differ.diff(MODEL, '', { states: [], asked })

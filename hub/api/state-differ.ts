@@ -1,5 +1,5 @@
 // Remembers the last state sent to the operator for each model and campaign, so that the next response contains only
-// changed nodes. A request with any other version (after a restart or a lost response) gets all nodes.
+// changed nodes. If the operator has a different state (after a restart or a lost response), it gets all nodes.
 import type { StateChanges } from '#federation/wire/generated/tributary.ts'
 
 interface NodeState {
@@ -28,8 +28,8 @@ export class StateDiffer {
   }
 
   /**
-   * Returns the changes to a model or campaign since the operator's `version`. `states` must not be mutated afterwards.
-   * `asked`, the nodes of the current attempt, must be the same array throughout an attempt.
+   * Returns the changes to a model or campaign since the operator's `version`. Do not mutate `states` afterwards.
+   * `asked` lists the nodes of the current attempt. It must be the same array throughout that attempt.
    */
   diff<State extends NodeState>(
     subject: object,
@@ -53,7 +53,7 @@ export class StateDiffer {
     }
   }
 
-  /** Frees the snapshot of a rarely read subject. The next response contains all nodes. */
+  /** Frees the snapshot of a rarely read model or campaign. The next response contains all nodes. */
   forget(subject: object): void {
     this.#last.delete(subject)
   }

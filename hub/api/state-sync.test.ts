@@ -28,7 +28,7 @@ import { modelPlan } from '../testing/scenario.ts'
 const KIB = 1024
 const NODES = Array.from({ length: 10_000 }, (_, i) => `ip-${10_000 + i}.eu-central-1.compute.internal`)
 
-/** Creates a hub with one campaign, whose state the test supplies. */
+/** Creates a hub with one campaign. The test supplies the campaign's state. */
 function createHub(state: () => CampaignState, instance = 'hub', finished = false): StateSync {
   const campaign = { plan: { finished } } as Partial<Campaign> as Campaign
   const campaigns = { get: () => campaign } as Partial<Campaigns> as Campaigns
@@ -86,7 +86,7 @@ describe('state that the operator reassembles from diffs', () => {
     )
   })
 
-  it('includes all nodes of a finished campaign, which neither side caches', async () => {
+  it('always includes all nodes of a finished campaign, because neither side caches them', async () => {
     const state = CampaignState.fromPartial({ participants: [{ node: 'a' }] })
     const hub = createHub(() => state, 'hub', true)
     const requestedVersions: string[] = []
@@ -115,7 +115,7 @@ describe('10,000 nodes', () => {
     return model
   }
 
-  it('sends the state in chunks under 512 KiB when all agents fail, with 50 failure messages', async () => {
+  it('sends the state of a fully failed fleet in chunks under 512 KiB, with only 50 failure messages', async () => {
     const model = await failingModel()
     const models = { get: () => model } as Partial<Models> as Models
     const hub = new StateSync({
@@ -143,7 +143,7 @@ describe('10,000 nodes', () => {
     expect(StateChanges.encode(second).finish().byteLength).toBeLessThan(KIB)
   })
 
-  it('splits a plan with all nodes into chunks under 512 KiB', () => {
+  it('splits a plan that lists every node into chunks under 512 KiB', () => {
     const round = {
       round: 1,
       attempt: 1,

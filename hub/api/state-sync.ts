@@ -1,5 +1,5 @@
-// The Control calls whose messages grow with the fleet. States are sent as diffs; plans are streamed in chunks and
-// applied once complete.
+// Handles the Control calls whose messages grow with the fleet. States are sent as diffs. A plan is streamed in chunks
+// and is applied when its last chunk arrives.
 import { computeDigest } from '#lib/digest.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import {
@@ -50,7 +50,7 @@ export class StateSync {
       case Change_Kind.CAMPAIGN: {
         const changes = this.#diffCampaign(uid, version)
         if (!identity || !changes.campaign) return changes
-        // Empty rather than absent without a record, so the operator can tell that this hub supports completions.
+        // If there is no record, send an empty string. That tells the operator that this hub supports completions.
         const completion = this.#context.campaigns.completions.find(identity)
         return { ...changes, campaign: { ...changes.campaign, completion } }
       }
@@ -117,7 +117,7 @@ export class StateSync {
   }
 }
 
-/** Clears the report time: agents resend their report every 30 s, which must not count as a change. */
+/** Clears the report time. Agents resend their report every 30 s, and a resend must not count as a change. */
 function stripReportTime(state: AgentState): AgentState {
   return { ...state, lastReportUnixMs: 0 }
 }

@@ -13,7 +13,7 @@ function round(number: number, nodes: readonly string[], device?: AcceleratorUse
   return { number, evaluations: new Map(evaluations) }
 }
 
-it('counts each node once, by its latest report', () => {
+it("uses only each node's latest report", () => {
   expect(groupByAccelerator([round(2, ['b'], GPU), round(1, ['c', 'b', 'a'], CPU)])?.groups).toEqual([
     { ...CPU, count: 2, nodes: ['a', 'c'] },
     { ...GPU, count: 1, nodes: ['b'] },

@@ -1,4 +1,4 @@
-// Builds the campaign state for the operator. It is recomputed from the records on every request.
+// Builds the campaign state for the operator. The state is recomputed from the records on every request.
 import {
   RoundState_Phase,
   type CampaignState,
@@ -130,7 +130,7 @@ function buildRoundState(campaign: Campaign, round: Round): RoundState {
   }
 }
 
-/** During the survey, `received` counts the nodes that have responded. */
+/** During the survey, `received` is the number of nodes that have responded. */
 function buildSurveyState({ survey }: Campaign, round: Round): Partial<RoundState> {
   const { surveys, participants } = round.attempt
   if (!surveys || !round.isCollecting()) return {}
@@ -175,7 +175,7 @@ function getClosedAtMs(round: Round): number {
   return round.isShort() ? (round.short?.closedMs ?? 0) : 0
 }
 
-/** Sample-weighted mean of each metric, summed in node name order. Omits non-finite means. */
+/** The sample-weighted mean of each metric. Values are summed in order of node name. Omits non-finite means. */
 export function meanMetrics(evaluations: readonly EvaluationRecord[]): Record<string, number> {
   const sums = new Map<string, { weighted: number; samples: number }>()
   for (const { samples, metrics } of evaluations.toSorted((a, b) =>

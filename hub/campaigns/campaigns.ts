@@ -94,7 +94,7 @@ export class Campaigns {
     }
   }
 
-  /** Reconciles the campaign and resolves when no step is due. */
+  /** Reconciles the campaign and resolves when no more work is due. */
   async settle(uid: string): Promise<void> {
     await this.#entries.get(uid)?.runner.settle()
   }

@@ -30,12 +30,12 @@ it.each([
   { asked: { namespace: 'village' }, found: '' },
   { asked: { name: 'b' }, found: '' },
   { asked: { specDigest: `sha256:${'b'.repeat(64)}` }, found: '' },
-])('returns "$found" after a restart when the lookup overrides $asked', async ({ asked, found }) => {
+])('returns "$found" after a restart when the lookup uses $asked', async ({ asked, found }) => {
   await (await open()).save(plan('a'))
   expect((await open()).find({ ...plan('a'), ...asked })).toBe(found)
 })
 
-it('deletes a record only for the UID that wrote it last', async () => {
+it('lets only the UID that last wrote a record delete it', async () => {
   const completions = await open()
   await completions.save(plan('a'))
   await completions.save({ ...plan('a'), uid: 'restored' })
@@ -45,7 +45,7 @@ it('deletes a record only for the UID that wrote it last', async () => {
   expect([completions.find(plan('a')), (await open()).find(plan('a'))]).toEqual(['', ''])
 })
 
-it('evicts and reports the least recently written record, across restarts', async () => {
+it('evicts the least recently written record and reports the eviction, even after a restart', async () => {
   for (const name of ['a', 'b', 'a', 'c']) await (await open()).save(plan(name))
   const completions = await open()
   expect(['a', 'b', 'c'].map((name) => completions.find(plan(name)))).toEqual(['a', '', 'c'])

@@ -1,5 +1,5 @@
-// Persists the last campaign's progress per namespace and name, so that a FederatedRound restored with a new UID does
-// not train again. A record outlives the campaign's data; only the operator interprets its text.
+// Persists the progress of the last campaign with each namespace and name. A FederatedRound restored with a new UID
+// then does not train again. A record outlives the campaign's data. Only the operator interprets the record's text.
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { z } from 'zod'

@@ -1,6 +1,6 @@
-// Kills the hub at random times, at the first accepted update and during merges, and restarts it on the same volume.
-// Acknowledged updates must count exactly once, and the merged parameters must be bit-identical to those of an
-// undisturbed run. The test title includes the seed, so a failure can be reproduced.
+// Kills the hub and restarts it on the same volume. The kills happen at random times, at the first accepted update and
+// during merges. Every acknowledged update must be merged exactly once. The merged parameters must be bit-identical to
+// those of an undisturbed run. The test title includes the seed, so a failure can be reproduced.
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -140,7 +140,7 @@ async function sendUpdate(hub: KillableHub, node: string, round: number, base: s
   http.destroy()
 }
 
-/** Runs all rounds and returns the digest of the merged parameters of each. */
+/** Runs all rounds. Returns the digest of each round's merged parameters. */
 async function runRounds(
   hub: KillableHub,
   disturb: (round: number, acknowledged: Set<string>) => Promise<void>,
@@ -162,7 +162,7 @@ async function runRounds(
 
 describe('repeated hub crashes', () => {
   it(
-    `counts every update exactly once and merges bit-identically (seed ${SEED})`,
+    `merges every update exactly once, with a bit-identical result (seed ${SEED})`,
     async () => {
       const model = tinyModel(new Float32Array(PARAMETERS))
       const baseline = await KillableHub.create(model)
@@ -235,7 +235,7 @@ describe('hub crashes with FedBuff', () => {
   }
 
   it(
-    'counts an acknowledged stale update once and merges bit-identically',
+    'merges an acknowledged stale update exactly once, with a bit-identical result',
     async () => {
       const model = tinyModel(new Float32Array(PARAMETERS))
       const results: string[] = []

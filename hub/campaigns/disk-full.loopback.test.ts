@@ -52,7 +52,7 @@ async function waitForMerge(): Promise<Float32Array> {
 }
 
 describe('full disk', () => {
-  it('rejects an update with the free and required space, while records can still be written', async () => {
+  it('rejects an update early enough to leave space for records, and reports the free and required space', async () => {
     await scenario.applyCampaign(plan())
     const [a, b] = [await buildUpdate('a', 1), await buildUpdate('b', 3)]
     expect((await send(a)).status).toBe(201)
@@ -86,7 +86,7 @@ describe('full disk', () => {
     expect(await waitForMerge()).toEqual(new Float32Array(VALUES).fill(1))
   })
 
-  it('keeps accepted updates across a restart with zero bytes free, and resumes when space is freed', async () => {
+  it('loses no accepted update when the hub restarts on a completely full disk', async () => {
     await scenario.applyCampaign(plan(1))
     const a = await buildUpdate('a', 1)
     expect((await send(a)).status).toBe(201)
@@ -115,7 +115,7 @@ describe('full disk', () => {
     expect(await reason()).toBe('')
   })
 
-  it('leaves no partial files when a merge runs out of space, and merges once space is freed', async () => {
+  it('leaves no partial files while a merge waits for disk space', async () => {
     await scenario.applyCampaign(plan(1))
     expect((await send(await buildUpdate('a', 1))).status).toBe(201)
     await disk.fillLeaving(0.5 * MIB)
@@ -156,7 +156,7 @@ describe('chunked uploads that do not all fit on the disk', () => {
     expect([await sendPart(a, REST), await sendPart(b, REST)]).toEqual([201, 201])
   })
 
-  it('evicts an upload that has been idle for a minute to make space for another', async () => {
+  it('makes space for a new upload by evicting one that has been idle for a minute', async () => {
     const [a, b] = updates as [TestUpdate, TestUpdate, TestUpdate]
     await disk.fillLeaving(11.5 * MIB)
     expect([await sendPart(a, HALF), await sendPart(b, HALF)]).toEqual([204, 507])
@@ -168,7 +168,7 @@ describe('chunked uploads that do not all fit on the disk', () => {
   })
 })
 
-describe('disk whose only reclaimable space is the files of merged updates', () => {
+describe('disk on which only the files of merged updates can be reclaimed', () => {
   beforeEach(async () => {
     await scenario.applyCampaign(plan())
     for (const update of [await buildUpdate('a', 1), await buildUpdate('b', 3)]) await send(update)

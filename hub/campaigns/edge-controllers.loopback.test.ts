@@ -1,5 +1,5 @@
-// Two zones with edge controllers, over real connections. Each update counts once, regardless of its route, of
-// restarts, and of controller failovers.
+// Tests two zones with edge controllers over real connections. Each update is merged exactly once, whichever route it
+// takes. This also holds across restarts and controller failovers.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
   LateUpdates,
@@ -83,7 +83,7 @@ async function idleReason(pod: TestParticipant): Promise<string> {
 }
 
 describe('round with two zones', () => {
-  it('merges one update per zone and counts every member', async () => {
+  it('merges one sum per zone and counts every member', async () => {
     const { east, west } = await startZones()
     expect((await east.deliver(updatesFrom('a', 'b'))).status).toBe(201)
     expect(await scenario.campaign()).toMatchObject({
@@ -105,7 +105,7 @@ describe('round with two zones', () => {
     expect(received.settledRound).toBe(1)
   })
 
-  it("sends each controller the zone plan, start record and token keys to run the round on its own", async () => {
+  it('sends each controller what it needs to run the round: zone plan, start record and token keys', async () => {
     const { west } = await startZones({ minimumUpdates: 2, deadlineSeconds: 20 })
     const received = await west.waitFor(({ tokenKeys }) => tokenKeys !== undefined)
     expect(received).toMatchObject({
@@ -127,7 +127,7 @@ describe('round with two zones', () => {
     expect(parameters.status).toBe(200)
   })
 
-  it('treats messages forwarded by a controller as coming from its pods', async () => {
+  it("treats messages that a controller forwards as if its pods had sent them", async () => {
     const { east, west } = await startZones()
     const failure = { round: 1, reason: 'DatasetUnreadable', message: 'no such file' }
     west.send({ kind: { $case: 'failure', value: { node: 'd', failure } } })
@@ -162,7 +162,7 @@ describe('round with two zones', () => {
     await until(async () => (await scenario.campaign()).current?.evaluations === 1)
   })
 
-  it("reports a controller's dropped and conflicting updates once, even if its successor repeats them", async () => {
+  it('reports each dropped or conflicting update once, even if a replacement controller reports it again', async () => {
     const { west } = await startZones()
     const [accepted, refused] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`)
     const reportRejections = (by: TestEdgeController, node: string): void => {
@@ -231,7 +231,7 @@ describe('training pod of a zone that connects to the hub', () => {
     })
     east.cancel()
     await scenario.restart()
-    // The hub remembers the controller across the restart, before the controller reconnects.
+    // The restarted hub remembers the controller, although the controller has not reconnected yet.
     expect(await scenario.participant('a').waitFor('parent')).toEqual(parent)
   })
 
@@ -347,7 +347,7 @@ describe('update deduplication', () => {
     expect((await scenario.campaign()).current?.received).toBe(1)
   })
 
-  it('counts an update once if the node uploads it after its zone', async () => {
+  it('counts an update once if the node uploads it after the zone has delivered its sum', async () => {
     const { east } = await startZones()
     await east.deliver(updatesFrom('a', 'b'))
     expect((await uploadDirectly('a')).status).toBe(201)
@@ -368,7 +368,7 @@ describe('update deduplication', () => {
     expect((await scenario.campaign()).current).toMatchObject({ received: 2, samples: 3 })
   })
 
-  it('counts a zone sum once across restarts during its upload', async () => {
+  it('counts a zone sum once if the hub restarts during the upload', async () => {
     const { east } = await startZones()
     const sum = sumUpdates(updatesFrom('a', 'b'))
     const { offerDigest } = await east.offer(sum.members)
@@ -413,7 +413,7 @@ describe('controller failover during a round', () => {
 })
 
 describe('zone sum that arrives after its round has closed', () => {
-  /** Runs round 1 of `rounds` until it closes at its deadline with only node c's update. */
+  /** Plans `rounds` rounds and runs the first. That round closes at its deadline with only node c's update. */
   async function closeWithoutEast(
     lateUpdates: LateUpdates,
     rounds: number,
@@ -453,7 +453,7 @@ describe('zone sum that arrives after its round has closed', () => {
     expect((await scenario.campaign()).current).toMatchObject(dropped)
   })
 
-  it("is reported as dropped only for the zone's own nodes", async () => {
+  it("causes a drop report only for members that belong to the zone", async () => {
     const { east } = await closeWithoutEast(LateUpdates.DROP, 3)
     expect((await east.offer(sumUpdates(updatesFrom('a', 'd')).members)).counted).toEqual(['d'])
     await expect(east.offer(sumUpdates(updatesFrom('a')).members).catch(getReason)).resolves.toBe(
@@ -477,7 +477,7 @@ describe('zone sum that arrives after its round has closed', () => {
     })
   })
 
-  it('counts once in the next round with lateUpdates Carry, across restarts', async () => {
+  it('is merged once in the next round with lateUpdates Carry, even across restarts', async () => {
     const { east, offered } = await closeWithoutEast(LateUpdates.CARRY, 3)
     expect((await east.patch(sumUpdates(updatesFrom('a', 'b')), offered)).status).toBe(201)
     const round = { ...plan([]).round!, round: 2 }
@@ -486,7 +486,7 @@ describe('zone sum that arrives after its round has closed', () => {
     const [again, west] = ['east', 'west'].map((zone) => new TestEdgeController(scenario, zone))
     const received = await again!.waitFor(({ basis }) => basis?.round === 2)
     expect(received.basis?.counted).toEqual(['a', 'b'])
-    // If the zone also trains for round 2, that sum counts in round 3.
+    // If the zone also trains for round 2, that sum is merged in round 3.
     expect((await again!.deliver(updatesFrom('a', 'b'), 2)).status).toBe(201)
     await west!.deliver(updatesFrom('c', 'd'), 2)
     const { current } = await scenario.waitForPhase(RoundState_Phase.EVALUATING)
@@ -517,7 +517,7 @@ describe('zone sum validation', () => {
     expect((await next.deliver(updatesFrom('a', 'b'))).status).toBe(201)
   })
 
-  it('rejects a controller pod that is not in the plan, with a retryable error', async () => {
+  it('returns a retryable error to a controller pod that is not in the plan', async () => {
     await startZones()
     const early = new TestEdgeController(scenario, 'east', { epoch: 7 })
     const error = await early.ended

@@ -1,5 +1,5 @@
-// Selects the nodes that evaluate the merged parameters: participants that neither failed in training nor are still
-// training (with FedBuff: update not merged yet; otherwise: too slow for this round).
+// Selects the nodes that evaluate the merged parameters. Skips nodes that failed or are still training. With FedBuff, a
+// node is still training until its update is merged. Otherwise, it is still training if it missed this round.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'

@@ -1,5 +1,5 @@
-// FedBuff over real TLS: rounds close as soon as the buffer is full, and stale updates (trained from an earlier round's
-// parameters) count in a later round, across restarts.
+// Tests FedBuff over real TLS. A round closes as soon as the buffer is full. A stale update, which was trained from an
+// earlier round's parameters, is merged in a later round. This also holds across restarts.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -112,7 +112,7 @@ async function firstRoundWithoutC(
 }
 
 describe('FedBuff round', () => {
-  it('merges a full buffer without waiting, and discounts stale updates in a later round', async () => {
+  it('merges as soon as the buffer is full, leaving a stale update to be discounted in a later round', async () => {
     const { a, b, c } = await firstRoundWithoutC()
     expect(getTrainings(c)).toHaveLength(1)
     expect(c.assignments.at(-1)?.kind).toMatchObject({ $case: 'train', value: { round: 1 } })
@@ -189,7 +189,7 @@ describe('FedBuff round', () => {
     expect(await waitForMerge(2)).toEqual(Float32Array.of(6, 6, 6, 6))
   })
 
-  it('accepts a stale update from a round older than the default round retention', async () => {
+  it('accepts a stale update from a round that would have been deleted under the default retention', async () => {
     const [maxStaleness, rounds] = [12, 20]
     const { a, b, c } = await firstRoundWithoutC({ maxStaleness, rounds })
     for (let round = 2; round <= 12; round++) {
@@ -222,7 +222,7 @@ describe('FedBuff round', () => {
     expect((await scenario.campaign()).current).toMatchObject({ evaluations: 3 })
   })
 
-  it('does not wait for a node whose training failed, and assigns it again in the next round', async () => {
+  it('skips a node whose training failed until the next round', async () => {
     const { a, b, c } = await firstRoundWithoutC({ bufferSize: 2 })
     await scenario.applyCampaign(plan({ round: 2 }))
     await waitForTrain(b, 2)
@@ -238,7 +238,7 @@ describe('FedBuff round', () => {
   })
 })
 
-it('keeps a stale update of running statistics from making a variance negative', async () => {
+it('keeps variances non-negative when it merges stale running statistics', async () => {
   await scenario.stop()
   const compile: ModelCompiler['compile'] = async (...given) => ({
     ...(await tinyCompiler.compile(...given)),
@@ -266,7 +266,7 @@ it('keeps a stale update of running statistics from making a variance negative',
 })
 
 describe('FedBuff after a hub restart', () => {
-  it('resends the assignment of a pod that is training, and gives an idle pod the newest round', async () => {
+  it('resends the old assignment to a training pod but assigns the newest round to an idle pod', async () => {
     await firstRoundWithoutC()
     await scenario.restart()
     await scenario.applyCampaign(plan({ round: 2 }))
@@ -289,7 +289,7 @@ describe('FedBuff after a hub restart', () => {
     await waitForTrain(scenario.participant('a', round), 2)
   })
 
-  it('resumes a partial stale upload and keeps its file until it is merged', async () => {
+  it('resumes the partial upload of a stale update and keeps the file until the merge', async () => {
     const { c } = await firstRoundWithoutC()
     const spool = (node: string): string =>
       join(scenario.test.directory, 'campaigns', CAMPAIGN, 'rounds', '1', 'updates', node)

@@ -38,6 +38,6 @@ it('bounds the result size for a large fleet', () => {
   expect(sum?.notes.at(-1)?.message).toMatch(/^71 more notes/)
 })
 
-it('returns undefined when only older pods, which send no report, have evaluated', () => {
+it('returns undefined if all evaluations come from older pods that send no data report', () => {
   expect(sumFleetData([round(1, { a: undefined })])).toBeUndefined()
 })

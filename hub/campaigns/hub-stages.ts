@@ -111,7 +111,9 @@ export class HubStages implements Stages {
     return true
   }
 
-  /** Returns undefined and fails the campaign if the model or plan is at fault, because a retry would fail too. */
+  /**
+   * If the model or plan is at fault, a retry cannot help. This method then fails the campaign and returns undefined.
+   */
   async #compile(
     campaign: Campaign,
     { digest, unlearnt: data }: BaseVersion,

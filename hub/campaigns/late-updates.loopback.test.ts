@@ -1,4 +1,5 @@
-// Tests spec.lateUpdates over real TLS: updates that arrive after their round has closed, also across restarts.
+// Tests spec.lateUpdates over real TLS, including hub restarts. A late update is one that arrives after its round has
+// closed.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -82,7 +83,7 @@ async function closeRound(late: LateUpdates, round: number): Promise<void> {
 interface Pods {
   readonly a: TestParticipant
   readonly b: TestParticipant
-  /** Node c's assignment for round 1, which closed without its update. */
+  /** Node c's assignment for round 1. That round closed without an update from node c. */
   readonly old: TrainAssignment
   readonly c: TestParticipant
 }
@@ -153,7 +154,7 @@ describe.each([
   { late: LateUpdates.CARRY, weight: 1 },
   { late: LateUpdates.DISCOUNT, weight: Math.SQRT1_2 },
 ])('lateUpdates $late', ({ late, weight }) => {
-  it("counts a reconnecting pod's late update once in the next round, across restarts", async () => {
+  it("merges a reconnecting pod's late update once in the next round, even across restarts", async () => {
     const { old } = await firstRoundWithoutC(late)
     await scenario.applyCampaign(plan(late, 2))
     const c = scenario.participant('c', 1)
@@ -210,7 +211,7 @@ describe.each([
     expect((await scenario.campaign()).current).toMatchObject({ received: 1, late: { counted: 1 } })
   })
 
-  it("counts the first of a node's two updates in the current round and the second in the next", async () => {
+  it("places a node's first update in the current round and its second update in the next round", async () => {
     const { a, b, old } = await firstRoundWithoutC(late)
     await scenario.applyCampaign(plan(late, 2))
     const fresh = await scenario.participant('c').waitFor('train', 2)

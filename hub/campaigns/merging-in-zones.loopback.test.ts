@@ -1,5 +1,6 @@
-// Compares zoned and flat campaigns over real connections, for every strategy that supports zones. Two rounds also
-// cover server state. Integer updates must merge bit-identically, fractional ones to within 1e-6.
+// Compares zoned and flat campaigns over real connections, for every strategy that supports zones. Each campaign runs
+// two rounds, so that the strategy's state is tested too. Integer updates must give bit-identical results. Fractional
+// updates must give results that agree to within 1e-6.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
   readStrategyConfiguration,

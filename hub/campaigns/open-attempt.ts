@@ -1,5 +1,5 @@
 // Builds the record that opens a round or a new attempt. A round keeps its parameters and settings across attempts,
-// whatever the plan changes later.
+// even if the plan changes later.
 import { learningRateAt } from '#training/runtime/schedule.ts'
 import { parseSchedule } from '#federation/coordinator/plan/plan.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'

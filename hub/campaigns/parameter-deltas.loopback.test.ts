@@ -47,7 +47,7 @@ async function runRounds(compiler: Partial<ModelCompiler>, type: string, rounds 
 }
 
 describe('parameter deltas', () => {
-  it("offers pods a delta from the round's initial parameters, for evaluation and for the next round", async () => {
+  it("offers pods a delta against the round's initial parameters when they evaluate and when they train next", async () => {
     const delta = async () => Promise.resolve(DELTA)
     const { a, plan, first, evaluate } = await runRounds({ delta }, 'Delta')
     expect(first.deltas).toEqual([])
@@ -74,7 +74,7 @@ describe('parameter deltas', () => {
     expect(evaluate.deltas).toEqual([])
   })
 
-  it('offers a chain of deltas from older parameters while it is smaller than a full download', async () => {
+  it('offers a chain of deltas as long as the chain is smaller than a full download', async () => {
     const ofSize = (size: number) => async () => Promise.resolve(Buffer.alloc(size))
     const { evaluate, first } = await runRounds({ delta: ofSize(7) }, 'Delta', 2)
     expect(evaluate.deltas.map(({ blob }) => blob?.size)).toEqual([7, 7])

@@ -130,7 +130,7 @@ it('publishes the evaluated model even if the hub restarts before publishing', a
   expect(made?.version.digest).toBe(made?.evaluatedDigest)
 })
 
-it("asks nodes to keep the parameters that the last round's delta will be based on", async () => {
+it("asks nodes to keep the base parameters of the last round's delta", async () => {
   const [made] = await runCampaign({ rounds: 2, published: [2] })
   expect(made?.kept).toBe(computeDigest(toBytes(START)))
 })

@@ -1,6 +1,6 @@
-// Runs a campaign for every strategy over real connections. The hub is killed before the last update of each round, and
-// again after acknowledging it. The result must match the formula in the strategy's paper and be bit-identical to that
-// of an undisturbed hub.
+// Runs a campaign for every strategy over real connections. In each round, the hub is killed before the last update
+// arrives and again after it acknowledges that update. The result must match the formula in the strategy's paper. It
+// must also be bit-identical to the result of an undisturbed hub.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -106,7 +106,7 @@ describe('survey phase', () => {
     expect(state().current).toMatchObject({ phase: 'COLLECTING', deadlineUnixMs: 91_000 })
   })
 
-  it('ends an attempt that misses the quorum, and trains at the deadline of an attempt that meets it', async () => {
+  it('starts training at the survey deadline only if the quorum is met', async () => {
     await recordSummary(campaign(), 'a', summary(2))
     now = 61_000
     await hub.settle()
@@ -149,7 +149,7 @@ describe('survey phase', () => {
     expect([assignmentKind('a'), assignmentKind('b')]).toEqual(['survey', 'survey'])
   })
 
-  it('rejects invalid statistics, and fails the campaign when no node has enough samples', async () => {
+  it('fails a node for invalid statistics, and the whole campaign if no node has enough samples', async () => {
     await recordSummary(campaign(), 'a', summary(NaN))
     expect(state().participants[0]).toMatchObject({ failureReason: 'SummaryRefused' })
     await hub.campaigns.delete(plan.uid)
@@ -178,7 +178,7 @@ describe('survey phase', () => {
     expect(JSON.parse(compilations[0]?.configuration ?? '')).toMatchObject({ classWeights: [20 / 36, 5] })
   })
 
-  it('fails when a column has too few values on every node', async () => {
+  it('fails if no node has enough values for a column', async () => {
     const empty = { ...summary(0), columns: [{ count: 0, mean: 0, squares: 0, missing: 0 }] }
     for (const node of ['a', 'b']) await recordSummary(campaign(), node, empty)
     await hub.settle()

@@ -1,4 +1,4 @@
-// Decides when the survey phase (nodes report data statistics before training) starts and ends.
+// Decides when the survey starts and ends. In the survey, nodes report data statistics before training.
 import type { Statistics } from '#federation/survey/aggregator.ts'
 import { balancedWeights } from '#training/compiler/class-weights.ts'
 import { listSurveyedColumns } from '#training/data/learned-scales.ts'

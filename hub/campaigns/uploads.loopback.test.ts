@@ -387,7 +387,7 @@ describe('upload validation', () => {
     await scenario.applyCampaign({ round: { ...round, attempt: 2, minimumUpdates: 1, deadlineSeconds: 1 } })
     await scenario.waitForPhase(RoundState_Phase.EVALUATING)
     const late = { ...update, participant: 'b' }
-    // Simulate a file left by a request that finished after the merge had cleaned up.
+    // Simulate a request that finished after the merge's cleanup and left a file behind.
     const updates = join(scenario.test.directory, 'campaigns', CAMPAIGN, 'rounds/1/updates')
     await until(async () => (await readdir(join(updates, 'a'))).join() === 'update.json')
     const dir = join(updates, 'b')
@@ -402,7 +402,7 @@ describe('upload validation', () => {
 })
 
 describe('fsync error that the kernel reports only once', () => {
-  it('prevents the next request from completing the update with the lost bytes', async () => {
+  it('prevents the next request from completing an update whose bytes were lost', async () => {
     await failNext('datasync', 'EIO')
     expect((await send()).status).toBe(503)
     expect((await send({}, { from: BYTES })).status).toBe(409)
@@ -452,7 +452,7 @@ describe('connection that never completes a request', () => {
   it.each([
     { name: 'nothing', sent: '' },
     { name: 'half a header', sent: 'GET / HTTP/1.1\r\nhost: hub\r\n' },
-  ])('is closed after sending $name', async ({ sent }) => {
+  ])('is closed when the client has sent $name', async ({ sent }) => {
     const socket = await openSocket()
     socket.write(sent)
     socket.resume()

@@ -44,7 +44,7 @@ function getZoneProblem(
   // Ignore nodes that left the zone or campaign, because they will never report recovery.
   const isInZone = (node: string): boolean => members.has(node) && campaign.getPod(node) !== undefined
   const nodes = controllers.listFallbackNodes(zone.name).filter(isInZone)
-  // Unreachable takes precedence over QuorumNotReached, which it may have caused.
+  // Report Unreachable instead of QuorumNotReached, because unreachable nodes may be why the quorum was missed.
   const canOverride = problemReason === '' || problemReason === 'QuorumNotReached'
   if (!canOverride || nodes.length === 0) return { problemReason, problemMessage }
   const address = controllers.getEndpoint(zone)?.address ?? ''

@@ -49,7 +49,7 @@ async function loadManifest(made: CompilerOutput): Promise<TrainingManifest> {
 const settings = { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD' }, batchSize: 4 }
 const configuration = JSON.stringify(settings)
 
-/** A model with no weights in common with the other test models. */
+/** A model that shares no weights with the other test models. */
 const scalar = modelBytes({
   nodes: [node('Mul', ['x', 'factor'], 'y')],
   initializers: { factor: weight(1) },
@@ -101,7 +101,7 @@ describe('model compiler', () => {
     expect(await compiler.modelDelta({ base: next, next: await writeTemp(scalar) })).toBeUndefined()
   })
 
-  it('computes a small version delta when the rounds in between were quantized', async () => {
+  it('computes a small delta between two versions if the rounds between them were quantized', async () => {
     const { manifest, parameters, tensors } = await compiler.compile(mlp, { configuration })
     const trained = (await readFloats(parameters)).map((value, index) => value + Math.sin(index) / 100)
     const between = { base: getPath(parameters), next: await writeTemp(trained), tensors }
@@ -142,7 +142,7 @@ describe('model compiler', () => {
   it.each([
     { op: 'ArgMax', attributes: { axis: int(1) }, why: 'no gradient reaches a weight' },
     { op: 'ReduceMean', attributes: { keepdims: int(0) }, why: 'a single number for the whole batch' },
-  ])('admits a model that ends in $op, and rejects only its training', async ({ op, attributes, why }) => {
+  ])('admits a model that ends in $op but refuses to train it', async ({ op, attributes, why }) => {
     const nodes = [node('MatMul', ['x', 'w'], 'z'), node(op, ['z'], 'y', attributes)]
     const model = await writeTemp(modelBytes({ nodes, initializers: { w: weight(3, 2) } }))
     expect(await compiler.admit(model)).toEqual({ parameterCount: 6 })

@@ -1,5 +1,5 @@
-// Runs compiler jobs one at a time in child processes, so they never block the hub's event loop. A job is killed at its
-// time or memory limit, and quarantined after it has crashed the hub twice.
+// Runs compiler jobs one at a time in child processes, so they never block the hub's event loop. A job is killed when
+// it reaches its time or memory limit. A job that has crashed the hub twice is quarantined.
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -27,7 +27,7 @@ export interface ModelCompilerOptions {
 
 const MIB = 1024 * 1024
 const TIMEOUT_MS = 10 * 60_000
-/** Deltas are optional, so a round waits at most this long for one while another model is being compiled. */
+/** How long a delta job may wait behind other jobs. Deltas are optional, so the round then continues without one. */
 const DELTA_QUEUE_TIMEOUT_MS = 30_000
 /** Number of worker crashes after which the model is considered the cause. */
 const MAX_CRASHES = 2
@@ -116,7 +116,7 @@ class JobRunner {
   async #runJournaled(job: CompilerJob, signal: AbortSignal): Promise<unknown> {
     signal.throwIfAborted()
     const work = async (): Promise<unknown> => retryOnFullDisk(async () => this.#runInChild(job, signal))
-    // Files are named by digest, so the key identifies the input. It includes the limit, so more memory allows a retry.
+    // File names are digests, so the key identifies the input. A new memory limit changes the key and allows a retry.
     return this.#journal ? this.#journal.run(JSON.stringify([job, this.memoryBytes]), work) : work()
   }
 
@@ -154,7 +154,7 @@ class JobRunner {
     return error
   }
 
-  /** The hub retries a job once it has more memory, unless the job is a compilation: that fails the campaign. */
+  /** The hub retries most jobs once it has more memory. A compilation is not retried: it fails the campaign. */
   #outOfMemoryError(kind: CompilerJob['kind'], message: string): ModelRejectedError {
     const { memoryBytes } = this
     const share = `${Math.floor(memoryBytes / MIB)} MiB are available to the compiler`

@@ -1,4 +1,4 @@
-// The compiler's child process: runs one job and writes the results to files. Does nothing in other processes.
+// The compiler's child process. It runs one job and writes the results to files. Inert if imported elsewhere.
 import { readFile, writeFile } from 'node:fs/promises'
 import {
   assertLoadable,
@@ -95,7 +95,7 @@ function toBytes({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
   return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
-/** Same low-rank approximation rank as the upload default. A higher rank costs time, not bytes. */
+/** The rank of the low-rank approximation, equal to the upload default. A higher rank costs time, not bytes. */
 const PUBLICATION_RANK = 16
 
 async function readFloats(path: string): Promise<Float32Array> {
@@ -142,7 +142,7 @@ function rejectModel(error: unknown): never {
   throw new ModelError(`the model cannot be read: ${error.message}`)
 }
 
-/** Separate function, so the caller can garbage-collect the file's bytes; V8 ignores native memory pressure. */
+/** A separate function lets the caller garbage-collect the file's bytes. V8 ignores native memory pressure. */
 async function loadModel(path: string): Promise<Model> {
   return readModel(await readFile(path))
 }

@@ -1,5 +1,5 @@
-// Reads export destinations and credentials from two mounted Secrets, again for every version, so that changes apply
-// immediately. Errors quote nothing from the Secrets except host names.
+// Reads export destinations and credentials from two mounted Secrets. They are reread for every version, so changes
+// apply immediately. Errors quote nothing from the Secrets except host names.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -24,7 +24,7 @@ export interface Bucket {
 }
 
 export interface Credentials {
-  /** Looks up the credentials for a repository path on `host`, which includes the port. */
+  /** Looks up the credentials for a repository on `host`. `host` includes the port. */
   registry(host: string, repository: string): Promise<Registry>
   bucket(): Promise<Bucket>
 }

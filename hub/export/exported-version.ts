@@ -23,7 +23,7 @@ export interface ExportedVersion {
   readonly manifest: Content
 }
 
-/** Uploads the parts that the destination lacks and returns the version's address there. Throws ExportError. */
+/** Uploads any missing parts and returns the version's address at the destination. Throws ExportError. */
 export type Exporter = (storageUri: string, exported: ExportedVersion, signal: AbortSignal) => Promise<string>
 
 /** An export failure, with the reason to show in the `Published` condition. */

@@ -78,7 +78,7 @@ describe('export to a registry', () => {
   })
 
   it.each([{ hasReferrers: true }, { hasReferrers: false }])(
-    'pushes a version once, and only a new signature after a key rotation (referrers: $hasReferrers)',
+    'pushes only a new signature when a version is exported again after a key rotation (referrers: $hasReferrers)',
     async (options) => {
       const registry = fakeRegistry(options)
       await exportVersion(registry.send, REGISTRY)
@@ -124,7 +124,7 @@ describe('export to a registry', () => {
     expect(await exportVersion(fakeRegistry(options).send, REGISTRY)).toMatch(/:v5$/)
   })
 
-  it('reports missing push permission, with the remedy', async () => {
+  it('explains how to fix a missing push permission', async () => {
     const { send } = fakeRegistry({ challenge: 'Basic realm="x"', authorization: 'Basic other' })
     await expect(exportVersion(send, REGISTRY)).rejects.toMatchObject({
       reason: 'PublishDenied',
@@ -167,7 +167,7 @@ describe('export to a bucket', () => {
     expect(server.requests.at(-1)).toBe(`PUT ${PREFIX}/model.onnx`)
   })
 
-  it('uploads a version once and does not overwrite a different model', async () => {
+  it('uploads a version only if the bucket has no model under that version', async () => {
     const server = fakeBucket()
     await exportVersion(server.send, 's3://models/prod')
     await exportVersion(server.send, 's3://models/prod')

@@ -14,7 +14,7 @@ export interface ExporterOptions {
   readonly now: () => number
 }
 
-/** Timeout for all requests of one export together. */
+/** The total time allowed for all requests of one export. */
 const TIMEOUT_MS = 3_600_000
 
 export function createExporter({ credentials, send, now }: ExporterOptions): Exporter {

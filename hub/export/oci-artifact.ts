@@ -1,5 +1,5 @@
-// Packages a version as an OCI artifact following the CNCF ModelPack specification, so `oras pull` yields the .onnx
-// file. The signed manifest is attached as a referrer, so tools that copy the artifact can find it.
+// Packages a version as an OCI artifact in the CNCF ModelPack format, so `oras pull` yields the .onnx file. The signed
+// manifest is attached as a referrer, so tools that copy the artifact can find the manifest too.
 import { MANIFEST_PAYLOAD_TYPE } from '#federation/artifact/manifest.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import { bytesContent, type Content, type ExportedVersion } from './exported-version.ts'

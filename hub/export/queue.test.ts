@@ -90,7 +90,7 @@ describe('ExportQueue', () => {
     )
   })
 
-  it('exports a version to each destination once it is rolled out', async () => {
+  it('exports a rolled-out version to each destination', async () => {
     const model = aModel(planned(0, REGISTRY, BUCKET))
     const hub = await startQueue(model)
     hub.publishing.poke()

@@ -92,7 +92,7 @@ export class ExportQueue {
     })
   }
 
-  /** Returns the plan's destinations, each with the rolled-out version queued unless it is already exported. */
+  /** Returns the plan's destinations. Queues the rolled-out version for each destination that lacks it. */
   #getDesired(): Destination[] {
     const { storageUris = [], rolledOut = 0 } = this.#model.plan.publishing ?? {}
     const version = this.#model.versions.find((each) => each.version === rolledOut)
@@ -102,7 +102,7 @@ export class ExportQueue {
         pending: [],
       }
       const { pending, copied } = destination
-      // Compare the manifest too: a key rotation re-signs it, and it must then be exported again.
+      // Compare the manifest too. A key rotation re-signs the manifest, so the version must be exported again.
       const isExported = copied?.version === version?.version && copied?.manifest === version?.manifest.digest
       if (!version || isExported || pending.includes(version.version)) return destination
       return { ...destination, pending: [...pending, version.version] }
@@ -206,8 +206,8 @@ export class ExportQueue {
 }
 
 /**
- * Keeps the previous `rolledOut` if the new plan has none. In a large fleet some agent is always briefly behind, which
- * would otherwise cause a plan rewrite each time.
+ * Keeps the previous `rolledOut` if the new plan has none. In a large fleet, some agent is always briefly behind.
+ * Without this rule, each such lag would rewrite the plan.
  */
 export function withLastRolledOut(plan: CheckedModelPlan, before: CheckedModelPlan): CheckedModelPlan {
   const { publishing } = plan

@@ -1,5 +1,5 @@
-// Exports a version to NAMESPACE/NAME/N/model.onnx, the layout that Triton and OpenVINO Model Server read. The model is
-// uploaded last, so its signed manifest is always present. A different existing model is never overwritten.
+// Exports a version to NAMESPACE/NAME/N/model.onnx, the layout that Triton and OpenVINO Model Server read. The signed
+// manifest is uploaded first, so a model never appears without it. A different existing model is never overwritten.
 import { AwsV4Signer } from 'aws4fetch'
 import { digestHex } from '#lib/digest.ts'
 import type { HttpResponse, Send } from '../http-client.ts'

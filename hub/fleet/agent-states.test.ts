@@ -6,7 +6,7 @@ const loaded = (node: string, digest = 'sha256:2') => ({
   ...{ node, version: 2, digest, failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 },
 })
 
-it('counts drifted nodes among those that serve the given version', () => {
+it('counts a drifted node only if it serves the given version', () => {
   const agents = new AgentStates('/nowhere')
   const driftByNode = { a: 0.01, b: 0.2, c: 0.21, d: 3 }
   for (const [node, drift] of Object.entries(driftByNode))

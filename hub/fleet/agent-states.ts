@@ -1,5 +1,5 @@
-// Tracks which version of one model each agent has loaded, persisted in one file. A crash loses the last seconds of
-// reports, and older hubs ignore the file. Both are harmless, because agents report again when they reconnect.
+// Tracks which version of a model each agent has loaded, and persists this in one file. A crash loses the last seconds
+// of reports, and older hubs ignore the file. Both are harmless, because agents report again on reconnect.
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { AgentState, DriftState, ServedDetails } from '#federation/wire/generated/tributary.ts'
@@ -19,7 +19,7 @@ const VERSION_FAILURES = ['ModelUnusable', 'ModelSetAside', 'ModelFailing']
 
 export const isVersionFailure = (reason: string): boolean => VERSION_FAILURES.includes(reason)
 
-/** Stays below the size limit of a record file. Thousands of agents with long failure messages can exceed it. */
+/** Below the size limit of a record file. Thousands of long failure messages could otherwise exceed that limit. */
 const MAX_FILE_BYTES = 15 * 1024 * 1024
 
 export interface AgentView {
@@ -92,7 +92,7 @@ export class AgentStates {
     }
   }
 
-  /** Records a report. Returns 'news' for a state change, 'counts' if only a rollout is affected, or 'nothing'. */
+  /** Records a report. Returns 'news' if the state changed, 'counts' if only a rollout is affected, else 'nothing'. */
   report(record: AgentRecord, details?: ServedDetails): 'news' | 'counts' | 'nothing' {
     const previous = this.#records.get(record.node)
     const isSame = previous?.version === record.version && previous.digest === record.digest
@@ -105,7 +105,7 @@ export class AgentStates {
     const hasChanged = !previous || !COMPARED_FIELDS.every((field) => previous[field] === record[field])
     if (hasChanged) this.#isSaved = false
     if (hasChanged || getWaitKey(before) !== getWaitKey(details)) return 'news'
-    // A retried rollout waits for each connection's first report, so pass it on even if it is a duplicate.
+    // A retried rollout waits for each connection's first report, so signal that report even if it is a duplicate.
     return wasStale || JSON.stringify(before?.counts) !== JSON.stringify(details?.counts)
       ? 'counts'
       : 'nothing'
@@ -159,7 +159,7 @@ export class AgentStates {
     })
   }
 
-  /** Counts the nodes that measure drift for a version, and those above the threshold (baseline: its first day). */
+  /** Counts the nodes that measure a version's drift from its first day, and how many exceed the threshold. */
   drift(digest: string): Pick<DriftState, 'judged' | 'drifted'> {
     const indexes = [...this.#details].flatMap(([node, { drift }]) =>
       drift !== undefined && this.#records.get(node)?.digest === digest ? [drift] : [],
@@ -203,7 +203,7 @@ function serializeRecords(records: Iterable<AgentRecord>): string {
   return `[${texts.join(',')}]\n`
 }
 
-/** Changes when a node starts or stops deferring a version because of a local override or a rollout window. */
+/** This key changes when a local override or a rollout window starts or stops delaying a node's version. */
 function getWaitKey(details: ServedDetails | undefined): string {
   return `${details?.heldSinceUnixMs ?? 0} ${details?.preparedVersion ?? 0}`
 }

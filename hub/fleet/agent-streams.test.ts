@@ -8,7 +8,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it('updates each affected stream once, at 100 messages per second', () => {
+it('updates each affected stream once, sending at most 100 messages per second', () => {
   const agents = new AgentStreams()
   const updated: string[] = []
   const nodes = Array.from({ length: 500 }, (_, index) => `edge-${index}`)

@@ -9,7 +9,7 @@ const MAX_SOURCES = 16
 const MAX_MESSAGE_LENGTH = 512
 
 const count = z.int().min(0)
-/** Counts that this release cannot parse are dropped; the rest of the report is still accepted. */
+/** If this release cannot parse the counts, it drops them and still accepts the rest of the report. */
 const byReason = SkipCounts.catch({})
 
 const commonFields = {

@@ -54,7 +54,7 @@ describe('Collectors', () => {
     { name: 'a reworded problem', next: { ...unreachable, problemMessage: 'refused' }, want: false },
     { name: 'a new device', next: { ...unreachable, devices: 1 }, want: true },
     { name: 'a resolved problem', next: {}, want: true },
-  ])('returns $want (whether to notify the operator) for $name', ({ next, want }) => {
+  ])('returns $want for $name, where true means that the operator is notified', ({ next, want }) => {
     const { says: sendReport } = setUp()
     expect(sendReport('a', collectorReport(unreachable))).toBe(true)
     expect(sendReport('a', collectorReport(next))).toBe(want)
@@ -78,7 +78,7 @@ describe('Collectors', () => {
     expect(collectors.reasons()).toEqual(sums)
   })
 
-  it('notifies the operator of a count only when it has doubled', () => {
+  it('notifies the operator of a growing counter only when the counter has doubled', () => {
     const { says: sendReport } = setUp()
     const notified = [4, 5, 7, 8, 15].map((late) => sendReport('a', collectorReport({ skipped: { late } })))
     expect(notified).toEqual([true, false, false, true, false])

@@ -82,7 +82,7 @@ export class Collectors {
     }
   }
 
-  /** Reading counts by outcome, summed over all connected collectors since each started. */
+  /** The number of readings per outcome, summed over all connected collectors. Each counts from its own start. */
   counts(): ReadonlyMap<Outcome, number> {
     const all = this.#all()
     return new Map(
@@ -90,7 +90,7 @@ export class Collectors {
     )
   }
 
-  /** Counts by reason, summed over all connected collectors since each started. */
+  /** The totals per reason, summed over all connected collectors. Each collector counts from its own start. */
   reasons(): ByReason {
     return sumReasons(this.#all().map(({ reasons }) => reasons))
   }
@@ -130,7 +130,7 @@ function sumReasons(all: readonly Partial<ByReason>[]): ByReason {
   return { skipped: sum('skipped'), guessed: sum('guessed'), ignored: sum('ignored') }
 }
 
-/** Triggers operator notifications. To limit status writes, ignores message text and counts until they double. */
+/** The operator is notified when this key changes. Message text is ignored; a count matters only when it doubles. */
 function getChangeKey({ devices, failSafeDevices, problems, reasons }: ReportSummary): string {
   const magnitudes = Object.values(reasons).map((counts) =>
     Object.entries(counts).map(([reason, count]) => [reason, Math.floor(Math.log2(count))]),

@@ -28,7 +28,7 @@ const listDesired = (fleet: ReturnType<typeof createFleet>, node: string): strin
   fleet.getDesired(node).map(({ name, version }) => `${name} ${version}`)
 
 describe('Fleet', () => {
-  it('returns the nodes affected by a plan and the desired models of each node', async () => {
+  it('returns the nodes that a plan affects, and lists the desired models of each node', async () => {
     const fleet = createFleet()
     const model = await createModel()
     expect(fleet.setServingNodes(model, [], ['a', 'b'])).toEqual(['a', 'b'])
@@ -41,7 +41,7 @@ describe('Fleet', () => {
     ])
   })
 
-  it('has nodes prefetch the next version from their edge controller and keep it afterwards', async () => {
+  it('tells nodes to prefetch the next version from their edge controller and to keep that version afterwards', async () => {
     let mirrored = ['a']
     const controller = { tier: 'zone', epoch: 1, address: '', certificate: '' }
     const fleet = createFleet({
@@ -106,14 +106,14 @@ describe('persisted agent states', () => {
     ])
   })
 
-  it('are migrated from the per-agent files of release 9a42cf6, which are then removed', async () => {
+  it('are migrated from the per-agent files of release 9a42cf6, and the old files are removed', async () => {
     const { directory: dir } = await createModel('a', 'b')
     await mkdir(join(dir, 'agents'))
     const old = (node: string, version: number, lastReportMs: number): string =>
       `${JSON.stringify({ node, ...loaded, version, lastReportMs })}\n`
     await writeFile(join(dir, 'agents', 'a.json'), old('a', 3, 30))
     await writeFile(join(dir, 'agents', 'b.json'), old('b', 3, 10))
-    // Both layouts exist, as after a downgrade to that release and another upgrade.
+    // Both layouts exist. This happens when the hub is downgraded to release 9a42cf6 and then upgraded again.
     await writeFile(join(dir, 'agents.json'), `[${old('a', 2, 20)},${old('b', 2, 20)}]`)
     const model = await Model.load(dir, 0)
     const versions = (of: Model | undefined): unknown =>

@@ -8,7 +8,7 @@ import { Prefetches } from './prefetches.ts'
 import type { Model } from '../models/stored-model.ts'
 import type { SwitchPolicy } from '../rollout/target.ts'
 
-/** A node's desired model, with absolute times, so that the value does not change as the clock advances. */
+/** A node's desired model. Times are absolute, so the value does not change as the clock advances. */
 export interface Desired extends Omit<DesiredModel, 'rules'> {
   readonly handling: SwitchPolicy | undefined
 }
@@ -18,14 +18,14 @@ export interface FleetContext {
   readonly logger: Logger
   /** Called when an agent connects, disconnects or reports a change. The desired models are unaffected. */
   readonly onAgentChange: (model: Model) => void
-  /** Called when an agent rejects its desired version because its current manifest was signed later. */
+  /** Called when an agent rejects its desired version because the agent already has a manifest signed later. */
   readonly onStaleManifest: (model: Model, node: string) => void
   /** Returns the edge controller from which the node can also download the model, if any. */
   readonly findMirror: (modelUid: string, node: string) => Parent | undefined
 }
 
 const SAVE_INTERVAL_MS = 10_000
-/** Failure reasons with which an agent rejects a manifest that is older than its own. */
+/** The failure reasons that an agent reports when it rejects a manifest as older than the one it has. */
 const STALE_MANIFEST_REASONS = new Set(['VersionRollback', 'VersionConflict'])
 
 export class Fleet {

@@ -1,5 +1,5 @@
-// Finds the edge controller from which an agent can download a model: its zone's controller, while a campaign trains
-// the model or the new version is rolled out. The model then crosses the zone's uplink only once.
+// Finds the edge controller from which an agent can download a model. A zone's controller serves the model during a
+// campaign and the rollout that follows. The model then crosses the zone's uplink only once.
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { hasControllers } from '#federation/coordinator/plan/plan.ts'
@@ -24,7 +24,7 @@ export class Mirrors {
     return undefined
   }
 
-  /** Returns the nodes whose edge controller changed since the last call; most campaign changes affect none. */
+  /** Returns the nodes whose edge controller changed since the last call. Usually there are none. */
   takeChangedNodes({ uid, plan, presence }: Campaign): string[] {
     const exists = this.#campaigns().some((campaign) => campaign.uid === uid)
     const zones = exists && hasControllers(plan) ? plan.tiers : []

@@ -1,5 +1,5 @@
 // Downloads a model's source file and checks that it can be served. Failures appear in the status and are retried
-// unless the model is invalid. recovery/ decides whether the file becomes version 1.
+// unless the model is invalid. The code in recovery/ decides whether the file becomes version 1.
 import type { Logger } from 'pino'
 import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
@@ -66,7 +66,7 @@ export async function addVersion(
   const highest = getHighestVersion(model.known)
   const plausible = onAgents.filter((each) => each <= highest + MAX_VERSION_GAP)
   let version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
-  // Avoid numbers in skipVersions (left in Git by an earlier EdgeModel): such a version could never be recovered.
+  // Avoid numbers that an earlier EdgeModel left in skipVersions. Such a version could never be recovered.
   while (model.known.reported.skipVersions.includes(version)) version += 1
   const createdMs = nextSigningTime(model, context.clock.now())
   const metadata = { createdMs, campaign, round, metrics, participants, samples }
@@ -126,7 +126,7 @@ async function recordAdmissionError(
     const { reason, message, memoryBytes } = error
     model.admissionError = { reason, message }
     await commit(async () => {
-      // Recovery may have restored versions in the meantime; they do not depend on the source.
+      // Recovery may have restored versions in the meantime. Restored versions do not depend on the source file.
       if (model.admission) return
       await model.saveAdmission({ outcome: 'Refused', reason, message, parameterCount: 0, memoryBytes })
     })
@@ -140,8 +140,8 @@ async function recordAdmissionError(
 }
 
 /**
- * True if a rejection may no longer apply: the compiler has more memory now, or the rejection dates from release 0.2.0,
- * which also rejected untrainable models.
+ * True if a rejection may no longer apply. Either the compiler has more memory now, or release 0.2.0 rejected the
+ * model. That release also rejected models that can be served but not trained.
  */
 export function shouldRetryAdmission({ admission, history }: Model, { memoryBytes }: ModelCompiler): boolean {
   if (admission?.outcome !== 'Refused') return false

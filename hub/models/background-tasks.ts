@@ -38,7 +38,7 @@ export async function startBackgroundTasks(model: Model, context: TasksContext):
   })
 }
 
-/** Does not wait for a running admission, which sees the aborted signal and stops writing. */
+/** Does not wait for a running admission. The admission sees the aborted signal and stops writing. */
 export async function stopModel(model: Model): Promise<void> {
   model.deleted.abort()
   await Promise.all([model.rollout?.stop(), model.deltas?.stop(), model.exportQueue?.stop()])

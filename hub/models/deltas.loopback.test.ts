@@ -1,9 +1,9 @@
-// The messages that an agent receives about a version delta, over real TLS.
+// Tests, over real TLS, which messages an agent receives about a version delta.
 import { expect, it } from 'vitest'
 import { agentToken, tinyCompiler } from '../testing/fakes.ts'
 import { modelPlan, Scenario, until } from '../testing/scenario.ts'
 
-it('sends an agent a new version immediately and its delta later, but no message to withdraw the delta', async () => {
+it('announces a new version at once and its delta later, and never sends a message just to withdraw the delta', async () => {
   const computing = Promise.withResolvers<Buffer>()
   const scenario = await Scenario.start({
     compiler: { ...tinyCompiler, modelDelta: async () => computing.promise },

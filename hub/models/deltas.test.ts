@@ -107,7 +107,7 @@ it('caches a delta for later nodes until another version is rolled out', async (
   expect(deltas.referencedBlobs()).toHaveLength(1)
 })
 
-it("reuses a version's quantized deltas only for nodes on their base version", async () => {
+it("reuses a version's quantized deltas only for nodes that serve the deltas' base version", async () => {
   const [first, second, third] = versions as [VersionRecord, VersionRecord, VersionRecord]
   const rounding = { baseDigest: second.digest, manifest: third.manifest, deltas: [first.manifest] }
   const followed: (string[] | undefined)[] = []
@@ -136,7 +136,7 @@ it('offers a cached delta to an agent that reports later', async () => {
   expect(notified).toEqual(['a', 'late'])
 })
 
-it('computes no delta for a rollback or when no node needs it anymore', async () => {
+it('computes no delta for a rollback, or for a version that no node needs anymore', async () => {
   loaded.set('a', 3)
   targetVersion = 2
   expect(deltas.getOffers('a')).toEqual([])

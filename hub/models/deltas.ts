@@ -1,5 +1,5 @@
-// Computes deltas between a model's versions on first use, and caches them in memory until another version is rolled
-// out (recomputing gives the same bytes). Nodes get a new version at once, and its delta when ready.
+// Computes deltas between a model's versions on first use. The deltas are cached in memory until another version is
+// rolled out; recomputing gives the same bytes. Nodes learn of a new version at once and of its delta later.
 import type { Logger } from 'pino'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -24,7 +24,7 @@ export interface VersionedModel {
   getTarget(node: string): NodeTarget | undefined
 }
 
-/** Per model; a delta is about half the size of a version. Nodes without a delta download the full file. */
+/** The limit is per model. Each delta is about half a version's size. Nodes without one download the full file. */
 const MAX_DELTAS = 8
 
 interface CachedDelta extends Pick<VersionRecord, 'rounding'> {
@@ -40,7 +40,7 @@ export class ModelDeltas {
   readonly #context: ModelDeltasContext
   readonly #cache = new Map<string, CachedDelta>()
   readonly #neededBy = new Map<string, CachedDelta>()
-  /** Computes one delta at a time, so that compiler jobs of campaigns can run in between. */
+  /** Computes one delta at a time, so that campaigns can run their compiler jobs in between. */
   readonly #queue = new SerialQueue()
 
   constructor(model: VersionedModel, context: ModelDeltasContext) {
@@ -48,7 +48,7 @@ export class ModelDeltas {
     this.#context = context
   }
 
-  /** Returns the delta from the node's loaded version to its next version, if it is ready. */
+  /** Returns the delta from the node's loaded version to its next version, if that delta is ready. */
   getOffers(node: string): ModelDelta[] {
     const delta = this.#findNeeded(node)
     if (delta !== this.#neededBy.get(node)) {

@@ -112,7 +112,7 @@ describe('signing key rotation', () => {
 })
 
 describe('agent whose current manifest was signed in the future', () => {
-  it('receives a re-signed manifest, while other agents keep the original', async () => {
+  it('receives a re-signed manifest that other agents do not get', async () => {
     await scenario.modelReady()
     const [ahead, other] = [scenario.follow('a'), scenario.follow('b')]
     await until(() => ahead.desired.length === 1 && other.desired.length === 1)
@@ -133,7 +133,7 @@ describe('agent whose current manifest was signed in the future', () => {
 })
 
 describe('invalid agent report', () => {
-  it('is rejected with the name of the invalid field, and is not stored', async () => {
+  it('is not stored, and the error names the invalid field', async () => {
     await scenario.modelReady()
     const { stream } = scenario.follow('a')
     const ended = new Promise<unknown>((resolve) => stream.once('error', resolve))

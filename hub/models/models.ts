@@ -39,7 +39,7 @@ export interface ModelsContext {
   readonly logger: Logger
   /** Called when a model changes, with the nodes whose desired version may have changed. */
   readonly onChange: (model: Model, nodes: readonly string[]) => void
-  /** Resends the desired models and upload requests of these nodes, or of all nodes if undefined. */
+  /** Resends the desired models and upload requests to these nodes. If `nodes` is undefined, resends to all. */
   readonly updateNodes: (nodes?: readonly string[]) => void
   readonly fleet: Fleet
   readonly sweep: () => void
@@ -131,7 +131,7 @@ export class Models {
     })
   }
 
-  /** Records that the EdgeModel no longer exists, although it was not deleted through the operator. */
+  /** Records that the EdgeModel has vanished without the operator handling its deletion. */
   async markOrphaned(uid: string): Promise<void> {
     await this.#changes.run(async () => {
       const model = this.#models.get(uid)
@@ -143,13 +143,13 @@ export class Models {
     await this.#changes.run(async () => {
       const model = this.#models.get(uid)
       if (!model) {
-        // The hub may have lost this model with its volume, while nodes still have its versions.
+        // The hub may have lost this model when it lost its volume. Nodes may still have the model's versions.
         if (!this.deletions.has(uid)) await this.deletions.add({ uid, key: '', digests: [] })
         this.#context.updateNodes()
         return
       }
-      // Also delete earlier models with this name, or the next EdgeModel would adopt their versions. Exception: this
-      // model was itself still waiting to adopt them.
+      // Also delete earlier models with this name, or the next EdgeModel would adopt their versions. Keep them if this
+      // model was itself still waiting to adopt their versions.
       const hasReplaced = model.planSerial > 0 && model.history.record.uid !== ''
       const replaced = this.all().filter(
         (other) => hasReplaced && other !== model && other.key === model.key && !other.isActive,
@@ -166,8 +166,8 @@ export class Models {
   }
 
   /**
-   * Re-signs a node's desired version so that it is newer than the agent's current manifest, which may come from a
-   * deleted EdgeModel or from a time when the hub's clock was ahead.
+   * Re-signs a node's desired version so that it is newer than the agent's current manifest. That manifest may come
+   * from a deleted EdgeModel, or from a time when the hub's clock was ahead.
    */
   renewManifestFor(model: Model, node: string): void {
     const { logger, onChange } = this.#context
@@ -200,7 +200,7 @@ export class Models {
     return model
   }
 
-  /** The model stays frozen until recovery has checked it. The caller must elect the active models. */
+  /** The model stays frozen until recovery has checked it. The caller must then decide which models are active. */
   async #register(model: Model): Promise<void> {
     model.isFrozen = true
     const onChange = (changed: Model, nodes: readonly string[]): void => {
@@ -272,7 +272,7 @@ export class Models {
     if (!isRecorded) await this.deletions.save()
   }
 
-  /** Commits by writing the later plan into the earlier directory. After a crash, loadModels() finishes the rest. */
+  /** Writing `later`'s plan into `earlier`'s directory commits the adoption. loadModels() finishes it after a crash. */
   async #adopt(earlier: Model, later: Model): Promise<void> {
     const { clock, onChange, updateNodes, sweep } = this.#context
     earlier.history.update({ uid: earlier.signedUid, orphanedAtMs: undefined, isRetired: undefined })

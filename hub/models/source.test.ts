@@ -44,7 +44,7 @@ describe('model source', () => {
     { storageUri: https.storageUri, allowedSources: ['https://other.example'], says: 'hub.allowedSources' },
     { storageUri: 'https://169.254.1.1/model.onnx', allowedSources: ['*'], says: 'link-local' },
   ])(
-    'denies $storageUri without fetching it, and gives the reason',
+    'denies $storageUri with a reason, before any request is sent',
     async ({ storageUri, allowedSources, says }) => {
       const fetch = vi.fn()
       await expect(load({ ...https, storageUri }, { fetch, allowedSources })).rejects.toMatchObject({

@@ -35,7 +35,7 @@ describe('Model.findNewestVersion', () => {
 })
 
 describe('getModelStage', () => {
-  it("changes with a gate's counts, but not with the number of updated nodes", async () => {
+  it("changes when a rollout gate's counters change, but not when the number of updated nodes changes", async () => {
     const model = await Model.create(directory, validateModelPlan(modelPlan()))
     const stageWith = (total: number, updated: number): string => {
       const state = RolloutState.fromPartial({ step: 1, updated, gates: [{ metric: 'errorRate', total }] })

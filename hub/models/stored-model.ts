@@ -42,17 +42,19 @@ export class Model {
   deltas: ModelDeltas | undefined
   exportQueue: ExportQueue | undefined
   readonly history: HistoryFile
-  /** The hub may have lost data of this model. Nodes keep their version, and rollouts and campaigns are paused. */
+  /** Set if the hub may have lost data of this model. Nodes then keep their version; rollouts and campaigns pause. */
   isFrozen = false
   /** Why the model is frozen; shown in the status. */
   pending: PendingRecovery | undefined
-  /** False if another model owns the name, or this orphan's grace period is over. Only active models are served. */
+  /** Only active models are served. False if another model owns the name, or if an orphan's grace period is over. */
   isActive = true
   /** Sequence number of the model's latest plan in this process; 0 if none has been received. */
   planSerial = 0
   /** True once this process has compared the volume with the EdgeModel's status. */
   isConfirmed = false
-  /** The revision to compare with the status. Ignores unconfirmed changes, which may be based on an old backup. */
+  /**
+   * The revision to compare with the status. It excludes unconfirmed changes, since the volume may be an old backup.
+   */
   confirmedRevision = 0
   /** The operator has confirmed to this process that the EdgeModel does not exist. */
   isOrphanConfirmed = false
@@ -60,7 +62,7 @@ export class Model {
   restores = 0
   /** The versions that were already rejected when the model was loaded. */
   rejectedAtStart: readonly number[] = []
-  /** Nodes that serve a version which the hub has lost, but whose agent cannot upload it. */
+  /** Nodes that serve a version that the hub has lost and that cannot upload it. */
   readonly strandedNodes = new Set<string>()
   /** Serializes manifest renewals. */
   readonly renewals = new SerialQueue()
@@ -130,7 +132,7 @@ export class Model {
     return this.rollout ? this.rollout.base : this.latest
   }
 
-  /** Minimum interval between passes over all nodes, proportional to their number: 5 s for 10,000 nodes. */
+  /** The minimum interval between scans of all nodes. It grows with the fleet and is 5 s for 10,000 nodes. */
   get throttleMs(): number {
     return this.plan.servingNodes.length / 2
   }
@@ -143,7 +145,7 @@ export class Model {
       : latest && { version: latest, manifest: latest.manifest }
     const { createdMs = 0, renewed } = target?.version ?? {}
     const floorMs = this.agents.of(node).details?.floorUnixMs ?? 0
-    // The agent would reject the original manifest, because its current manifest was signed later.
+    // The agent would reject the original manifest, because it already has a manifest that was signed later.
     return target && renewed && floorMs > createdMs ? { ...target, manifest: renewed.manifest } : target
   }
 
@@ -264,8 +266,8 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
 }
 
 /**
- * Changes on admission, source errors, new versions, exports and gate counts, but not on agent reports. Gate counts
- * change only when the rollout reconciles, which `throttleMs` already limits.
+ * The stage changes with admission, source errors, new versions, exports and a gate's counters. Agent reports do not
+ * change it. The counters change only when the rollout reconciles, which `throttleMs` already limits.
  */
 export function getModelStage(model: Model): string {
   const { admission, admissionError, latest, rollout, exportQueue, pending, isConfirmed, isFrozen } = model

@@ -54,7 +54,7 @@ describe('version manifests', () => {
     expect(await readdir(blobs.path('sha256:'))).toEqual(before)
   })
 
-  it('are re-signed once after a key rotation, with the same content', async () => {
+  it('are re-signed once after a key rotation and keep their content', async () => {
     const content = await payloads(model, first.publicKey)
     const renewed = await reloadWithKey(second.privateKey)
     expect(await payloads(renewed, second.publicKey)).toEqual(content)
@@ -109,7 +109,7 @@ describe('signing time', () => {
     expect(payload).toMatchObject({ version: 1, created: new Date(want).toISOString() })
     expect(model.referencedBlobs()).toContain(renewed?.manifest.digest)
     expect(nextSigningTime(model, 0)).toBe(want + 1)
-    // The next agent reuses the renewed manifest, also after a restart with a new key.
+    // The next agent gets the same renewed manifest. This also holds after a restart with a new key.
     expect(await renew(floorMs, nowMs + 99)).toEqual(model.versions[0])
     const again = (await reloadWithKey(second.privateKey)).versions[0]?.renewed
     const signed = verifyManifest(await blobs.read(again?.manifest.digest ?? ''), [second.publicKey])

@@ -10,7 +10,7 @@ import type { BlobReference, BlobStore } from '#federation/coordinator/store/blo
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { WallClock } from '#lib/clock.ts'
 
-/** The hub signs at most ten years ahead. An agent whose manifest is later than that cannot roll back. */
+/** A signing time is at most ten years in the future. An agent with an even later manifest cannot roll back. */
 const MAX_AHEAD_MS = 10 * 365 * 86_400_000
 
 export interface ManifestsContext {
@@ -51,8 +51,8 @@ export function nextSigningTime({ versions }: Pick<Model, 'versions'>, nowMs: nu
 }
 
 /**
- * Re-signs a version for agents whose current manifest was signed at `floorMs`, unless it is already newer. Only they
- * get `renewed.manifest`, because older agents reload a model whenever its manifest changes.
+ * Re-signs a version unless its manifest was signed after `floorMs`, the signing time of an agent's manifest. Only
+ * agents that need it get `renewed.manifest`, because old agent releases reload a model when its manifest changes.
  */
 export async function renewManifest(
   context: ManifestsContext & { readonly clock: WallClock },

@@ -88,7 +88,7 @@ export class VersionPublisher {
     })
   }
 
-  /** Returns the versions that agents report above the hub's latest, except those of deleted EdgeModels. */
+  /** Lists agent-reported versions that are newer than the hub's latest. Ignores versions of deleted EdgeModels. */
   #listUnknownVersions(model: Model): number[] {
     const latest = model.latest?.version ?? 0
     return model.agents

@@ -1,4 +1,4 @@
-// Applies the lineage decision (adopt, discard or start a version history; see lineage.ts) to one model.
+// Applies the decision of lineage.ts to one model: adopt, discard or start a version history.
 import { putManifest } from '../models/version-manifests.ts'
 import type { Model } from '../models/stored-model.ts'
 import type { Deletions } from './deletions.ts'
@@ -7,7 +7,7 @@ import { decideLineage, type EarlierRecord, type LineageDecision, type LineageIn
 import { hasTrainedVersions, isDisputed } from './lost-versions.ts'
 import { setStable, type VersionsContext } from './restore-versions.ts'
 
-/** The model operations that recovery needs. Call every method except `all` and `run` inside `run`. */
+/** The model operations that recovery needs. Except for `all`, call them only inside `run`. */
 export interface ModelRegistry {
   all(): Model[]
   /** Serializes changes to the models. */
@@ -58,7 +58,7 @@ export async function advanceLineage(
   return decision
 }
 
-/** Persists a dispute (nodes serve another EdgeModel's versions), so it stays open after the nodes disconnect. */
+/** Records that nodes serve another EdgeModel's versions. This dispute stays open after the nodes disconnect. */
 function recordDispute(model: Model, onNodes: readonly StoredVersion[], deletions: Deletions): void {
   const { uid, disputedUid } = model.history.record
   if (uid === '' || disputedUid !== undefined) return
@@ -76,7 +76,7 @@ function buildLineageInput(
   const { plan, known, admission, admissionError: error } = model
   const { reported, record } = known
   const isDeleted = (uid: string): boolean => deletions.has(uid)
-  // An object that was deliberately deleted and then restored with its status starts over: its versions are gone.
+  // A deliberate deletion removed the versions, so the object starts over even if it was restored with its status.
   const status = isDeleted(reported.uid ?? '') ? { uid: undefined, versions: [] } : {}
   const current = onNodes.filter(({ currentOn }) => currentOn.size > 0)
   return {
@@ -124,7 +124,7 @@ async function adoptFromNodes(
       await model.replaceVersion({ ...record, manifest, renewed: undefined })
     })
   }
-  // The revision counter was lost with the volume and status. Use a timestamp, which exceeds any backup's counter.
+  // The volume and the status are lost, and so is the revision. A timestamp exceeds the revision of any backup.
   const revision = Math.max(model.history.record.revision, Math.floor(context.clock.now() / 1000))
   model.history.update({ uid, awaited, revision, disputedUid: undefined })
   context.logger.info({ ...model.identity, awaited }, 'adopting model versions stored on nodes')

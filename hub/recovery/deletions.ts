@@ -1,9 +1,9 @@
-// Persists deliberate EdgeModel deletions, so the hub can tell obsolete versions on a node from lost versions.
+// Persists deliberate EdgeModel deletions. They tell the hub whether a version on a node is obsolete or lost.
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readRecord, writeRecord } from '#lib/files/records.ts'
 
-/** Oldest evicted first. A node that reconnects with an evicted model keeps it until the grace period ends. */
+/** The oldest record is evicted first. A node that still has that model then keeps it for the grace period. */
 const MAX_DELETIONS = 1_000
 const MAX_DIGESTS = 50
 

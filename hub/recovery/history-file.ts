@@ -5,7 +5,7 @@ import { readRecord, writeRecord } from '#lib/files/records.ts'
 
 const HistoryRecord = z.object({
   formatVersion: z.literal(1),
-  /** The UID that versions are signed for; unchanged when a restored object adopts them. Empty until assigned. */
+  /** The UID that versions are signed for. Adoption by a restored object does not change it. Empty until assigned. */
   uid: z.string(),
   /** Increases when `fingerprint` changes. A higher revision in the status proves that this volume is stale. */
   revision: z.int(),
@@ -16,13 +16,13 @@ const HistoryRecord = z.object({
   lost: z.array(z.object({ version: z.int(), digest: z.string(), createdMs: z.number() })),
   /** The lost version that the fleet serves. The model is frozen until it is recovered. */
   awaited: z.int().optional(),
-  /** Rejections inherited by adoption that no status confirms. The user may have retried these versions since. */
+  /** Rejected versions that were adopted but that no status confirms. The user may have retried them since. */
   doubtfulRejections: z.array(z.int()).optional(),
   /** The last 20 versions recovered from nodes. */
   recovered: z.array(z.int()).optional(),
   /** The admitted source file, with its data description. */
   source: z.object({ digest: z.string(), size: z.number() }).optional(),
-  /** UID of an earlier EdgeModel whose trained versions were found on nodes, until the user adopts or discards them. */
+  /** UID of an earlier EdgeModel whose trained versions are on nodes. Cleared when the user adopts or discards them. */
   disputedUid: z.string().optional(),
   /** When the operator found that the EdgeModel no longer exists. */
   orphanedAtMs: z.number().optional(),
@@ -40,7 +40,7 @@ const EMPTY_RECORD: HistoryRecord = {
   lost: [],
 }
 
-/** Updates apply in memory and are persisted by `save`, so that a full disk cannot interrupt a recovery halfway. */
+/** Changes stay in memory until `save`, so a full disk cannot interrupt a recovery halfway. */
 export class HistoryFile {
   readonly #path: string
   #record = EMPTY_RECORD

@@ -17,7 +17,7 @@ const list = (inventory: Inventory): unknown[] =>
     .listByModel('city/traffic')
     .map(({ manifest, nodes, currentOn }) => [manifest.version, [...nodes], [...currentOn]])
 
-it('ignores and counts manifests that are not signed with the hub key', () => {
+it('reports how many manifests it ignored because the hub key did not sign them', () => {
   const inventory = new Inventory(keys.publicKey)
   const foreign = sign(9, generateKeyPairSync('ed25519').privateKey)
   expect(inventory.set('a', [foreign, Buffer.from('{'), sign(2)])).toBe(2)

@@ -1,5 +1,5 @@
 // Index of the signed versions stored on connected nodes. Only manifests signed with the hub's key are indexed, so a
-// node cannot forge a version. Each manifest is verified once and has one entry for all nodes.
+// node cannot forge a version. Each manifest is verified once, and all nodes share its entry.
 import type { KeyObject } from 'node:crypto'
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'

@@ -1,5 +1,5 @@
-// Decides which version history (lineage) an EdgeModel continues. Restoring an object and recreating it both give it a
-// new UID; only the hub's deletion record distinguishes the two cases. Pure.
+// Decides which version history (lineage) an EdgeModel continues. Pure. An object gets a new UID whether it is restored
+// or recreated. Only the hub's deletion record distinguishes the two cases.
 import type { ModelHistory } from '#federation/wire/reports/model-history.ts'
 
 /** The fields that must match for automatic adoption. Undefined means unknown. */
@@ -10,13 +10,13 @@ interface Spec {
   readonly sourceDigest: string | undefined
   /** The data description that is part of each version. */
   readonly data: string
-  /** Digest of spec.inputs and spec.outputs, which contain more than `data`. */
+  /** Digest of spec.inputs and spec.outputs. These fields contain more settings than `data` does. */
   readonly dataDigest: string | undefined
 }
 
 /** The hub's record of another object with the same namespace and name. */
 export interface EarlierRecord extends Spec {
-  /** The UID that its versions are signed for. */
+  /** The UID that this record's versions are signed for. */
   readonly uid: string
   readonly trainedDigests: readonly string[]
 }
@@ -34,7 +34,7 @@ export interface LineageInput extends Spec {
   readonly earlier: EarlierRecord | undefined
   /** UIDs of the versions that connected nodes serve under this name. */
   readonly uidsOnNodes: readonly string[]
-  /** UID of trained versions on nodes that belong to neither this EdgeModel nor a deleted EdgeModel. */
+  /** The UID of trained versions found on nodes, if it belongs to neither this EdgeModel nor a deleted one. */
   readonly disputedUid: string | undefined
   readonly isDeleted: (uid: string) => boolean
 }

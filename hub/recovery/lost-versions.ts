@@ -37,15 +37,15 @@ export function hasTrainedVersions({ versions }: Pick<KnownHistory, 'versions'>)
 }
 
 /**
- * Returns the changes that bring a stale record up to date with the status, or undefined if it is not stale. `revision`
- * is the record's revision without the changes that the operator has not seen yet.
+ * Returns the changes that update a stale record from the status, or undefined if the record is current. `revision` is
+ * the record's revision, not counting changes that the operator has yet to see.
  */
 export function mergeStatus(
   known: KnownHistory,
   { revision, hasRollout }: { revision: number; hasRollout: boolean },
 ): Partial<HistoryRecord> | undefined {
   const { record, reported } = known
-  // Ignore the status of an object that was deliberately deleted or has since adopted other versions.
+  // Ignore the status if its object was deliberately deleted or has since adopted other versions.
   if (reported.uid !== undefined && reported.uid !== record.uid) return undefined
   const newest = reported.versions[0]?.version
   const highest = Math.max(reported.highestVersion, newest ?? 0)
@@ -77,20 +77,20 @@ export function isDisputed(known: KnownHistory, { manifest, currentOn }: StoredV
   const { record } = known
   const { uid, version, model } = manifest
   if (uid === undefined || uid === record.uid || version === 1 || currentOn.size === 0) return false
-  // A newer version on a node proves that the hub's record predates the object's deletion and recreation.
+  // If a node has a newer version, the object was deleted and recreated after the hub wrote its record.
   if (hasTrainedVersions(known)) return Date.parse(manifest.created) > (known.versions.at(-1)?.createdMs ?? 0)
   return getHighestVersion(known) <= 1 || record.lost.some(({ digest }) => digest === model.digest)
 }
 
-/** This model's version numbers stored on the nodes, ascending. */
+/** Returns the versions of this model that the nodes store, in ascending order. */
 export function listVersionsOnNodes({ record }: KnownHistory, onNodes: readonly StoredVersion[]): number[] {
   const own = onNodes.filter(({ manifest }) => manifest.uid === record.uid)
   return own.map(({ manifest }) => manifest.version).sort((a, b) => a - b)
 }
 
 /**
- * If a restored status awaits a version that the nodes have moved past, returns the version to await instead: the
- * oldest newer version on the nodes, because later versions may have been canaries.
+ * Returns a new version to await if the nodes have moved past the one that a restored status names. Picks the oldest of
+ * the nodes' newer versions, because the later ones may have been canaries.
  */
 export function findAwaitedReplacement(
   known: KnownHistory,

@@ -96,7 +96,7 @@ export class NodeView {
     const keys = new Set([...loaded.keys(), ...onDisk.map(({ key }) => key)])
     const toInstalled = (key: string): Installed => {
       const { version = 0, digest = '' } = loaded.get(key) ?? {}
-      // While the serving process is down nothing is loaded; it will load the first stored version.
+      // While the serving process is down, no version is loaded. On restart, it loads the first stored version.
       const stored = onDisk.find(
         ({ key: other, manifest }) =>
           other === key &&

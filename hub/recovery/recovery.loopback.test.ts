@@ -74,7 +74,7 @@ describe('recovery from an empty volume', () => {
     await expect(node.upload(computeDigest(node.stored[0]!.envelope))).rejects.toThrow('did not request')
   })
 
-  it('lets the user adopt versions of an earlier object that exist only on the nodes', async () => {
+  it('lets the user adopt versions from an earlier object when only the nodes have them', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     await fleet.restore()
     fleet.recreateObject()
@@ -132,7 +132,7 @@ describe('recovery from an older backup', () => {
     expect(served()).toEqual(before)
   })
 
-  it('keeps a lost version on agents that cannot upload it when both status and volume are stale', async () => {
+  it('lets agents keep a lost version that they cannot upload, even if the status and volume are stale', async () => {
     fleet = await TestFleet.start()
     const [backup, status] = [await fleet.backUp(), fleet.history]
     await fleet.waitUntilServing(await fleet.train())
@@ -167,7 +167,7 @@ describe('recovery from a backup that predates an adoption', () => {
     await expect.poll(progress).toMatchObject({ stable: 2, refused: [3] })
   })
 
-  it('prefers the status over the backup when versions were adopted from the nodes in between', async () => {
+  it('trusts the status over a backup taken before the model adopted versions from the nodes', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.waitUntilServing(await fleet.train())
     const backup = await fleet.backUp()
@@ -293,7 +293,7 @@ describe('recovery when both the volume and the object come from a backup', () =
     expect(served().map((each) => each.slice(-2))).toEqual(onBoth(1, 2))
   })
 
-  it('bases new campaigns on the version that nodes serve while its rollout is repeated', async () => {
+  it('starts new campaigns from the served version while the hub repeats the rollout of that version', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     const backup = await fleet.backUp()
     await fleet.waitUntilServing(await fleet.train())
@@ -351,7 +351,7 @@ describe('recovery when both the volume and the object come from a backup', () =
 })
 
 describe('spec.recovery', () => {
-  it('has no effect on a later object when left in the manifest', async () => {
+  it('ignores leftover adopt and skipVersions fields on a recreated object', async () => {
     fleet = await TestFleet.start()
     await fleet.control('deleteModel')
     fleet.recreateObject()

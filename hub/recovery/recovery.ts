@@ -48,7 +48,7 @@ export class Recovery {
     this.uploads = new UploadRequests(context.clock)
   }
 
-  /** During the grace period, nodes keep models unknown to the hub, whose objects may not be restored yet. */
+  /** During the grace period, nodes keep models that the hub does not know: the EdgeModels may yet be restored. */
   get isInGracePeriod(): boolean {
     return this.#isInGracePeriod
   }
@@ -63,7 +63,7 @@ export class Recovery {
     this.#tick()
   }
 
-  /** Call when a model is added, removed or gets a plan. Names are unique in Kubernetes, so the latest plan wins. */
+  /** Call after adding or removing a model or applying a plan. If models share a name, the latest plan wins. */
   electActiveModels(): void {
     const models = this.#context.registry.all().sort(compareByPrecedence)
     this.#active = new Map(models.map((model) => [model.key, model]))
@@ -267,7 +267,7 @@ export class Recovery {
     }
     for (const model of registry.all()) {
       const { orphanedAtMs, isRetired } = model.history.record
-      // Retire an orphan only if the operator confirmed it since the hub started: its EdgeModel may be back.
+      // The EdgeModel may be back, so retire only orphans that the operator has confirmed since the hub started.
       if (isRetired || !model.isOrphanConfirmed || !isOver(orphanedAtMs)) continue
       logger.warn(model.identity, 'grace period expired; removing orphaned model from nodes')
       model.history.update({ isRetired: true })

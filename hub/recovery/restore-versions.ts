@@ -22,7 +22,7 @@ export interface VersionsContext extends ManifestsContext {
 const MAX_RECOVERED = 20
 const UNTRAINED = { campaign: '', round: 0, metrics: {}, participants: 0, samples: 0 }
 
-/** If the status is ahead of the hub, its stable and rejected versions replace the hub's. */
+/** If the status is ahead of the hub, copies the stable and rejected versions from the status. */
 export async function applyStatus({ logger }: VersionsContext, model: Model): Promise<void> {
   const { plan, history, known } = model
   const changes = mergeStatus(known, {
@@ -57,7 +57,7 @@ export async function applyNodes(model: Model, onNodes: readonly StoredVersion[]
   if (model.latest) model.history.update({ highest })
 }
 
-/** Returns the recovered version, if any, that all connected nodes have reached while its rollout is repeated. */
+/** Returns a recovered version that all connected nodes already serve while the hub repeats its rollout. */
 export function findServedAhead(model: Model, onNodes: readonly StoredVersion[]): VersionRecord | undefined {
   const { known, base, rollout } = model
   const [lowest = 0] = listVersionsOnNodes(
@@ -71,7 +71,7 @@ export function findServedAhead(model: Model, onNodes: readonly StoredVersion[])
 
 export async function setStable(model: Model, stable: number, refused: readonly number[]): Promise<void> {
   if (!model.plan.rollout) return
-  // Freeze so that no decision uses the old progress during the write. The caller's reconcile unfreezes the model.
+  // Freeze the model so that no decision uses the old progress during the write. The caller unfreezes it.
   model.isFrozen = true
   model.restores += 1
   const { reported } = model.known
@@ -79,7 +79,7 @@ export async function setStable(model: Model, stable: number, refused: readonly 
   await model.rollout?.restore({ stable, refused, previous, skipped: reported.skipVersions })
 }
 
-/** Restarts the rollout of an adopted model that has no status, because its stored pin may be long outdated. */
+/** Restarts the rollout if an adopted model has no status, because the pin stored on the hub may be outdated. */
 export async function restartRollout(model: Model): Promise<void> {
   const outcome = model.rollout?.outcome
   if (!outcome || model.known.reported.uid !== undefined) return
@@ -87,7 +87,7 @@ export async function restartRollout(model: Model): Promise<void> {
   model.history.update({ doubtfulRejections: outcome.refused.filter((version) => version > outcome.stable) })
 }
 
-/** Clears unconfirmed rejections of versions that nodes serve, so these versions are not rolled back. */
+/** If nodes serve a version whose rejection is unconfirmed, clears the rejection to prevent a rollback. */
 async function clearUnconfirmedRejections(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
   const { doubtfulRejections = [] } = model.history.record
   const served = onNodes.filter(({ currentOn }) => currentOn.size > 0).map(({ manifest }) => manifest.version)

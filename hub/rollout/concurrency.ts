@@ -1,5 +1,5 @@
 // Decides which nodes are sent a higher version now, within the concurrency limit. Older agents cannot defer a switch,
-// so they get the version only during a window, and never if confirmation is required. Pure.
+// so the hub sends them a version only during a window and only if no confirmation is required. Pure.
 import {
   getInstalledVersion,
   resolveCount,
@@ -14,7 +14,7 @@ export interface NotifyOptions {
   readonly canNotify: (node: string) => boolean
   /** Whether the agent has downloaded the version and is waiting to switch. */
   readonly isPrepared: (node: string) => boolean
-  /** Whether the agent has failed to load the version, which frees its download slot. */
+  /** Whether the agent has failed to load the version. Such a failure frees the node's download slot. */
   readonly hasFailedToLoad: (node: FleetNode) => boolean
 }
 
@@ -42,7 +42,7 @@ export function selectNodesToNotify(
   return notified
 }
 
-/** Returns the nodes that may have the candidate without reporting it. Connected nodes on hold are excluded. */
+/** Returns the nodes that may have received the candidate, except for connected nodes on hold. */
 export function listEverNotified(nodes: readonly FleetNode[], notified: ReadonlySet<string>): string[] {
   const mayHave = (node: FleetNode): boolean =>
     (notified.has(node.name) || node.wasNotified) && !(node.isHeld && node.isConnected)

@@ -21,7 +21,7 @@ async function syncAgents(hub: TestHub, afterSeconds = 0) {
   return hub.decide()
 }
 
-/** Starts with version 1 on all nodes and version 2 just sent to the nodes of the first step. */
+/** Sets up a rollout: all nodes serve version 1, and the hub has just sent version 2 to the nodes of the first step. */
 async function start(spec: object = {}, nodes = NODES) {
   const hub = new TestHub(nodes, { steps: STEPS, ...spec })
   hub.publish()
@@ -81,7 +81,7 @@ describe('canary failures', () => {
     expect(await hub.decide()).toMatchObject({ stable: 2, reason: 'AgentsFailing' })
   })
 
-  it('blocks a step that lost 9 of 10 canaries, even across a restart, until it is promoted', async () => {
+  it('blocks a step that lost 9 of 10 canaries until the user promotes it, even after a hub restart', async () => {
     const nodes = Array.from({ length: 100 }, (_, index) => `n${index}`)
     const { hub, edit } = await start({ steps: [{ nodes: 10, minReadySeconds: 600 }, ALL] }, nodes)
     await syncAgents(hub)
@@ -116,7 +116,7 @@ it.each([
   { what: 'removing the first step', steps: STEPS.slice(1), step: 1 },
   { what: 'prepending a step', steps: [{ nodes: 1, minReadySeconds: 3600 }, ...STEPS], step: 1 },
   { what: 'changing a later step', steps: [...STEPS.slice(0, 2), { nodes: 4 }], step: 2 },
-])('skips no soak time after $what while the hub is down', async ({ steps, step }) => {
+])('does not shorten the soak time after $what during hub downtime', async ({ steps, step }) => {
   const { hub, edit } = await start()
   await syncAgents(hub)
   expect(await syncAgents(hub, 600)).toMatchObject({ step: 2, reason: 'Soaking' })
@@ -138,7 +138,7 @@ describe('spec.rollout requests', () => {
     { stable: 1, warnings: [expect.stringContaining('not repeated after the hub was restored')] },
     { stable: 2, warnings: [] },
   ])(
-    'warns about an unapplied promote of version 2 only if it is not stable after a restore (stable: $stable)',
+    'after a restore, warns about an unapplied promote request only if version 2 is not stable (stable: $stable)',
     async ({ stable, warnings }) => {
       const { hub, edit } = await start()
       edit({ promote: { version: 2 } })
@@ -157,7 +157,7 @@ describe('spec.rollout requests', () => {
     expect(await syncAgents(hub)).toMatchObject({ candidate: 3, reason: 'Soaking', warnings: [] })
   })
 
-  it('rolls back to the previous stable version on reject, not to a skipped version', async () => {
+  it('rolls back to the previous stable version, not a skipped one, when the user rejects a version', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
     for (const version of [3, 4]) hub.publish(version)
     await syncAgents(hub)
@@ -175,7 +175,7 @@ describe('spec.rollout requests', () => {
     expect(await syncAgents(hub)).toMatchObject({ stable: 3, reason: 'AllAgentsUpdated' })
   })
 
-  it('ignores earlier failures on retry, and retries once per id', async () => {
+  it('retries once per id without counting earlier failures', async () => {
     const { hub, edit, canary } = await start()
     const fail = () => hub.report(canary, { version: 1, failure: { reason: 'ModelFailing', version: 2 } })
     fail()
@@ -215,7 +215,7 @@ describe('spec.rollout requests', () => {
     ])
   })
 
-  it('applies a promote of one step only once, and completes the rollout if no step is given', async () => {
+  it('applies a promote request once to the given step, or to the whole rollout if it names no step', async () => {
     const { hub, edit } = await start()
     const promote = { version: 2, step: 1 }
     edit({ promote })

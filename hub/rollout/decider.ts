@@ -1,4 +1,4 @@
-// Runs one model's planner, persists the decision before notifying nodes, and returns each node's target.
+// Runs one model's planner and returns each node's target version. Persists a decision before notifying nodes.
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { RolloutPlan, RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { WallClock } from '#lib/clock.ts'
@@ -116,7 +116,7 @@ export class Decider {
     const { stable, candidate } = progress
     const isNotified = candidate !== undefined && this.#decision?.notified.has(node) === true
     const wanted = this.#resolveVersion(node, isNotified ? candidate.version : stable, progress)
-    // If the hub has lost the node's version, fall back to stable: the newest version may not have passed its steps.
+    // If the hub has lost the node's version, use the stable one. The newest may not have finished its rollout.
     const find = (number: number) => versions.find((each) => each.version === number)
     const version = find(wanted) ?? find(stable) ?? latest
     if (!version) return undefined
@@ -221,7 +221,7 @@ export class Decider {
     )
   }
 
-  /** Returns the nodes that have a rolled-back version, or were sent it and may not have reported it yet. */
+  /** Returns the nodes that report a rolled-back version or may have received one without reporting it yet. */
   #listRollbackNodes({ progress }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
     const isWithdrawn = (version: number): boolean =>
       version > progress.stable && isRolledBack(progress, version)

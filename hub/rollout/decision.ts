@@ -37,7 +37,7 @@ export function buildDecision(
 ): Decision {
   const { candidate, stable } = plan.progress
   const switchTime = rules.windowProblem === undefined ? findWindow(rules.windows, nowMs) : undefined
-  // An agent that is sent no window switches immediately, so send no version if no window will ever open.
+  // If no window will ever open, send no version. Without a window, the agent would switch immediately.
   const isNeverOpen = rules.windows.length > 0 && switchTime === undefined
   const isWindowOpen = !isNeverOpen && (switchTime?.opensMs ?? nowMs) <= nowMs
   const notifyOptions = (version: number, count: number): NotifyOptions => ({
@@ -68,8 +68,8 @@ export function buildDecision(
 }
 
 /**
- * Returns the chosen nodes that can be sent the candidate. Disconnected nodes wait, because notified nodes are
- * persisted first. A node that still reports an old failure first gets the stable version, which clears it.
+ * Returns the chosen nodes that can receive the candidate now. Disconnected nodes wait, because each notification must
+ * be persisted first. Nodes that report an old failure get the stable version first to clear the failure.
  */
 function listReachable({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
   const isReachable = (node: FleetNode): boolean => {
@@ -110,7 +110,7 @@ export function getSwitchPolicy(decision: Decision, node: string): SwitchPolicy 
   }
   const counting = { slowerThanSeconds, comparedPercent: 0, shadowPercent: 0 }
   if (decision.catchingUp.has(node)) return { ...counting, switchTime, confirm }
-  // The remaining nodes report counts so that gates can compare against the stable version.
+  // The other nodes also report prediction counts, so that gates can compare against the stable version.
   return rules.spec.gates.length > 0 ? { ...counting, switchTime: undefined, confirm: false } : undefined
 }
 

@@ -28,12 +28,12 @@ export class FleetView {
     this.#order = new SelectionOrder(model.plan.uid)
   }
 
-  /** The version that the node serves, or served before its agent restarted; 0 if none or unknown to the model. */
+  /** The version that the node serves, or served before its agent restarted. 0 if the model has no such version. */
   getVersion(node: string): number {
     const { record } = this.#model.agents.of(node)
     const loaded = record?.lastLoaded ?? record
     if (!loaded) return 0
-    // Called for every node: searching from the newest version is cheaper than building a map.
+    // This runs for every node. Searching from the newest version is cheaper than building a map.
     const found = this.#model.versions.findLast(({ version }) => version <= loaded.version)
     return found?.version === loaded.version && found.digest === loaded.digest ? found.version : 0
   }
@@ -79,7 +79,7 @@ export class FleetView {
     })
   }
 
-  /** Returns the candidate and stable counts of `nodes`, and the stable counts of all other nodes. */
+  /** Returns prediction counts: for both versions on `nodes`, and for the stable version on all other nodes. */
   counts(
     metric: string,
     { version, before, baselines }: { version: number; before: number; baselines: Baselines },

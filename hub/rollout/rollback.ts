@@ -14,7 +14,7 @@ export interface RollbackInput {
   readonly renew: (version: VersionRecord, floorMs: number) => Promise<unknown>
 }
 
-/** Re-signs the stable version if needed and adds the nodes to the record. Without new nodes, the record is reused. */
+/** Re-signs the stable version if needed and adds the nodes to the record. Reuses the record if no node is new. */
 export async function prepareRollback(
   before: RollbackRecord | undefined,
   input: RollbackInput,

@@ -59,7 +59,7 @@ export class RolloutFile {
     return this.#record?.back
   }
 
-  /** Called for every message to an agent, hence the set lookup. */
+  /** Uses a set because this runs for every message to an agent. */
   wasRolledBack(node: string, version: number): boolean {
     return this.#record?.back?.version === version && this.#rolledBackNodes.has(node)
   }

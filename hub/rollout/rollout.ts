@@ -1,4 +1,4 @@
-// The reconcile loop of one model's rollout: runs the decider after changes, rate-limited, and reports failures.
+// The rate-limited reconcile loop of one model's rollout. Runs the decider after changes and reports errors.
 import type { Logger } from 'pino'
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 import { wakeAfter, type WallClock } from '#lib/clock.ts'
@@ -88,7 +88,7 @@ export class Rollout implements ModelRollout {
   }
 
   async restore(outcome: RestoredOutcome): Promise<void> {
-    // Wait for an in-flight decision, which is based on stale progress and would overwrite the restore.
+    // Wait for any running decision first. It uses stale progress and would overwrite the restored progress.
     await this.#deciding
     await this.#decider.restore(outcome)
   }

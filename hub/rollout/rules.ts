@@ -8,7 +8,7 @@ import type { RolloutSpec } from './planner/types.ts'
 import type { CountOrPercent } from './planner/step-nodes.ts'
 import type { WindowRule } from './windows.ts'
 
-/** A p95 latency limit allows this fraction of requests to be slower. */
+/** The fraction of requests that may exceed a p95 latency limit. */
 const ABOVE_P95 = 0.05
 /** Percentage of requests that run on both versions for the `agreement` gate. */
 const COMPARED_PERCENT = 10

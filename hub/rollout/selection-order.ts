@@ -1,5 +1,5 @@
-// Orders nodes for a rollout. The order differs per version, so no node is always the canary, and is deterministic, so
-// it survives a hub restart.
+// Orders nodes for a rollout. Each version gets a different order, so that the same node is not always the canary. The
+// order is deterministic and therefore survives a hub restart.
 import { createHash } from 'node:crypto'
 
 export class SelectionOrder {
@@ -10,7 +10,7 @@ export class SelectionOrder {
     this.#modelUid = modelUid
   }
 
-  /** Cached by array identity: pass the same `nodes` array while it is unchanged. */
+  /** The result is cached by array identity, so pass the same `nodes` array until the nodes change. */
   of(version: number, nodes: readonly string[]): readonly string[] {
     if (this.#cache?.version !== version || this.#cache.of !== nodes) {
       const ranked = nodes.map((node) => ({ node, rank: this.#rank(version, node) }))

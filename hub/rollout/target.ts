@@ -54,7 +54,7 @@ export interface ModelRollout {
   stop(): Promise<void>
 }
 
-/** Converts a policy to its wire format. The window is relative to the time at which the agent receives the message. */
+/** Converts a policy to its wire format. Window times are relative to when the agent receives the message. */
 export function toSwitchRules({ switchTime, ...rules }: SwitchPolicy, nowMs: number): SwitchRules {
   const inSeconds = (timeMs: number): number => Math.max(0, Math.round((timeMs - nowMs) / 1000))
   const window = switchTime && {

@@ -1,4 +1,4 @@
-// Minimal hub clients for tests, which show exactly what goes over the wire.
+// Minimal hub clients for tests. They show exactly what goes over the wire.
 import { credentials, Metadata, type ChannelOptions, type ServiceError } from '@grpc/grpc-js'
 import { createHash } from 'node:crypto'
 import { request as httpsRequest, type RequestOptions } from 'node:https'

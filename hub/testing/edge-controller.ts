@@ -88,7 +88,7 @@ export class TestEdgeController {
     }
   }
 
-  /** Waits for the digest of a round's initial parameters, as sent while the round was open. */
+  /** Waits for the digest of a round's initial parameters. The hub sends this digest while the round is open. */
   async #waitForBasis(round: number): Promise<string> {
     for (;;) {
       for (const { kind } of this.assignments) {

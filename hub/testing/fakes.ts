@@ -1,4 +1,4 @@
-// Fakes for the hub's dependencies: unsigned tokens that carry their claims, and model files that hold only parameters.
+// Fakes for the hub's dependencies. Tokens are unsigned claims, and model files contain only parameters.
 import { readFile } from 'node:fs/promises'
 import type { ReviewedIdentity, TokenReviewer } from '#federation/coordinator/server/identity.ts'
 import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'

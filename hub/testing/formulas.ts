@@ -6,7 +6,7 @@ import type {
   StrategyConfigurationInput,
 } from '#federation/aggregation/configuration.ts'
 
-/** Every round-based strategy, configured for 7 nodes of which one may be Byzantine. */
+/** Every round-based strategy, configured for 7 nodes. One of the nodes may be Byzantine. */
 export const STRATEGIES: readonly StrategyConfigurationInput[] = [
   { type: 'FedAvg' },
   { type: 'FedAvgM', serverLearningRate: 0.5, serverMomentum: 0.75 },

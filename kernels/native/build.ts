@@ -1,4 +1,4 @@
-// Builds the native add-on (Linux only). Run as a script, it rebuilds for this machine if out of date.
+// Builds the native add-on (Linux only). As a script, it rebuilds this machine's add-on if that is outdated.
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'

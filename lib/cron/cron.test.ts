@@ -69,7 +69,7 @@ it.each([
   expect(nextTimes(schedule, Date.UTC(2026, 0), 2)).toEqual(times)
 })
 
-it('counts an interval from midnight in the time zone', () => {
+it('starts @every intervals at midnight in the given time zone', () => {
   const next = nextRunAfter({ ...AT_TWO, schedule: '@every 24h' }, Date.UTC(2026, 0))
   expect(next).toBe(Date.parse('2026-01-01T23:00Z'))
 })

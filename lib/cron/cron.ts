@@ -23,7 +23,7 @@ export function nextRunAfter({ schedule, timeZone }: CronRule, unixMs: number): 
   return cron.nextRun(new Date(unixMs))?.getTime()
 }
 
-/** `@every` counts from Monday 2024-01-01 00:00 local time: unlike a CronJob, we have no last run. */
+/** A CronJob measures `@every` from its last run. We measure from Monday 2024-01-01 00:00 local time. */
 function nextIntervalAfter({ schedule, timeZone }: CronRule, unixMs: number): number {
   const intervalMs = parseSeconds(schedule.slice(EVERY.length)) * 1000
   const originMs = nextRunAfter({ schedule: '@yearly', timeZone }, Date.UTC(2023, 6)) ?? 0

@@ -1,5 +1,5 @@
-// Expands a schedule into explicit lists of values with CronJob semantics (robfig/cron v3). Cron libraries disagree on
-// steps, and on which fields count as a wildcard.
+// Expands a schedule into explicit lists of values, following CronJob semantics (robfig/cron v3). This is needed
+// because cron libraries interpret step values and wildcards differently.
 
 interface Field {
   readonly title: string
@@ -37,7 +37,7 @@ const DESCRIPTORS = new Map([
 
 const PART = /^(?:[*?]|(?<from>\w+)(?:-(?<to>\w+))?)(?:\/(?<step>0*[1-9]\d*))?$/
 
-/** Returns five fields, each `*` or a number list. If both day fields are lists, either may match a day. */
+/** Returns five fields, each `*` or a list of numbers. If both day fields are lists, a day need only match one. */
 export function expandSchedule(schedule: string): string {
   const texts = (DESCRIPTORS.get(schedule) ?? schedule).trim().split(/\s+/)
   if (texts.length !== FIELDS.length) throw new Error(`it has ${texts.length} fields, expected 5`)
@@ -47,7 +47,7 @@ export function expandSchedule(schedule: string): string {
 function expandField(text: string, field: Field): string {
   const parts = text.replace(/,$/, '').split(',')
   const values = new Set(parts.flatMap((part) => expandPart(part, field)))
-  // A step of 1 is still a wildcard. A full range such as 1-31 is not.
+  // A wildcard with step 1 is still a wildcard. A full range such as 1-31 is not.
   return parts.some((part) => /^[*?](\/0*1)?$/.test(part)) ? '*' : [...values].join(',')
 }
 

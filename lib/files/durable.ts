@@ -9,8 +9,8 @@ export async function fsyncPath(path: string): Promise<void> {
 }
 
 /**
- * Fsyncs a resumable file, and truncates it if that fails. The kernel reports a write error only once, so a later fsync
- * would succeed although the bytes exist only in the page cache.
+ * Fsyncs a resumable file. Truncates the file if the fsync fails: the kernel reports a write error only once, so a
+ * later fsync would succeed although the bytes exist only in the page cache.
  */
 export async function syncOrTruncate(file: FileHandle): Promise<void> {
   try {

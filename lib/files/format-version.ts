@@ -1,8 +1,8 @@
-// The version marker of stored formats. An absent marker means 1, and writers omit it while it is 1, so that records
-// keep their bytes and digests. A reader rejects a higher version: it would misread the record.
+// The version marker of stored formats. A missing marker means version 1. Writers omit the marker for version 1, so
+// existing records keep their bytes and digests. Readers reject higher versions, which they would misread.
 import { z } from 'zod'
 
-/** The error text for data of a newer release, also for formats that are not JSON. */
+/** The error message for data that a newer release wrote. Non-JSON formats use it too. */
 export function describeNewerFormat(found: number, supported = 1): string {
   return `format version ${found} was written by a newer release of Tributary; this one reads version ${supported}. Upgrade it`
 }

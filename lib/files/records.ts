@@ -46,7 +46,7 @@ export async function writeRecord(path: string, record: unknown): Promise<void> 
   }
 }
 
-/** Reads a record, or returns undefined if the file is missing. Throws with file and field if it is invalid. */
+/** Reads a record, or returns undefined if the file is missing. A validation error names the file and field. */
 export async function readRecord<T>(
   path: string,
   schema: z.ZodType<T>,
@@ -56,7 +56,7 @@ export async function readRecord<T>(
   if (bytes === undefined) return undefined
   const result = schema.safeParse(parseJson(bytes.toString(), path))
   if (result.success) return result.data
-  // Report a record from a newer release as such, not as damaged, even if other fields fail to parse.
+  // If a newer release wrote the record, say so instead of calling it damaged, even if other fields are invalid.
   const newer = result.error.issues.find(
     (each) => each.code === 'too_big' && each.path.at(-1) === 'formatVersion',
   )

@@ -72,7 +72,7 @@ describe('runInChild', () => {
     expect(stdout).toMatch(/^Error: spawn .* EMFILE\n$/)
   })
 
-  it('stops the child when the parent dies, even if the event loop of the child is blocked', async () => {
+  it('stops the child when the parent dies, even if the child is blocking its event loop', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'child-'))
     const file = join(dir, 'number')
     const program = fileURLToPath(new URL('./testing/parent-of-work.ts', import.meta.url))

@@ -1,5 +1,5 @@
-// Runs one task in a child process with a memory limit and a timeout. The limit triggers before the container's, where
-// the OOM killer would kill every process. The task's memory is freed by the time its promise settles.
+// Runs one task in a child process with a memory limit and a timeout. The child hits its limit before the container
+// does, so the OOM killer spares the other processes. The task's memory is freed before its promise settles.
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'

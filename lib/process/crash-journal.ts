@@ -11,7 +11,7 @@ import { digestHex, computeDigest } from '../digest.ts'
 const MAX_CRASHES = 2
 /** A single crash expires after this time, because it may have an unrelated cause such as node memory pressure. */
 const CRASH_WINDOW_MS = 86_400_000
-/** Quarantine entries expire eventually, because their keys are unlikely to recur. */
+/** Quarantine entries expire eventually, because an old key is unlikely to be used again. */
 const QUARANTINE_MS = 365 * CRASH_WINDOW_MS
 
 const Entry = z.object({
@@ -118,7 +118,7 @@ export class CrashJournal {
     return memoryKills === undefined || memoryKills !== (await this.#memoryKills())
   }
 
-  /** The number of unexpired crashes. A single crash is ignored if the clock has moved back before it. */
+  /** The number of unexpired crashes. A single crash is ignored if its timestamp is in the future. */
   #countCrashes(entry: Entry | undefined): number {
     if (!entry) return 0
     const age = this.#now() - entry.diedMs

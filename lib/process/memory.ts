@@ -30,7 +30,7 @@ export function collectGarbage(): void {
     collect = runInNewContext('gc') as () => void
   }
   collect()
-  // Buffers are freed in the background; the next collection waits for that.
+  // V8 frees buffers in the background. A second collection waits until they are freed.
   collect()
   trimMemory()
 }

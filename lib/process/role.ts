@@ -1,4 +1,4 @@
-// Workers and child processes start from the program's entry file and dispatch on a role, so one bundle suffices.
+// Workers and child processes start from the main entry file, so one bundle suffices. A role selects the code.
 import { isMainThread, workerData } from 'node:worker_threads'
 
 /** The marker argument that precedes the role on a child's command line. */
@@ -14,7 +14,7 @@ export function ownRole(): string | undefined {
   return argument === CHILD_ARGUMENT && process.send !== undefined ? role : undefined
 }
 
-/** Called by entry files. Runs this thread's or process's role, or the main program if it has none. */
+/** Called by entry files. Runs the role assigned to this thread or process, or else the main program. */
 export async function runOwnRole(roles: Roles, program: () => Promise<unknown>): Promise<void> {
   const role = ownRole()
   const load = role === undefined ? program : roles[role]

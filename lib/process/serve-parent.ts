@@ -32,8 +32,8 @@ async function runTask(perform: (work: unknown) => Promise<unknown>, work: unkno
 const WATCH_BYTES = 20 * 1024 * 1024
 
 /**
- * Kills this process within a second of the parent's exit, even if the event loop is blocked. Compares the parent PID,
- * because an orphan may be adopted by any process. The watchdog thread costs 40 ms of CPU and 10 MB.
+ * Kills this process within a second of the parent's exit, even if the event loop is blocked. Watches for any change of
+ * parent PID, because any process may adopt an orphan. The watchdog thread costs 40 ms of CPU and 10 MB.
  */
 function exitWithParent(parent: number): void {
   const watch = `setInterval(() => {

@@ -1,6 +1,6 @@
 /*
- * Reads a campaign folder: manifests, the ONNX model, and data/<device>/ for each device. `tributary new` writes this
- * layout, and its manifests also apply to a cluster. The folder is fully validated before anything starts.
+ * Reads and fully validates a campaign folder: manifests, the ONNX model, and data/<device>/ for each device.
+ * `tributary new` creates this layout. The same manifests can be applied to a cluster.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'

@@ -1,4 +1,4 @@
-// Builds a folder's Nodes: its Node manifests, plus a generated Node for every other data directory.
+// Builds a folder's Nodes from its manifests. Generates a Node for each data directory without a manifest.
 import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import type { Node } from '#operator/kube/resources.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'

@@ -1,4 +1,4 @@
-/* Validates references between manifests. A cluster would wait for a missing object; locally it can never appear. */
+/* Validates references between manifests. Unlike on a cluster, a missing object cannot appear later. */
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'

@@ -83,7 +83,7 @@ function throwUnsupported(what: string): never {
   throw unsupported(what)
 }
 
-/** Pages resume after the last path. All report the first page's resourceVersion, so a later watch misses nothing. */
+/** A page resumes after the last path. All pages report the first resourceVersion, so a watch misses nothing. */
 function listPage(store: ObjectStore, type: Type, options: ListOptions): ListPage<KubeObject> {
   const [version = '', last = ''] = options.continueToken?.split(' ') ?? [String(store.history.version)]
   const filter = createFilter(options)

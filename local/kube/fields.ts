@@ -1,5 +1,5 @@
-// Tracks field ownership for server-side apply. An apply removes a field that an earlier apply set and this one omits,
-// unless another write also set that field. Lists are atomic.
+// Tracks field ownership for server-side apply. If an apply omits a field that an earlier apply set, the field is
+// removed, unless another kind of write also set it. Lists are atomic.
 import { toSortedJson } from '#lib/sorted-json.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
@@ -47,7 +47,7 @@ export function recordWrite(fields: Fields, before?: Owned): Owned {
   }
 }
 
-/** Force-applies the desired fields to either the status or the rest of the object, taking over conflicting fields. */
+/** Applies the desired fields and takes over conflicting ones. `part` selects the status or everything else. */
 export function applyFields(desired: Fields, before: Owned, part: 'status' | 'object'): Owned {
   const { fields, owners } = before
   const desiredValues = flattenFields(desired)

@@ -1,5 +1,5 @@
-// A bounded log of changes with consecutive versions. A watch can resume from any version still in the log; an older
-// version gets 410 Gone, as from the API server.
+// A bounded log of changes with consecutive versions. A watch can resume from any version still in the log. Resuming
+// from an older version fails with 410 Gone, as on a real API server.
 import type { WatchOptions } from '#operator/kube/api.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'

@@ -179,7 +179,7 @@ function canRemove({
 
 const POD_GRACE_SECONDS = 30
 
-/** Only a pod running on a node gets a grace period. The node stops it, then deletes it with a grace period of 0. */
+/** Only a running pod gets a grace period. Its node stops the pod and then deletes it with a grace period of 0. */
 function getGracePeriod(object: KubeObject, { gracePeriodSeconds }: DeleteOptions): number {
   const { kind, spec, status } = object as KubeObject & {
     spec?: { nodeName?: string; terminationGracePeriodSeconds?: number }

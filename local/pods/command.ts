@@ -29,7 +29,7 @@ interface Mount {
   readonly folder: string
 }
 
-/** Maps a container mount path to the flag that passes the real directory to the edge program. */
+/** Maps each mount path to the flag that tells the edge program where the real directory is. */
 const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
   [TOKEN_DIR]: (folder) => `--token-file=${join(folder, 'token')}`,
   [DATA_DIR]: (folder) => `--data-folder=${folder}`,
@@ -86,7 +86,7 @@ function buildEnvironment(
   )
 }
 
-/** Rewrites each path in the JSON by its innermost mount, only once: the result may itself start with a mount path. */
+/** Maps each path in the JSON through its innermost mount. Maps only once, as the result may match again. */
 function rewritePaths(json: string, mounts: readonly Mount[]): string {
   const innermostFirst = mounts.toSorted((a, b) => b.mountPath.length - a.mountPath.length)
   return json.replaceAll(/"((?:[^"\\]|\\.)*)"/g, (string, text: string) => {

@@ -19,7 +19,7 @@ export interface LocalNodesOptions {
   readonly root: string
   /** Executable and arguments of the edge program. */
   readonly program: readonly string[]
-  /** Environment variables passed to every process. As in a container, nothing else is inherited. */
+  /** Environment variables passed to every process. As in a container, processes inherit no other variables. */
   readonly environment: Readonly<Record<string, string>>
   readonly clock: Clock
   /** Clock for the restart backoff. Defaults to `clock`. */

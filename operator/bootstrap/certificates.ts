@@ -1,4 +1,4 @@
-// Generates the hub's CA and TLS certificate. The server name is fixed, so it is valid at any hub address.
+// Generates the hub's CA and TLS certificate. The certificate works at any address: its server name is fixed.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'

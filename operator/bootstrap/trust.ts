@@ -1,5 +1,5 @@
-// Creates the hub's certificate, the model signing key, and a ConfigMap with their public parts for agents. The
-// operator's Deployment owns all three, so an uninstall removes them.
+// Creates the hub's certificate and the model signing key. Publishes their public parts to agents in a ConfigMap. The
+// operator's Deployment owns all three objects, so an uninstall removes them.
 import { generateKeyPairSync } from 'node:crypto'
 import type { KubeClient } from '../kube/api.ts'
 import { isConflict } from '../kube/errors.ts'
@@ -17,7 +17,7 @@ export interface Trust {
   hubAuthority: string
   /** PEM (SPKI) of the Ed25519 key that signs model versions. */
   signingPublicKey: string
-  /** The operator's Deployment; empty if it does not run in one. */
+  /** The operator's Deployment. Empty if the operator runs outside a Deployment. */
   owner: OwnerReference[]
 }
 

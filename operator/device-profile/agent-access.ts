@@ -1,5 +1,5 @@
 // Copies the agents' certificates and inference tokens into each collector namespace, because a pod can mount only
-// local Secrets. The operator has only these keys mounted and never sees the private key or feedback tokens.
+// Secrets from its own namespace. The operator mounts only these entries, not the private key or feedback tokens.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
@@ -13,7 +13,7 @@ import type { DeviceProfileResource } from '../runtime/custom-resources.ts'
 /** The only Secret that the operator may write outside its own namespace. */
 export const AGENT_ACCESS_SECRET = 'tributary-agent-access'
 
-/** Directories where keys of the agents' Secrets are mounted in the operator. At least one is set. */
+/** Directories in the operator's pod where the agents' Secrets are mounted. At least one is set. */
 export interface AgentProtection {
   readonly tlsFolder?: string | undefined
   readonly tokensFolder?: string | undefined

@@ -75,7 +75,7 @@ it.each([
     names: ['speed', 'Speed'],
     trouble: expect.stringContaining('speed and Speed differ only in case') as unknown,
   },
-])('rejects property names only if they differ just in case: $names', ({ names, trouble }) => {
+])('checks that property names differ by more than case: $names', ({ names, trouble }) => {
   const mqtt = { address: 'mqtt://127.0.0.1', topic: 'traffic/{device}' }
   const profile = aSensorProfile({
     sensors: [{ name: 'segments', mqtt, properties: names.map((name) => ({ name })) }],

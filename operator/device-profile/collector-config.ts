@@ -21,7 +21,7 @@ export function findConfigError({ spec }: DeviceProfile, text: string): string |
   return `the sensor and actuator configuration is ${bytes} bytes, above the limit of ${MAX_CONFIG_BYTES} per pod: split it across several DeviceProfiles`
 }
 
-/** SQLite column names are case-insensitive. Checked here because a pairwise CEL rule exceeds the cost limit. */
+/** SQLite column names ignore case. Check here, because a CEL rule over all pairs would exceed the cost limit. */
 function findColumnConflict({ name, properties }: Sensor): string | undefined {
   const columns = Map.groupBy(
     properties.map((property) => property.name),

@@ -143,13 +143,13 @@ function buildContainer(
       { name: 'NODE_OPTIONS', value: '--max-semi-space-size=1' },
     ],
     resources: collector.resources,
-    // Keeps log output out of the pod status, so that it never leaves the node.
+    // Keeps log output out of the pod status, so that logs never leave the node.
     terminationMessagePolicy: 'File',
     securityContext: containerSecurity,
   }
 }
 
-/** Optional volumes: a missing Secret must not block the pod or other sensors. The collector reports its name. */
+/** The volumes are optional, so a missing Secret does not block the pod. The collector reports what is missing. */
 function buildSecretVolumes(profile: DeviceProfile, { agentProtection }: CollectorPodSettings): Volume[] {
   const names = listEndpoints(profile).flatMap(({ mqtt, opcua }) => (mqtt ?? opcua)?.secretRef?.name ?? [])
   if (agentProtection && callsAgent(profile)) names.push(AGENT_ACCESS_SECRET)

@@ -175,7 +175,7 @@ describe('DeviceProfile collectors', () => {
     expect(status.conditions?.[1]?.message).toContain('split it across several DeviceProfiles')
   })
 
-  it('reports skipped, guessed and ignored counts, and keeps them while the hub is unreachable', () => {
+  it('keeps reporting the `skipped`, `guessed` and `ignored` counters while the hub is unreachable', () => {
     const counts = {
       skipped: { late: 3 },
       guessed: { carried: 2 },
@@ -213,7 +213,7 @@ describe('with a protected agent', () => {
     { protection: { tlsFolder: '/tls' }, tls: true },
     { protection: { tokensFolder: '/tokens' }, tls: false },
   ])(
-    'syncs the access Secret before the DaemonSet, and polls for rotation, with $protection',
+    'syncs the access Secret before the DaemonSet and polls for Secret rotation: $protection',
     ({ protection, tls }) => {
       const { pod, ...decision } = decideWith(protection)
       const secret = 'tributary-agent-access'

@@ -39,7 +39,7 @@ export interface CollectionView {
   daemonSet: DaemonSet | undefined
   /** Collector pods that are not running. */
   pods: readonly PodView[]
-  /** Collector reports. Absent without sensors; the state is undefined if the hub is too old to support them. */
+  /** Collector reports. Absent if the profile has no sensors. An older hub returns an undefined state. */
   hub?: HubResult<CollectionState | undefined> | undefined
 }
 

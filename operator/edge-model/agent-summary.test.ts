@@ -79,7 +79,7 @@ describe('disconnected agent', () => {
     ])
   })
 
-  it('counts as serving during a two-minute grace period, and causes a requeue', () => {
+  it('counts as serving during a two-minute grace period, which triggers a later reconcile', () => {
     const now = T0 + MINUTE
     expect(summarize([connectedAgent('a'), disconnectedAgent('b')], { now })).toMatchObject({
       row: 'Ready 2/2 True AllAgentsUpdated',
@@ -163,7 +163,7 @@ describe('fetcher pod that is not running', () => {
 })
 
 describe('many failing agents', () => {
-  it('lists 50 agents in the status and counts the rest by reason', () => {
+  it('lists 50 agents in the status and reports a count per reason for the rest', () => {
     const names = Array.from({ length: 100 }, (_, i) => `node-${100 + i}`)
     const failure = { failureReason: 'ModelNotLoadable', failureMessage: 'x', failedVersion: 2 }
     const agents = names.map((node, i) =>

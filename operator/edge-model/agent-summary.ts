@@ -1,5 +1,5 @@
-// Determines which agents serve the target version, judged by the digest they report, and why the others do not. Agents
-// keep serving without the cloud, so a disconnected agent may or may not be serving.
+// Uses the reported digests to determine which agents serve the target version, and explains why the others do not.
+// Agents keep serving without the cloud, so a disconnected agent may or may not be serving.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { AgentState, ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
@@ -36,7 +36,7 @@ export interface RolloutTarget {
   heldByLabel: readonly string[]
 }
 
-/** How long an agent may be disconnected before it is reported, to allow for a hub or node restart. */
+/** A disconnected agent is reported only after this long, which leaves time for a hub or node restart. */
 const DISCONNECT_GRACE_MS = 120_000
 
 export function summarizeAgents(
@@ -71,7 +71,7 @@ export function summarizeAgents(
   return { latest, serving, updated, behind, disconnected, held }
 }
 
-/** Whether a disconnected agent is still within its grace period, which requires a later reconcile. */
+/** Whether any disconnected agent is still within its grace period. If so, a later reconcile is needed. */
 export function hasAgentInGracePeriod(
   state: ModelState,
   nodes: readonly NodeView[],
@@ -115,7 +115,7 @@ function diagnoseAgent(input: AgentInput): Cause | undefined {
   return hasLoaded(agent, latest) ? undefined : diagnoseVersion(input, agent)
 }
 
-/** Explains why a connected agent lacks the target version; undefined if its version is allowed. */
+/** Explains why a connected agent lacks the target version. Undefined if the agent's version is allowed. */
 function diagnoseVersion(
   { latest, versions, hasHoldLabel }: AgentInput,
   agent: AgentState,

@@ -40,7 +40,7 @@ export function buildConditions(observed: Observation, rollout: AgentSummary | u
   ]
 }
 
-/** Appends counts, by reason, of the agents that do not fit in status.agents. */
+/** For the agents that do not fit in status.agents, appends a count per reason. */
 function appendUnlistedCounts(verdict: ConditionState, rollout: AgentSummary | undefined): ConditionState {
   const unlisted = rollout ? [...rollout.behind, ...rollout.disconnected].slice(MAX_AGENTS) : []
   if (unlisted.length === 0) return verdict
@@ -113,7 +113,7 @@ const HUB_OUTDATED: ConditionState = {
 
 const NOT_CONNECTED_HINT = 'the others are not connected to the hub, see status.agents'
 
-/** Offline nodes keep the model Ready. A disconnected agent on a Ready node may have crashed: Unknown. */
+/** Offline nodes leave the model Ready. A disconnected agent on a Ready node may have crashed, giving Unknown. */
 function evaluateReady(condition: ConditionState, rollout: AgentSummary | undefined): ConditionState {
   // After a rollback the fleet serves the previous version, so the model is Ready.
   const rolledOut: ConditionState =

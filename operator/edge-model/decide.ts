@@ -1,4 +1,4 @@
-// Decides an EdgeModel's plan for the hub, other actions and status, as a pure function of one observation.
+// Decides an EdgeModel's hub plan, its other actions and its status. A pure function of one observation.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { FINALIZER } from '#crds/common/names.ts'
 import type { ModelPlan } from '#federation/wire/generated/tributary.ts'
@@ -41,7 +41,7 @@ export function decide(observed: Observation): Decision {
   return {
     actions: [
       ...(hasFinalizer ? [] : [{ kind: 'addFinalizer' as const }]),
-      // Skip the plan if the hub was unreachable during observe: this call would fail too.
+      // If the observation could not reach the hub, skip the plan: sending it would fail too.
       ...(observed.hub.kind === 'known'
         ? [{ kind: 'applyModel' as const, plan: buildModelPlan(model, serving, status) }]
         : []),

@@ -11,7 +11,7 @@ import {
 import type { EdgeModel } from '../runtime/types.ts'
 import type { Observation } from './types.ts'
 
-/** The version to export is the status's latest version, once RolledOut is True. */
+/** Exports the latest version in the status, but only once RolledOut is True. */
 export function buildExportPlan(
   { spec }: EdgeModel,
   { conditions, latestVersion }: EdgeModelStatus,
@@ -23,7 +23,7 @@ export function buildExportPlan(
   return { storageUris: spec.publishTo.map(({ storageUri }) => storageUri), rolledOut }
 }
 
-/** Whether the hub's state lacks a destination: the plan has not reached it yet, or it is an older release. */
+/** Whether the hub's state lacks a destination. Either the plan has not arrived, or the hub is too old. */
 export function isExportUnacknowledged({ model, hub }: Observation): boolean {
   const places = hub.kind === 'known' ? hub.state.places : []
   return model.spec.publishTo?.some(({ storageUri }) => !hasDestination(places, storageUri)) ?? false

@@ -1,5 +1,5 @@
-// Detects serving-name conflicts. Agents serve a model as `<namespace>.<name>` and, if unambiguous on the node, as
-// `<name>`, so one team's new model can break another team's clients. Both models get a condition. Pure.
+// Detects serving-name conflicts. Agents serve a model as `<namespace>.<name>`, and also as `<name>` if that is unique
+// on the node. One team's new model can thus break another team's clients. Both models get a condition. Pure.
 import { type NamedModel, qualifiedName } from '#federation/model-name.ts'
 import type { ConditionInput } from '../runtime/conditions.ts'
 import { selectNodes } from '../runtime/nodes.ts'

@@ -26,7 +26,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   if (!resource) return undefined
   const model = toObserved(resource)
   const nodes = toNodeViews(sources.nodes.list())
-  // Read campaigns first, so that the hub's state includes the version of every campaign seen as finished.
+  // Read campaigns before the hub. If a campaign appears finished, the hub's state then includes its version.
   const campaigns = listCampaigns(sources, model)
   const hub = await tryHubCall(() => sources.hub.getModel(model.uid))
   const conflictingModels = [...sources.models.values()]

@@ -88,7 +88,7 @@ describe('EdgeModel status after the hub lost data', () => {
     expect(decide(observe(hubWith(6, { awaitsPlan: true }), BEFORE)).status).toBe(BEFORE)
   })
 
-  it('does not warn about agents that have not reconnected when recovery ends', () => {
+  it('does not warn at the end of a recovery if agents have yet to reconnect', () => {
     const recovering = decide(observe({ phase: Phase.UNKNOWN }, BEFORE)).status
     expect(BEFORE.agents).toMatchObject([{ reason: 'NoAgent' }])
     expect(deriveEvents(recovering, BEFORE).map(({ reason }) => reason)).not.toContain('NoAgent')

@@ -1,5 +1,5 @@
-// Detects that the hub has lost model history. The status holds a second copy of that history, used to check and
-// recover the hub, so it must never be overwritten from a hub that may have lost data. Pure.
+// Detects that the hub has lost model history. The status keeps a second copy of that history, which is used to check
+// and recover the hub. Never overwrite this copy with data from a hub that may be incomplete. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
 import { computeDigest } from '#lib/digest.ts'
@@ -39,7 +39,7 @@ export function serializeHistory({ spec }: EdgeModel, status: EdgeModelStatus): 
   return JSON.stringify(planned)
 }
 
-/** Returns undefined unless the model is waiting for a recovery, or for the user to decide on one. */
+/** Returns undefined unless the model is waiting for a recovery or for the user's decision about a recovery. */
 export function evaluateRecovery({ hub, model }: Observation): ConditionState | undefined {
   if (hub.kind !== 'known') return undefined
   const { history } = hub.state
@@ -55,7 +55,7 @@ export function evaluateRecovery({ hub, model }: Observation): ConditionState | 
   return { status: 'False', reason: 'HubDataLost', message }
 }
 
-/** Compares the hub with the status. Once the hub has received the plan, it reports missing data itself. */
+/** Compares the hub with the status. Needed only until the hub gets the plan and can report losses itself. */
 function isHubBehind({ phase, history }: ModelState, status: EdgeModelStatus | undefined): boolean {
   if (phase === Phase.UNKNOWN) return true
   if (!history?.awaitsPlan) return false

@@ -62,7 +62,7 @@ describe('scheduled retraining', () => {
     expect(requeueAfterMs).toBe(HOUR / 2)
   })
 
-  it('copies the campaign when due, with its spec, a reason annotation and an owner reference', () => {
+  it('creates a due copy with the original spec, a reason annotation and an owner reference', () => {
     const original = campaign('digits', {
       spec: FederatedRoundSpec.parse(minimalRound({ rounds: 7, suspend: true }).spec),
     })
@@ -144,7 +144,7 @@ describe('scheduled retraining', () => {
     expect(createdCampaigns(actions)).toHaveLength(1)
   })
 
-  it('creates a single copy for several missed schedule times', () => {
+  it('creates only one copy after missing several scheduled runs', () => {
     const first = anObservation('2026-01-20T12:00:00Z', { status: SCHEDULED })
     const [copy] = createdCampaigns(decide(first).actions)
     expect(copy?.metadata.name).toBe(COPY)
@@ -164,7 +164,7 @@ describe('scheduled retraining', () => {
     expect(decide(observed).status?.retraining?.nextTime).toBe('2026-01-10T01:00:00Z')
   })
 
-  it('deletes all but the three newest finished copies, and never the source campaign', () => {
+  it('keeps the source campaign and the three newest finished copies, and deletes older copies', () => {
     const copies = [1, 2, 3, 4, 5, 6].map((day) =>
       campaign(`copy-${day}`, {
         ...{ createdAt: T0 + day * 24 * HOUR, copiedFor: REASON },
@@ -291,7 +291,7 @@ describe('drift-triggered retraining', () => {
   })
 })
 
-it('keeps copy names within 63 characters and distinct for long original names', () => {
+it('shortens long campaign names to unique copy names of at most 63 characters', () => {
   const names = ['a', 'b'].map((last) => getCopyName(`${'long-'.repeat(12)}${last}`, T0))
   for (const name of names) expect(name).toMatch(/^(long-)+[0-9a-f]{8}-20260101-0000$/)
   expect(new Set(names.map((name) => name.length <= 63 && name)).size).toBe(2)

@@ -1,5 +1,5 @@
-// Decides when to retrain an EdgeModel by copying a finished campaign. A copy is named after its due time, which the
-// status keeps until the copy exists, so neither retries nor missed runs create extra copies.
+// Decides when to retrain an EdgeModel. Retraining copies a finished campaign. The copy is named after its due time,
+// and the status keeps that time until the copy exists. Retries and missed runs thus create no extra copies.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { RetrainingStatus } from '#crds/edge-model/retraining.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
@@ -14,7 +14,7 @@ import { evaluateDrift } from './drift.ts'
 const MAX_FINISHED_COPIES = 3
 
 const DAY_MS = 86_400_000
-/** The minimum lets a new copy reach the cache. The maximum polls for clock jumps and prediction drift. */
+/** `least` gives a new copy time to reach the cache. `most` bounds the delay in noticing clock jumps and drift. */
 const REQUEUE_MS = { least: 1_000, most: 3_600_000 }
 
 export interface Retraining {

@@ -218,7 +218,7 @@ describe('rollout gates', () => {
     expect(summarize(anObservation({ ...MEASURING, gates })).gates).toBe(says)
   })
 
-  it('rounds gate figures so that small changes leave the status unchanged', () => {
+  it('rounds gate values so that small changes do not alter the status', () => {
     const statusWith = (low: number) =>
       decide(anObservation({ ...MEASURING, gates: [{ ...aGate('Passed', low * 1e6), low }] })).status
     expect(statusWith(0.012345)?.rollout?.gates).toEqual([
@@ -295,7 +295,7 @@ describe('spec.rollout requests', () => {
   })
 })
 
-it('keeps the rejection cause after the next rollout has started, and warns once', () => {
+it('still reports the cause of a rejection after the next rollout starts, with a single warning', () => {
   const lastRejection = 'version 3 failed accuracy on a'
   const before = decide(anObservation(MEASURING)).status
   const after = decide(anObservation({ ...MEASURING, refused: [3], lastRejection })).status!

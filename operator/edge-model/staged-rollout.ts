@@ -1,4 +1,4 @@
-// Maps the state of a staged rollout, which the hub plans and evaluates, to conditions and status fields. Pure.
+// Maps the hub's state of a staged rollout to conditions and status fields. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { Reason } from '#crds/reasons.ts'
 import { ModelVersion } from '#federation/wire/generated/tributary.ts'
@@ -60,7 +60,7 @@ export function isHubOutdated(observed: Observation): boolean {
   )
 }
 
-/** The versions that agents may serve: the candidate, the stable one, then those of nodes that are ahead. */
+/** The versions that agents may serve, in order: candidate, stable, and the versions of nodes that are ahead. */
 export function listAllowedVersions(
   { versions }: ModelState,
   staged: RolloutState | undefined,

@@ -140,7 +140,7 @@ function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelSta
   ]
 }
 
-/** Warns of a rejected version. No condition shows it if the next rollout starts immediately. */
+/** Warns about a rejected version. If the next rollout starts at once, no condition shows the rejection. */
 function rejectionEvents(before: EdgeModelStatus | undefined, { rollout }: EdgeModelStatus): StatusEvent[] {
   const { lastRejection, candidateVersion, refusedVersions = [] } = rollout ?? {}
   const isNew = refusedVersions.some((version) => !before?.rollout?.refusedVersions?.includes(version))

@@ -11,7 +11,7 @@ export interface CampaignView extends Pick<
   'name' | 'uid' | 'createdAt' | 'deleting' | 'spec'
 > {
   hasEnded: boolean
-  /** Why this EdgeModel created the campaign; undefined if it did not create it. */
+  /** The reason why this EdgeModel created the campaign. Undefined for campaigns created by anyone else. */
   copiedFor: string | undefined
 }
 

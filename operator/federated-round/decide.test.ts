@@ -480,7 +480,7 @@ describe('campaign plan', () => {
     expect(plan(observed)?.round?.participants).toEqual(['a', 'b'])
   })
 
-  it('samples perRound nodes deterministically, varying them between rounds', () => {
+  it('samples `perRound` nodes deterministically, with a different sample in each round', () => {
     const names = Array.from({ length: 20 }, (_, index) => `n${String(index).padStart(2, '0')}`)
     const campaign = aCampaign({ participants: { profiles: ['gateway'], perRound: 5 }, rounds: 50 })
     const nodes = names.map((name) => aNode(name))

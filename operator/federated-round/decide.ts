@@ -97,7 +97,7 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
   }
 }
 
-/** Cancels the planned first round; otherwise a hub that is still compiling the model would open it. */
+/** Cancels the planned first round. Otherwise the hub would open the round once it has compiled the model. */
 function withdrawFirstRound(observation: Observation, placed: Placement[]): Action[] {
   const { hub, model, pods } = observation
   if (!model || hub.kind !== 'known' || !hub.state.known || hub.state.current) return []
@@ -111,13 +111,13 @@ function withdrawFirstRound(observation: Observation, placed: Placement[]): Acti
 }
 
 /**
- * Sends the plan first, so that running pods start at once. If no participant has a running pod, creates the pods first
- * instead, because the plan starts the round's deadline.
+ * Normally sends the plan first, so that running pods start training at once. If no participant has a running pod,
+ * creates the pods first, because sending the plan starts the round's timer.
  */
 function planRoundActions(observation: Observation, placed: Placement[], round: RoundPlan): Action[] {
   const matching = getPoolByName(observation)
   const selected = new Set(round.participants)
-  // Replacing a profile deletes it briefly; its nodes must keep training meanwhile.
+  // A profile is briefly missing while it is being replaced. Its nodes must keep training during that gap.
   const isEligible = (node: string): boolean => matching.has(node) || observation.missingProfiles.length > 0
   const wanted = round.participants.flatMap((node) => matching.get(node) ?? [])
   const podNodes = observation.pods.filter((pod) => isEligible(pod.node)).map((pod) => pod.node)
@@ -145,7 +145,7 @@ function planRoundActions(observation: Observation, placed: Placement[], round: 
   ]
 }
 
-/** A pod that its node rejected (out of memory, say) is replaced only once a minute, as that will recur. */
+/** A node that rejected a pod (e.g. out of memory) will likely do so again, so retry only once a minute. */
 function isReplaceable({ phase, reason, createdAt }: PodView, now: number): boolean {
   const isFresh = now >= createdAt && now - createdAt < REJECTED_POD_RETRY_MS
   return phase === 'Succeeded' || (phase === 'Failed' && (reason === '' || !isFresh))
@@ -167,7 +167,7 @@ function createPods(observation: Observation, wanted: readonly Candidate[]): Act
 }
 
 /**
- * Notifies the hub first, so that pods clean up their directories, but deletes them even if the hub is down. Edge
+ * Notifies the hub first, so that pods clean up their directories. Deletes the pods even if the hub is down. Edge
  * controllers keep running while they distribute the final version.
  */
 function planShutdown(

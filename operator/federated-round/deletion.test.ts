@@ -113,7 +113,7 @@ describe('FederatedRound deletion', () => {
     expect(decide(later).status).toEqual(status)
   })
 
-  it('lists ten pods and counts the rest', () => {
+  it('lists ten pods by name and gives only the number of the remaining ones', () => {
     const pods = Array.from({ length: 12 }, (_, i) => aPod(`n${i}`, { deleting: true }))
     expect(progressing(observe({ pods }))?.message).toMatch(
       /(\S+ \(node n\d+\), ){9}\S+ \(node n\d+\) and 2 more$/,

@@ -1,5 +1,5 @@
 // Deletes a FederatedRound's hub data and pods, then the object. Waits up to maxOfflineSeconds for pods on unreachable
-// nodes, but only briefly for the hub, because orphan cleanup deletes leftover hub data later.
+// nodes. Waits only briefly for the hub, because orphan cleanup removes any leftover hub data later.
 import { FINALIZER } from '#crds/common/names.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { buildCommonStatus, formatTimestamp } from '../runtime/conditions.ts'

@@ -12,7 +12,7 @@ export function planNextRound(observed: Observation): RoundPlan {
   const attempt = (failed?.attempt ?? 0) + 1
   const { minUpdates, deadlineSeconds } = observed.campaign.spec.completion
   const usable = getUsableNodes(observed)
-  // Nodes still training for a failed attempt keep training, but are not guaranteed a place in the retry.
+  // Nodes that are training for a failed attempt continue, but the retry may not select them.
   const isRepeated = failed !== undefined && !isBuffered(observed.campaign.spec)
   const training = isRepeated ? [] : listTrainingNodes(usable, getParticipantStates(observed))
   const keep = [...new Set([...listCarriedNodes(observed), ...training])]
@@ -28,7 +28,7 @@ export function planNextRound(observed: Observation): RoundPlan {
   }
 }
 
-/** Checks whether enough nodes can train. Nodes in `kept` count toward the quorum even if they cannot. */
+/** Checks whether enough nodes can train. Nodes in `kept` always count toward the quorum. */
 export function countNodes(
   observed: Observation,
   kept: string[] = [],

@@ -74,7 +74,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     : observed
 }
 
-/** Treats a failed lookup as an unreachable hub: a campaign that may already be complete must not start. */
+/** Treats a failed lookup as an unreachable hub. The campaign must not start, since it may already be complete. */
 async function fetchCampaignRecord(
   { hub, deletedCampaigns }: Sources,
   campaign: FederatedRound,
@@ -90,7 +90,7 @@ async function fetchCampaignRecord(
   return { recorded: { text, record: wasDeleted ? undefined : record } }
 }
 
-/** Fetches controller pods missing from a lagging cache, so that they are not replaced as deleted. */
+/** Fetches controller pods that the cache lacks. Otherwise a lagging cache would make them look deleted. */
 async function fetchUncachedControllers(
   { listPods }: Sources,
   { namespace, uid, status }: FederatedRound,
@@ -120,7 +120,7 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
   }
 }
 
-/** Explains why the model's history is unverified, in which case a campaign must not start or publish. */
+/** Explains why the model's history is unverified. Until it is verified, a campaign must not start or publish. */
 function describeRecovery({ status }: EdgeModelResource, { history }: ModelState): string | undefined {
   if (history?.reason) return `${history.reason}: ${history.message}`
   const stalled = status?.conditions?.find(

@@ -21,7 +21,7 @@ export interface PlanParts {
   nodes: string[]
   /** The edge controller of each zone. */
   tiers: TierNode[]
-  /** Why the campaign ended, which lets training pods exit; absent while it is running. */
+  /** Why the campaign ended. Training pods exit once this is set. Absent while the campaign is running. */
   finished?: string
   /** True while the edge controllers of a finished campaign are still needed. */
   controllersStay?: boolean
@@ -65,7 +65,7 @@ export function rebuildRoundPlan(observed: Observation, round: RoundState, pool:
   }
 }
 
-/** With FedBuff, a round closes on the first updates while the other nodes keep training. */
+/** With FedBuff, a round closes once enough updates have arrived. The other nodes keep training. */
 export function isBuffered({ aggregation }: FederatedRoundSpec): boolean {
   return aggregation.strategy.type === 'FedBuff'
 }

@@ -106,7 +106,7 @@ function checkHubUnreachable({ hub }: Observation): Situation | undefined {
   return hub.kind === 'unreachable' ? { kind: 'hubUnreachable', message: hub.message } : undefined
 }
 
-/** Fails the campaign: otherwise the hub would repeat rounds that the nodes have already trained. */
+/** Fails the campaign if the hub lost data. Otherwise the hub would repeat rounds that nodes already trained. */
 function checkHubDataLost(observed: Observation): Situation | undefined {
   const lost = findLostProgress(observed)
   return lost === undefined ? undefined : toFailed('HubDataLost', lost)

@@ -36,7 +36,7 @@ export interface Observation {
   /** Edge controller pods, including those of earlier epochs. */
   edgeControllers: EdgeControllerView[]
   hub: HubResult<CampaignState>
-  /** The hub's completion record for this namespace, name and spec; absent if unreachable or unsupported. */
+  /** The hub's completion record for this namespace, name and spec. Absent if the hub is unreachable or too old. */
   recorded?: {
     text: string
     /** Undefined if no record exists, or if its FederatedRound was deleted. */

@@ -1,4 +1,4 @@
-// Client of the hub's Control service. The change stream only names changed objects, and reconnects indefinitely.
+// Client of the hub's Control service. Its change stream carries only object names and always reconnects.
 import { Backoff } from '#lib/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
@@ -35,9 +35,9 @@ export interface HubClient {
   /** No-op if the hub already has this plan. */
   applyCampaign(plan: CampaignPlan): Promise<void>
   getCampaign(uid: string): Promise<CampaignState>
-  /** The hub's completion record: empty if none, undefined if unsupported (older release, simulation). */
+  /** The hub's completion record, or '' if none exists. Undefined for an older hub and in a simulation. */
   getCompletion(identity: CampaignIdentity): Promise<string | undefined>
-  /** If `orphaned` (the FederatedRound vanished without being finalized), the hub keeps its completion record. */
+  /** `orphaned` means that the FederatedRound vanished without cleanup. The hub then keeps the completion record. */
   deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void>
   publishVersion(request: PublishRequest): Promise<ModelVersion>
   /** Returns the state of a DeviceProfile's collectors, or undefined if the hub's release predates collectors. */

@@ -5,7 +5,7 @@ import { HubError } from './rpc.ts'
 it.each([
   {
     code: status.UNAVAILABLE,
-    // gRPC's message when a peer accepts the connection and then closes it, such as a proxy with no hub behind it.
+    // gRPC reports this when a peer accepts the connection and then closes it, as a proxy does if the hub is down.
     details: (time: string) =>
       `No connection established. Last error: Failed to connect (${time}). Resolution note: `,
     want: 'UNAVAILABLE: No connection established. Last error: Failed to connect.',

@@ -1,5 +1,5 @@
 // The operator's RPCs to the hub, each with a deadline. States and plans are streamed in chunks, so message size does
-// not grow with the fleet. Falls back to the older RPCs if the hub does not implement these.
+// not grow with the fleet. If the hub lacks the streaming RPCs, the older RPCs are used.
 import { type ClientUnaryCall, Metadata, type ServiceError, status as Code } from '@grpc/grpc-js'
 import {
   Change_Kind as Kind,
@@ -76,7 +76,7 @@ export class HubRpc {
     )
   }
 
-  /** No-op on an older hub, which lacks this RPC and leaves the model on the nodes. */
+  /** An older hub lacks this RPC. The call then does nothing, and the model stays on the nodes. */
   async orphanModel(uid: string): Promise<void> {
     await withFallback<unknown>(
       () => this.call((client, ...rest) => client.orphanModel({ uid }, ...rest)),

@@ -44,7 +44,7 @@ async function startHub(): Promise<{ test: TestHub; client: HubClient }> {
 const identity = { namespace: 'city', name: 'digits', specDigest: computeDigest(Buffer.from('spec')) }
 
 describe('hub client against a real hub', () => {
-  it('keeps a completion record until the campaign is deleted, even if it is orphaned or the hub restarts', async () => {
+  it('keeps a completion record through orphan cleanup and hub restarts, until the campaign is deleted', async () => {
     const { test, client } = await startHub()
     expect(await client.getCompletion(identity)).toBe('')
     await client.applyCampaign(CampaignPlan.fromPartial({ uid: CAMPAIGN, ...identity, completion: '{}' }))
@@ -136,7 +136,8 @@ describe('plan deduplication', () => {
     }
     expect([await countSends(), await countSends(), await countSends()]).toEqual([1, 0, 0])
     expect([await countSends({ round: undefined }), await countSends({ round: undefined })]).toEqual([1, 0])
-    // Until the next state read the hub's current plan is unknown, so even the previous plan is resent.
+    // The client does not know the hub's current plan until it reads the state again, so it resends even the previous
+    // plan.
     await client.applyCampaign(campaignPlan())
     await client.applyCampaign(campaignPlan({ round: undefined }))
     expect(called.filter((name) => name === 'sendPlan')).toHaveLength(2)

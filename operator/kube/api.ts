@@ -1,4 +1,4 @@
-// The Kubernetes client interface. A missing object is `undefined` or `false`; every failure is an ApiError.
+// The Kubernetes client interface. A missing object yields `undefined` or `false`. Failures are ApiErrors.
 
 import type { Applied, KubeObject, ObjectRef, ResourceType } from './types.ts'
 import type { WatchStream } from './watch-stream.ts'
@@ -66,7 +66,7 @@ export interface TokenIssuer {
   keySet: { keys: unknown[] }
 }
 
-/** Permits writes: `assertHeld` throws once they are no longer allowed, and `signal` aborts those in flight. */
+/** Controls writes. Once writing is no longer allowed, `assertHeld` throws and `signal` aborts running writes. */
 export interface WriteGuard {
   readonly signal: AbortSignal
   assertHeld(): void

@@ -16,7 +16,7 @@ export type Outcome = 'created' | 'updated' | 'unchanged'
 export interface EnsureOptions<T extends KubeObject> {
   desired: Applied<T>
   observed: T | undefined
-  /** Use `digest` if a cache trimmed `observed`. It detects changes to `desired`, but not drift. */
+  /** Use `digest` if a cache trimmed `observed`. That mode detects changes to `desired`, but not drift. */
   compare?: 'fields' | 'digest' | undefined
 }
 
@@ -62,8 +62,8 @@ export async function ensureCreated<T extends KubeObject>(
 type WithStatus = KubeObject & { status?: object | undefined }
 
 /**
- * Applies the full status if it differs, removing omitted fields. Fails with 409 if the object has changed or was
- * recreated since it was observed; this needs resourceVersion, as the server ignores the UID here.
+ * Applies the full status if it differs, and removes omitted fields. Fails with 409 if the object was changed or
+ * recreated after it was observed. The check uses resourceVersion, because the server ignores the UID here.
  */
 export async function ensureStatus<T extends WithStatus>(
   client: KubeClient,
@@ -112,7 +112,7 @@ export async function removeFinalizer<T extends KubeObject>(
   }
 }
 
-/** The patch replaces the whole list, so the resourceVersion precondition protects finalizers that others added. */
+/** The patch replaces the whole list. The resourceVersion precondition protects other controllers' finalizers. */
 async function setFinalizers<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

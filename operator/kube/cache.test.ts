@@ -57,7 +57,7 @@ describe('Cache', () => {
     expect(changes).toEqual([])
   })
 
-  it('reports objects missing from a relist as deleted only when the list is complete', () => {
+  it('waits until a relist is complete before it reports missing objects as deleted', () => {
     const { cache, changes } = aCache(anObject('a'), anObject('b'))
     cache.receive({ type: 'restarted' }, identity)
     cache.receive({ type: 'page', objects: [anObject('b')] }, identity)
@@ -119,7 +119,7 @@ describe('Cache', () => {
     expect(changes).toEqual(['deleted n/a uid-a@1'])
   })
 
-  it('keeps notifying other subscribers when one throws, and stops after unsubscribe', () => {
+  it('notifies each subscriber until it unsubscribes, even if another subscriber throws', () => {
     const { cache, changes, errors } = aCache()
     const failing = new Cache<KubeObject>((error) => errors.push(error))
     failing.subscribe(() => {

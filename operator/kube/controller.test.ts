@@ -52,7 +52,7 @@ describe('runController', () => {
     expect(at).toEqual(wantAt)
   })
 
-  it('retries a failing key with backoff, and records the error, without blocking other keys', async () => {
+  it('records the error of a failing key and retries it with backoff while other keys proceed', async () => {
     const at: number[] = []
     const others: string[] = []
     const { queue, clock, lines, registry } = run(async (key) => {

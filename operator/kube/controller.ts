@@ -1,4 +1,4 @@
-// Workers that reconcile keys from a queue, retrying errors with backoff. Report lasting problems in conditions.
+// Workers that reconcile queued keys and retry errors with backoff. Lasting problems belong in conditions.
 
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { Clock } from '#lib/clock.ts'

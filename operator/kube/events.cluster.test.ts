@@ -65,7 +65,7 @@ describe('EventRecorder', () => {
     expect(event?.series).toBeUndefined()
   })
 
-  it('counts repeats in one series, even across a restart', async () => {
+  it('adds repeated Events to the same series, even across a restart', async () => {
     const recorder = aRecorder()
     for (let times = 0; times < 5; times += 1) recorder.record(subject, started)
     await recorder.flush()
@@ -136,7 +136,7 @@ describe('EventRecorder', () => {
     expect(all.some(({ regarding }) => regarding?.uid === namespace)).toBe(true)
   })
 
-  it('counts and drops an Event that cannot be written, without throwing', async () => {
+  it('drops an Event that cannot be written and counts the drop instead of throwing', async () => {
     cluster.proxy.add({ match: { path: /events/ }, fault: { kind: 'status', status: 500 } })
     const recorder = aRecorder()
     recorder.record(subject, started)
@@ -145,7 +145,7 @@ describe('EventRecorder', () => {
     expect(await harness.registry.metrics()).toContain('tributary_events_dropped_total 1')
   })
 
-  it('limits pending Events while the API server is unreachable', async () => {
+  it('limits the number of pending Events while the API server is unreachable', async () => {
     cluster.proxy.add({ match: { path: /events/ }, fault: { kind: 'hang' } })
     const recorder = aRecorder({ maxPending: 3, client: shortTimeoutClient() })
     for (let index = 0; index < 10; index += 1) recorder.record(subject, { ...started, note: String(index) })

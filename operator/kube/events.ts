@@ -44,7 +44,7 @@ export interface EventRecorderOptions {
   clock: Clock
   log: Logger
   metrics: KubeMetrics
-  /** Minimum interval between writes of the same Event; repeats in between are counted. Default 30 s. */
+  /** Minimum interval between writes of the same Event. Repeats in between only raise its count. Default 30 s. */
   seriesIntervalMs?: number | undefined
   /** Maximum number of distinct Events waiting to be written. Default 500. */
   maxPending?: number | undefined
@@ -70,7 +70,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 class Recorder implements EventRecorder {
   readonly #options: EventRecorderOptions
   readonly #pending = new Map<string, Occurrence>()
-  /** Events in flight or just written, with their timer's cancel function. Repeats wait for the timer. */
+  /** A timer's cancel function for each Event being written or just written. Repeats wait for that timer. */
   readonly #cooldowns = new Map<string, () => void>()
   readonly #maxPending: number
   readonly #writes = new SerialQueue()
@@ -181,7 +181,7 @@ function buildEvent(regarding: EventSubject, draft: EventDraft, options: EventRe
   }
 }
 
-/** Creates the Event or increments its series. Retries because the Event may change or expire between the two calls. */
+/** Creates the Event or increments its series. Retries if the Event changes or expires between two API calls. */
 async function writeOccurrence(client: KubeClient, occurrence: Occurrence): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -202,7 +202,7 @@ async function createOrIncrement(client: KubeClient, { event, count, lastAtMs }:
   )
   if (!existing) return
   const seen = existing.series?.count ?? 1
-  // Same time and instance: our earlier attempt succeeded but its response was lost. Do not count it twice.
+  // If time and instance match, our earlier write succeeded but its response was lost. Do not count it twice.
   const isOurs =
     existing.eventTime === event.eventTime && existing.reportingInstance === event.reportingInstance
   const series = { count: isOurs ? Math.max(seen, count) : seen + count, lastObservedTime }

@@ -37,7 +37,7 @@ describe('health server', () => {
     expect(await request('/readyz?verbose')).toEqual({ status: 200, text: '[+] cache\n[+] strict\nok\n' })
   })
 
-  it('names the failing readiness checks and stays healthy', async () => {
+  it('lists the failing readiness checks but still reports healthy', async () => {
     problem = 'nodes are not listed yet'
     expect(await request('/readyz')).toEqual({
       status: 503,

@@ -75,7 +75,7 @@ describe('informer through a fault-injecting proxy', () => {
         .join(' ')
     return { informer, changes, contents }
   }
-  /** Uses a short timeout only for hangs, so that a slow response does not fail the other cases. */
+  /** Only the `hang` fault gets a short timeout, so that a slow response does not fail the other cases. */
   const clientFor = ({ kind }: Fault): KubeClient =>
     kind === 'hang' ? cluster.client.withTimeout(2_000) : cluster.client
   const synced = (informer: Informer<ConfigMap>): Promise<void> =>
@@ -249,7 +249,7 @@ describe('informer through a fault-injecting proxy', () => {
     await until('the object', () => contents() === 'a=1 b=1')
   })
 
-  it('detects changes rolled back by an etcd restore, even though its resourceVersion is accepted', async () => {
+  it('detects changes that an etcd restore rolled back, even if the server accepts the old resourceVersion', async () => {
     const { folder, etcd, apiServer } = cluster.server
     const data = join(folder, 'etcd')
     await put('a')
@@ -288,7 +288,7 @@ describe('informer through a fault-injecting proxy', () => {
     expect(harness.lines).toEqual([])
   })
 
-  it('backs off on repeated failures and counts them', async () => {
+  it('counts repeated failures and backs off', async () => {
     cluster.proxy.add({ match: { path: /configmaps/ }, fault: { kind: 'reset' } })
     start()
     await until('some attempts', () => harness.lines.length >= 5)

@@ -18,7 +18,7 @@ export function isHeldBy(lease: Lease, identity: string): boolean {
   return getHolder(lease) === identity
 }
 
-/** Keeps the resourceVersion of `current`, so that the write fails if another candidate was first. */
+/** Keeps the resourceVersion of `current`, so that the write fails if another candidate got the lease first. */
 export function toAcquiredLease(ref: ObjectRef, current: Lease | undefined, claim: Claim): Lease {
   const now = formatMicroTime(claim.nowMs)
   return {

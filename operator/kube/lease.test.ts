@@ -138,7 +138,7 @@ describe('leader election', () => {
     expect(a.election.isLeader).toBe(false)
   })
 
-  it('measures the deadline from when a renewal was sent, not from its response', async () => {
+  it('measures the deadline from when a renewal was sent, not from when the response arrived', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const slow = server.line()
@@ -174,7 +174,7 @@ describe('leader election', () => {
     expect(a.log).toEqual(['started'])
   })
 
-  it('detects at the next write that it was suspended past its lease', async () => {
+  it('notices at the next write that the lease expired while the process was suspended', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')
@@ -238,7 +238,7 @@ describe('leader election', () => {
     expect(b.election.isLeader).toBe(true)
   })
 
-  it('does not release the lease when a candidate stops', async () => {
+  it("leaves the leader's lease untouched when a waiting candidate stops", async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     aProcess(server, clock, 'a')

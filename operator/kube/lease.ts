@@ -1,6 +1,6 @@
 // Leader election on a Lease. Leadership ends `renewDeadline` after the last successful renewal was sent, even if the
-// API server is unreachable. Candidates wait until they have seen the lease unchanged for `leaseDuration` (clocks of
-// different machines are never compared); the gap lets in-flight writes finish. The write guard also checks the
+// API server is unreachable. Candidates wait until they have seen the lease unchanged for the longer `leaseDuration`,
+// so in-flight writes can finish. Clocks of different machines are never compared. The write guard also checks the
 // deadline, so a suspended process notices the loss before its next write.
 
 import { getErrorMessage } from '#lib/errors.ts'
@@ -87,7 +87,7 @@ class Election {
     if (renewDeadlineMs >= leaseDurationMs || retryPeriodMs >= renewDeadlineMs) {
       throw new Error('lease: expected retryPeriodMs < renewDeadlineMs < leaseDurationMs')
     }
-    // Half the deadline leaves time to retry after a hung request, while still allowing for a slow response.
+    // Time out after half the deadline. That tolerates a slow response and leaves time to retry a hung request.
     this.#client = options.client.withTimeout(renewDeadlineMs / 2)
     this.#loop = this.#run()
   }

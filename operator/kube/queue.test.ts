@@ -34,7 +34,7 @@ describe('WorkQueue', () => {
     expect(await taking).toBe('a')
   })
 
-  it('holds back a key that is added while in flight, and returns it once afterwards', async () => {
+  it('defers a key that is added while in flight, and returns it once after the run ends', async () => {
     const { queue } = aQueue()
     queue.add('a')
     await queue.take()
@@ -148,7 +148,7 @@ describe('WorkQueue', () => {
     { name: 'added during the cooldown', addedAt: 20, runMs: 10, wantAt: 50 },
     { name: 'added after the cooldown', addedAt: 60, runMs: 10, wantAt: 60 },
     { name: 'added after a long run', addedAt: 500, runMs: 400, wantAt: 600 },
-  ])('cools a key down for four times its run time, up to the limit: $name', async (given) => {
+  ])('sets the cooldown to four times the run time, up to the limit: $name', async (given) => {
     const { addedAt, runMs, wantAt } = given
     const { queue, clock } = aQueue(1, 200)
     queue.add('a')

@@ -1,5 +1,5 @@
-// A deduplicating work queue. Each key is queued at most once and processed by one worker at a time. It becomes ready
-// at the earliest requested time, backs off after failures, and cools down between runs. Idle keys use no memory.
+// A deduplicating work queue. A key is queued at most once and goes to one worker at a time. Keys become ready at the
+// earliest requested time, back off after failures, and cool down between runs. Idle keys use no memory.
 
 import { backoffMs } from '#lib/backoff.ts'
 import type { Clock } from '#lib/clock.ts'
@@ -118,7 +118,7 @@ class KeyQueue implements WorkQueue {
     const { failures, againAt } = this.#finishRun(key)
     const now = this.#clock.monotonic()
     const delayMs = Math.max(atLeastMs, backoffMs(this.#backoff, failures, this.#random()))
-    // A change during the run may fix the failure, so retry soon. Not at once: the run may have caused it.
+    // A change during the run may fix the failure, so retry soon. Pause first, in case the run made the change.
     const soonest = now + Math.max(atLeastMs, this.#backoff.initialMs)
     const dueAt = Math.min(now + delayMs, Math.max(againAt ?? Infinity, soonest))
     this.#schedule(key, dueAt, failures + 1)

@@ -1,13 +1,13 @@
-// Decides when to relist although the watch is healthy: a restored API server never reports what was rolled back.
-// Relists soon after an outage, and otherwise rarely, because a list of 10,000 nodes is 100 MB.
+// Decides when to relist despite a healthy watch. A restored API server never reports the changes that it lost, so a
+// relist follows soon after an outage. Other relists are rare, because a list of 10,000 nodes is 100 MB.
 
 import type { Clock } from '#lib/clock.ts'
 import type { Random } from './types.ts'
 
 export interface RelistIntervals {
-  /** Maximum age of a list. Jittered down by up to half, so that replicas do not relist at the same time. */
+  /** Maximum age of a list. Jitter shortens it by up to half, so that replicas do not relist at the same time. */
   relistAfterMs: number
-  /** Maximum age of a list once the server has been unreachable. */
+  /** Maximum age of a list after a server outage. */
   relistAfterOutageMs: number
 }
 

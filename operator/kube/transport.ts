@@ -1,5 +1,5 @@
-// Sends HTTPS requests to the API server; client-node only supplies credentials, because watches must detect an idle
-// socket. Every failure is an ApiError, and no request stays open after a failure, timeout or abort.
+// Sends HTTPS requests to the API server. client-node supplies only the credentials, because our watches must detect an
+// idle socket. Every failure is an ApiError. No request stays open after a failure, timeout or abort.
 
 import * as http from 'node:http'
 import * as https from 'node:https'
@@ -12,7 +12,7 @@ export interface TransportRequest {
   /** Path and query, relative to the server's address. */
   path: string
   body?: { contentType: string; value: unknown } | undefined
-  /** Covers the whole response; for streams, only the headers. */
+  /** Timeout for the whole response. For a stream, it covers only the headers. */
   timeoutMs: number
   signal?: AbortSignal | undefined
 }
@@ -28,7 +28,7 @@ export interface Transport {
 
 const MAX_ERROR_BYTES = 256 * 1024
 const MAX_RETRY_AFTER_MS = 60_000
-/** Exceeds the hub's concurrent TokenReviews. With fewer idle sockets, every burst would need new TLS handshakes. */
+/** Must exceed the hub's number of concurrent TokenReviews, or every burst would need new TLS handshakes. */
 const MAX_IDLE_SOCKETS = 64
 
 export function createTransport(kubeConfig: KubeConfig, userAgent: string): Transport {
@@ -140,7 +140,7 @@ function sendRequest(
   return new Promise((resolve, reject) => {
     const send = (url.protocol === 'http:' ? http : https).request
     const outgoing = send(url, { ...options, headers }, resolve)
-    // If the error follows the headers (a reset in mid-body), reading the body reports it instead.
+    // An error after the headers, such as a connection reset, surfaces when the body is read.
     outgoing.on('error', reject)
     outgoing.end(payload)
   })

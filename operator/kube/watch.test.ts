@@ -100,7 +100,7 @@ describe('watch step', () => {
     expect(state).toMatchObject({ phase: 'Watching', resourceVersion: '11' })
   })
 
-  it('advances on a bookmark without output, and resets the server error count', async () => {
+  it('handles a bookmark by advancing the resourceVersion and resetting the server error count, without output', async () => {
     const before = { ...watching({ type: 'BOOKMARK', object: anObject('', '12') }), serverErrors: 2 }
     const { state, output } = await step(before, aSource({}))
     expect(output).toBeUndefined()

@@ -22,7 +22,7 @@ import type { WatchEvent, WatchStream } from './watch-stream.ts'
 
 export interface WatchTiming extends RelistIntervals {
   pageSize: number
-  /** The server closes each stream after this long, sending a bookmark just before, and we reopen it. */
+  /** The server sends a bookmark and closes the stream after this long. We then open a new stream. */
   serverTimeoutSeconds: number
   /** Must exceed serverTimeoutSeconds, or watches of idle resources would time out. */
   idleTimeoutMs: number

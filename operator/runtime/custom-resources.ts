@@ -1,4 +1,4 @@
-// Resource types of the three custom kinds. Specs and statuses are trusted as validated by the API server.
+// Resource types of the three custom kinds. The API server validates specs and statuses, so we trust them.
 import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'

@@ -1,5 +1,5 @@
-// Persists the UIDs of deleted campaigns in a ConfigMap, so that the next pod on each node removes their directories.
-// Other directories are kept, because they may contain updates that the hub does not have yet.
+// Persists the UIDs of deleted campaigns in a ConfigMap. The next pod on each node removes those campaigns'
+// directories. It keeps other directories, because they may contain updates that the hub does not have yet.
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { configMaps } from '../kube/resources.ts'
@@ -7,12 +7,12 @@ import type { OwnerReference } from '../kube/types.ts'
 import { formatTimestamp } from './conditions.ts'
 
 export const DELETED_CAMPAIGNS = 'tributary-deleted-campaigns'
-/** Bounded because every new pod gets the full list. Older directories are removed after a long idle period. */
+/** Every new pod gets the full list, so it is bounded. Unlisted directories expire after a long idle period. */
 const MAX_ENTRIES = 100
 
 export interface Installation {
   namespace: string
-  /** The operator's Deployment; empty if it does not run in one. */
+  /** The operator's Deployment. Empty if the operator runs outside a Deployment. */
   ownerReferences: OwnerReference[]
 }
 
@@ -29,7 +29,7 @@ export class DeletedCampaigns {
     this.#installation = installation
   }
 
-  /** Empty if the ConfigMap cannot be read; the pod then skips the cleanup and still trains. */
+  /** Returns no UIDs if the ConfigMap cannot be read. New pods then skip the cleanup but still train. */
   async uids(): Promise<string[]> {
     const deletedAt = await this.#read().catch(() => new Map<string, string>())
     return [...deletedAt.keys()]

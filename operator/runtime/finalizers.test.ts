@@ -38,7 +38,7 @@ describe('setFinalizer', () => {
     expect(sent).toEqual([['other/one']])
   })
 
-  // The API server may lag, so an unexpected read must be retried instead of treated as done.
+  // The API server may lag, so an unexpected result must cause a retry instead of counting as success.
   it.each([
     { read: 'an object without the finalizer', metadata: {}, present: false },
     { read: 'no object', metadata: undefined, present: false },

@@ -42,11 +42,11 @@ async function dropCampaign({ client, hub, deleted, log }: OrphanContext, orphan
   const found = await client.get(federatedRounds, { namespace, name })
   if (found?.metadata.uid === uid) return
   log.info(orphan, 'deleting orphaned campaign from the hub: its FederatedRound no longer exists')
-  // A regular deletion that the hub missed during an outage does not count as orphaned.
+  // A campaign is not an orphan if it was deleted normally while the hub was down.
   await hub.deleteCampaign(uid, { orphaned: !(await deleted.uids()).includes(uid) })
 }
 
-/** Backup tools restore pods without their owner references, so the garbage collector leaves them. */
+/** Backup tools restore pods without owner references, so the garbage collector does not delete those pods. */
 async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Orphan): Promise<void> {
   const campaigns = await client.listAll(federatedRounds, { namespace })
   if (campaigns.some(({ metadata }) => metadata.uid === uid)) return
@@ -61,7 +61,7 @@ async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Or
   }
 }
 
-/** The hub ignores the report if it has already deleted the model, and logs it otherwise. */
+/** The hub logs this report, unless it has already deleted the model. */
 async function reportModel({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
   const found = await client.get(edgeModels, { namespace, name })
   if (found?.metadata.uid !== uid) await hub.orphanModel(uid)

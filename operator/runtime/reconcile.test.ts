@@ -67,7 +67,7 @@ describe('reconcile', () => {
     expect(again).toEqual({ requeueAfterMs: 15_000 })
   })
 
-  it('continues after an optional action fails, records an event, and then throws', async () => {
+  it('runs the remaining actions after an optional one fails, then records an event and throws', async () => {
     const { log, notes, error } = await runReconcile([
       ...many(1, { fails: true }),
       { name: 'b', kind: 'independent' },

@@ -1,5 +1,5 @@
 // The reconcile loop shared by the three kinds: observe, decide, write the status, record events, act. The status is
-// written first because it describes the observation, which holds whether or not the actions succeed.
+// written before the actions run, because it describes the observation and does not depend on their success.
 import type { StatusEvent } from './status-events.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { ensureStatus } from '../kube/apply.ts'

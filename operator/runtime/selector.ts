@@ -1,4 +1,4 @@
-// metav1.LabelSelector matching, pure.
+// Matches labels against a metav1.LabelSelector. Pure.
 import type { LabelSelector } from '#crds/common/kubernetes.ts'
 
 type Labels = Readonly<Record<string, string>>

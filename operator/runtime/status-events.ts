@@ -38,7 +38,7 @@ export function nodeEvents(
     .map(({ node, reason, message }) => ({ type: 'Warning', reason, note: `${node}: ${message}` }))
 }
 
-/** Returns an event for each condition whose status or reason changed and that matches a rule. */
+/** Returns an event for each condition that matches a rule and has a new status or reason. */
 export function conditionEvents(
   before: Condition[] | undefined,
   after: Condition[] | undefined,

@@ -58,7 +58,7 @@ export const toNodeView = memoize((node: Node): NodeView => {
 /** Returns the same array until a node changes. */
 export const toNodeViews = memoize((nodes: readonly Node[]): readonly NodeView[] => nodes.map(toNodeView))
 
-/** These taints mirror the node's state, but Kubernetes removes them with a delay after the node recovers. */
+/** These taints mirror the node's state, but they linger for a while after the node recovers. */
 const CONDITION_TAINTS = new Set(
   ['not-ready', 'unreachable', 'unschedulable'].map((name) => `node.kubernetes.io/${name}`),
 )
@@ -123,7 +123,7 @@ export function trimManagedPod(pod: Pod): Pod | undefined {
   return isCollector && toPodView(pod).reason === '' ? undefined : trimPod(pod)
 }
 
-/** Drops the status, which changes with every pod, and returns the cached object if nothing else changed. */
+/** Drops the status, which changes whenever a pod does. Returns the cached object if nothing else changed. */
 export function trimDaemonSet(daemonSet: DaemonSet, cached?: DaemonSet): DaemonSet {
   const { apiVersion, kind, metadata, spec } = daemonSet
   const { name, namespace, uid, labels, annotations, ownerReferences } = metadata
@@ -168,7 +168,7 @@ interface PodProblem {
   message: string
 }
 
-/** Waiting reasons of a normal startup. */
+/** Reasons that a waiting container reports during a normal startup. */
 const STARTING = new Set(['ContainerCreating', 'PodInitializing'])
 
 function findContainerProblem({ status }: Pod): PodProblem | undefined {

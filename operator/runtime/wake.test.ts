@@ -117,7 +117,7 @@ describe('enqueueing on changes', () => {
       want: ['campaign city/south-zoned'],
     },
     { name: 'nothing for an unselected node', labels: { site: 'east' }, want: [] },
-  ])('enqueues $name on a node change, but no finished campaign', ({ labels, want }) => {
+  ])('on a node change, enqueues $name but skips finished campaigns', ({ labels, want }) => {
     expect(put('nodes', 'a', label(labels))).toEqual(want)
   })
 
@@ -138,7 +138,7 @@ describe('enqueueing on changes', () => {
       ...{ kind: 'models', name: 'digits', own: 'model city/digits' },
       campaigns: ['north-1', 'north-picky', 'south-1', 'south-zoned'],
     },
-  ])('enqueues the referencing campaigns on a spec change in $kind, but not on a status change', (given) => {
+  ])('enqueues the campaigns that reference a $kind when its spec changes, but not when its status changes', (given) => {
     const { kind, name, own, campaigns } = given
     const change = () => put(kind, name, { metadata: { name, generation: 2 } })
     expect(change()).toEqual([...campaigns.map((campaign) => `campaign city/${campaign}`), own])
@@ -160,7 +160,7 @@ describe('enqueueing on changes', () => {
     ])
   })
 
-  it('enqueues the owning campaign after a delay when a pod changes, and immediately when it is deleted', () => {
+  it("enqueues a pod's campaign after a delay if the pod changes, or immediately if the pod is deleted", () => {
     const ownerReferences = [{ apiVersion: 'v1', kind: 'FederatedRound', name: 'north-1', uid: 'north-1' }]
     const metadata = { name: 'pod', ownerReferences }
     expect(put('pods', 'pod', { metadata })).toEqual(['campaign city/north-1 later'])
@@ -180,7 +180,7 @@ describe('enqueueing on changes', () => {
     expect(put('pods', 'collector', { metadata: { name: 'collector', labels } })).toEqual(soon)
   })
 
-  it('enqueues a profile when its DaemonSet or the model of an actuator changes', () => {
+  it("enqueues a profile when its DaemonSet changes or an actuator's model changes", () => {
     const ownerReferences = [{ apiVersion: 'v1', kind: 'DeviceProfile', name: 'north', uid: 'north' }]
     const metadata = { name: 'north-collector', ownerReferences }
     expect(put('daemonSets', 'north-collector', { metadata })).toEqual(['profile city/north'])
@@ -213,7 +213,7 @@ describe('enqueueing on changes', () => {
     expect(put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })).not.toContain(own)
   })
 
-  it('enqueues the model, and campaigns that await admission or are publishing, on an agent report', () => {
+  it('on an agent report, enqueues the model and any campaigns that await admission or are publishing', () => {
     const listener = wakeOnHubChanges(caches as unknown as Caches, queues)
     const change = { kind: ChangeKind.MODEL, namespace: 'city', name: 'digits', uid: 'digits' }
     const notify = () => wokenBy(() => listener.onChange(change))

@@ -1,4 +1,4 @@
-// Enqueues the objects whose reconcile depends on a change. Finished campaigns ignore node and model changes.
+// Enqueues the objects that a change affects. Finished campaigns ignore node and model changes.
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { LABELS } from '#crds/common/names.ts'
 import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.ts'
@@ -44,7 +44,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       queues.models.add(change.key)
       const { namespace, name } = change.object.metadata
       if (!affectsOthers(change)) return
-      // The last state in the cache does not show whether our finalizer ran, so every deletion is checked.
+      // The cached object does not show whether our finalizer ran, so check every deletion for orphans.
       if (change.type === 'deleted') queues.orphans.add(orphanKey('model', change.object.metadata))
       wakeNameConflicts(caches, queues, { namespace, name })
       wakeCampaigns(caches, queues, (each) => usesModel(each, { namespace, name }))
@@ -99,7 +99,7 @@ function wakeOnPod(caches: Caches, queues: Queues, { type, object }: Change<Pod>
   queues.campaigns.addAfter(key, type === 'deleted' ? 0 : POD_BATCH_DELAY_MS)
 }
 
-/** The garbage collector deletes a pod whose owner is gone, but not one that was restored without an owner. */
+/** The garbage collector deletes pods whose owner is gone. It ignores pods that were restored without an owner. */
 function checkOwnerless(
   queues: Queues,
   { metadata: { namespace, labels, ownerReferences = [] } }: Pod,
@@ -125,7 +125,7 @@ export function wakeOnHubChanges(caches: Caches, queues: Queues): HubListener {
       else if (change.kind === ChangeKind.PROFILE) wakeProfile(caches, queues, change)
       else wakeModel(caches, queues, change)
     },
-    // Enqueue everything, because objects created or deleted during the outage are unknown to the hub.
+    // Enqueue everything, because the hub missed any objects that were created or deleted during the outage.
     onReconnect: () => {
       wakeAll(caches, queues)
     },
@@ -139,7 +139,7 @@ function wakeCampaign({ campaigns }: Caches, queues: Queues, change: HubChange):
   if (known?.metadata.uid !== uid) queues.orphans.add(orphanKey('campaign', change))
 }
 
-/** Agent reports change a model constantly, so enqueue only campaigns that await its admission or are publishing. */
+/** Agents report constantly, so enqueue a campaign only if it is publishing or awaits the model's admission. */
 function wakeModel(caches: Caches, queues: Queues, change: HubChange): void {
   const model = { namespace: change.namespace, name: change.name }
   const known = caches.models.get(model)

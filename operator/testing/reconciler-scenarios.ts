@@ -140,7 +140,7 @@ export async function startOperator(
 
 interface StartOptions {
   hub?: ScriptedHub
-  /** The namespace of a stopped operator to reuse. */
+  /** Reuse this namespace, which a stopped operator left behind. */
   reuse?: string
   wrapClock?: (clock: Clock) => Clock
 }
@@ -192,7 +192,7 @@ export const listPods = ({ client, namespace }: RunningOperator): Promise<Pod[]>
 
 export const isNotDeleted = (pod: Pod): boolean => pod.metadata.deletionTimestamp === undefined
 
-/** Waits until the EdgeModel's status, written by a different controller, shows the campaign's version. */
+/** Waits until the EdgeModel's status shows the campaign's version. Another controller writes that status. */
 async function waitForModelVersion({ client, namespace }: RunningOperator): Promise<void> {
   const latest = async () => (await client.get(edgeModels, ref(namespace)))?.status?.latestVersion
   await until('the EdgeModel shows v2', async () => (await latest()) === 'v2')

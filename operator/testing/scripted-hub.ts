@@ -1,4 +1,4 @@
-// A fake hub for reconciler tests: stores plans, returns the states that a test sets, and simulates outages.
+// A fake hub for reconciler tests. It stores plans, returns the states that a test sets, and can go down.
 import {
   CampaignState,
   Change_Kind as ChangeKind,

@@ -19,7 +19,7 @@ export interface Given {
   spec?: object
 }
 
-/** Observes a round running on nodes a to d, with `tiers` in the status. */
+/** Builds an observation of a round that runs on nodes a to d. The status includes `tiers`, if given. */
 export function observeZones(given: Given): Observation {
   const status = given.tiers && { tiers: given.tiers }
   const fleet = given.nodes ?? nodes

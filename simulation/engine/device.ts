@@ -62,7 +62,7 @@ export class Device {
   #cachedBlobs: ReadonlySet<string> = new Set()
   #running: Running | undefined
   #answered: WorkOutcome | undefined
-  /** A finished but unacknowledged update. If the assignment is repeated, it is resent without retraining. */
+  /** A finished update that is not acknowledged yet. The device resends it if the hub repeats the assignment. */
   #unsent: (Upload & { readonly key: string }) | undefined
   /** Round of the most recent finished update. */
   #trainedRound = 0

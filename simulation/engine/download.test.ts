@@ -18,13 +18,13 @@ it.each([
   [['m', 't', 'e', 'p3'], 7_000_000],
   [['m', 't', 'e', 'c', 'p2'], 50_000],
   [['m', 't', 'e', 'c', 'p1'], 650_000],
-])('a device with %j cached downloads %i bytes', (held, bytes) => {
+])('a device whose cache contains %j downloads %i bytes', (held, bytes) => {
   const fetched = planDownload({ kind: 'train', value: assignment }, new Set(held))
   expect(fetched.bytes).toBe(bytes)
   expect([...fetched.cached].sort()).toEqual(['c', 'e', 'm', 'p3', 't'])
 })
 
-it('a device keeps the blob named in keptParameters cached, but does not download it', () => {
+it('the blob named in keptParameters stays in the cache but is never downloaded', () => {
   const value = { ...assignment, keptParameters: 'p0' }
   expect(planDownload({ kind: 'train', value }, new Set(['p0'])).cached).toContain('p0')
   expect(planDownload({ kind: 'train', value }, new Set(['p1'])).cached).not.toContain('p0')

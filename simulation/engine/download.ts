@@ -1,5 +1,5 @@
-// Computes how many bytes a device downloads for an assignment. Like a real node, it caches the previous assignment's
-// blobs and downloads parameter deltas if it has their base.
+// Computes how many bytes a device downloads for an assignment. Like a real node, the device caches the previous
+// assignment's blobs. It downloads parameter deltas if their base is in the cache.
 import type { Work } from '#edge-agent/trainer/participant/assignments.ts'
 import type { Blob, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
@@ -25,7 +25,7 @@ export function planDownload({ kind, value: assignment }: Work, cached: Readonly
   }
 }
 
-/** `deltas` are newest first: the first produces the parameters, each later one the base of the delta before it. */
+/** `deltas` are newest first. The first yields the parameters. Each later delta yields the previous one's base. */
 function countParameterBytes(
   { digest, size }: Blob,
   deltas: TrainAssignment['deltas'],

@@ -6,7 +6,7 @@ export interface Event {
   readonly atMs: number
   /** Breaks ties between equal times: hub and operator timers (empty name) run first, then devices by name. */
   readonly name: string
-  /** Starts the event's computation early. Its result must not depend on earlier events. */
+  /** Starts the event's computation early. The computation must not depend on earlier events. */
   readonly prepare?: () => void
   readonly run: () => Promise<void> | void
 }

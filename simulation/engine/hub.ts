@@ -1,4 +1,4 @@
-// Runs the hub's campaign logic in-process, without gRPC. Trains from the local file: no admission or publishing.
+// Runs the hub's campaign logic in-process, without gRPC, admission or publishing. The model is a local file.
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { Registry } from 'prom-client'

@@ -15,7 +15,7 @@ export interface FinishedRound {
   readonly metrics: Readonly<Record<string, number>>
   /** Metrics of the merged model on the test set, if there is one. */
   readonly test?: Readonly<Record<string, number>> | undefined
-  /** Virtual time since the campaign started. The byte, late and dropped counts are also cumulative. */
+  /** Virtual time since the campaign started. `sentBytes`, `late` and `dropped` are also cumulative. */
   readonly seconds: number
   readonly sentBytes: number
   readonly fetchedBytes: number
@@ -111,7 +111,7 @@ export class SimulationRun {
     })
   }
 
-  /** Serializes all state that another reconcile could act on, to detect when it has stopped changing. */
+  /** Serializes all state that a reconcile could act on. Equal snapshots mean that nothing has changed. */
   #snapshotState(): string {
     const { hub, store } = this.#parts
     const campaign = hub.campaign()
@@ -119,7 +119,7 @@ export class SimulationRun {
     return JSON.stringify([this.#progressKey, store.history.version, campaign?.presence.streams])
   }
 
-  /** Connects a device to the hub if its training pod is running and it is online. */
+  /** Connects a device to the hub if the device is online and its training pod is running. */
   async #connect(device: Device): Promise<void> {
     const { hub, eventQueue } = this.#parts
     const campaign = hub.campaign()

@@ -1,5 +1,5 @@
-// Worker thread that runs the jobs of any device, one at a time, with the training pod's code. Importing this file has
-// no effect unless the thread has the `devices` role.
+// A worker thread that uses the training pod's code to run jobs for any device, one job at a time. Importing this file
+// has no effect unless the thread has the `devices` role.
 import { parentPort, workerData } from 'node:worker_threads'
 import { serveJobs } from '#edge-agent/trainer/thread/worker.ts'
 import { OnnxTrainer } from '#edge-agent/trainer/onnx/onnx-trainer.ts'

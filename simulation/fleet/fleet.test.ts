@@ -4,7 +4,7 @@ import { readFleet } from './fleet.ts'
 const SHARED = 'devices: 9\ndata: { file: a.csv, split: { type: Even } }\n'
 
 describe('readFleet', () => {
-  it('defaults to one identical device per data directory if fleet.yaml is missing', () => {
+  it('creates one device per data directory, all with the same settings, if fleet.yaml is missing', () => {
     expect(readFleet(undefined)).toEqual({
       data: { split: { type: 'Folders' } },
       secondsPerStep: { median: 0.05, spread: 1 },

@@ -45,7 +45,7 @@ const quantity = (minimum: number, maximum: number) => {
 const speed = (minimum: number, maximum: number) =>
   z.strictObject({
     median: quantity(minimum, maximum),
-    /** 90% of devices are within this factor of the median. */
+    /** For 90% of the devices, the value is within this factor of the median. */
     spread: z
       .number({ error: 'expected a number from 1 to 1000' })
       .min(1, { error: 'expected a number from 1 to 1000; 1 makes all devices identical' })
@@ -102,7 +102,7 @@ export type Fleet = z.output<typeof Fleet>
 export type Split = z.output<typeof Split>
 export type Speed = Fleet['secondsPerStep']
 
-/** An invalid fleet.yaml. Each line gives a field, its value and the expected value. */
+/** Thrown if fleet.yaml is invalid. Each line of the message gives a field, its value and the expected value. */
 export class FleetError extends Error {
   override readonly name = 'FleetError'
 

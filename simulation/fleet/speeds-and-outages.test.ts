@@ -28,7 +28,7 @@ describe('drawSpeeds', () => {
 describe('device outages', () => {
   const fleet = readFleet('offline: { share: 0.2, seconds: 60 }')
 
-  it('keeps a device offline for the configured share of time and outage duration', () => {
+  it('matches the configured share of offline time and the configured outage duration', () => {
     const absences = createOutageSchedule(fleet, 3)
     let away = 0
     for (let second = 0; second < 30_000; second++) {

@@ -56,6 +56,6 @@ it.each([
   await expect(featuresByDevice(file('rows.csv', text))).rejects.toThrow(message)
 })
 
-it('names the file in the error if it is missing', async () => {
+it('names a missing file in the error', async () => {
   await expect(featuresByDevice(join(folder, 'none.csv'))).rejects.toThrow(/none.csv: no such file/)
 })

@@ -53,11 +53,11 @@ describe('partitionRows', () => {
     [{ type: 'Even' }, 501, 'devices is 501; the data has 1000 rows, but each device needs at least 2'],
     [{ type: 'Classes', classes: 6 }, 10, 'data.split.classes is 6; the data has only 5 classes'],
     [{ type: 'Classes', classes: 1 }, 3, '3 devices with 1 each cannot cover all 5 classes'],
-  ] as const)('rejects the split %j for %i devices', (split, devices, message) => {
+  ] as const)('rejects the split %j if there are %i devices', (split, devices, message) => {
     expect(() => parts(split, devices)).toThrow(message)
   })
 
-  it('rejects a split by class if the labels are continuous', () => {
+  it('refuses to split by class if the labels are continuous', () => {
     const measured = { count: 2000, labels: Float32Array.from({ length: 2000 }, (_, row) => row / 7) }
     const split = { type: 'Dirichlet', alpha: 1 } satisfies Split
     expect(() => partitionRows(split, measured, 3, new Random(1))).toThrow('has 2000 distinct values')

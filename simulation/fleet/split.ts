@@ -71,7 +71,7 @@ const partitioners: { [Type in RandomSplit['type']]: Partitioner<Type> } = {
     topUp(parts)
     return parts
   },
-  /** Gives each device a fixed number of classes, with each class on roughly the same number of devices. */
+  /** Gives each device a fixed number of classes. Each class goes to roughly the same number of devices. */
   Classes: ({ classes: classesPerDevice }, rows, devices, random) => {
     const byClass = [...groupRowsByClass(rows, 'Classes').values()]
     const { length } = byClass

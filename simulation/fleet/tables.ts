@@ -1,4 +1,4 @@
-// Reads all samples once into memory shared with the worker threads. A device owns a table or some of its rows.
+// Reads all samples once, into memory that all threads share. A device owns all or some of a table's rows.
 import { resolve } from 'node:path'
 import { readTable, type Table } from '#datasets/read.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
@@ -25,7 +25,7 @@ export async function readColumns(
   return await readTable(path, labelColumns, { maximumBytes: 2 ** 30, maximumRows: 10_000_000, ...model })
 }
 
-/** `key` is an extra column to collect. It is not a feature unless the model lists it. */
+/** `key` names an extra column to read. That column is a feature only if the model lists it. */
 export async function readSharedTable(
   path: string,
   { hostPath: _place, files: _files, ...columns }: Candidate['dataset'],

@@ -5,7 +5,7 @@ import { createRunResult } from '../testing/results.ts'
 
 const runs = [createRunResult('average', [0.25, 0.5, 0.75]), createRunResult('other', [0.1])]
 
-it('formats a table with one column per campaign and its totals', () => {
+it("formats a table with one column per campaign, including each campaign's totals", () => {
   expect(formatResultsTable(runs).split('\n')).toEqual([
     'accuracy after round         average         other',
     '1                              0.250         0.100',

@@ -45,7 +45,7 @@ function getMetricName({ round, rounds }: RunResult): string {
   return round.status?.metricName ?? Object.keys(rounds.at(-1)?.metrics ?? {})[0] ?? ''
 }
 
-/** Returns the label of the compared metric, which is measured on the test set if there is one. */
+/** Labels the metric that is used to compare campaigns. The label starts with "test" if a test set was used. */
 export function getMetricLabel(run: RunResult): string {
   return `${run.rounds.at(-1)?.test ? 'test ' : ''}${getMetricName(run)}`
 }

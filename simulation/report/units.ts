@@ -14,7 +14,7 @@ const SIZES: readonly Unit[] = ['bytes', 'kB', 'MB', 'GB', 'TB'].map((name, powe
   name,
   size: 1000 ** power,
 }))
-/** Switch to a larger unit once the value is at least this many of that unit, such as 5 minutes. */
+/** The smallest value at which a larger unit is used. For example, minutes are used from 5 minutes up. */
 const [MIN_TIME_UNITS, MIN_SIZE_UNITS] = [5, 1]
 
 export function chooseTimeUnit(maxSeconds: number): Unit {

@@ -1,7 +1,7 @@
 import type { FinishedRound } from '../engine/simulation-run.ts'
 import type { RunResult } from '../engine/engine.ts'
 
-/** Creates a fake result with one round per accuracy. Each round takes one minute. */
+/** Creates a fake result with one round for each entry of `accuracies`. Each round takes one minute. */
 export function createRunResult(name: string, accuracies: readonly number[]): RunResult {
   const rounds = accuracies.map((accuracy, index): FinishedRound => {
     const round = index + 1

@@ -7,7 +7,7 @@ import type { PreparedModel } from './frontend/prepare.ts'
 import { mixedRowsWarning, mixesTwoRows } from './row-probe.ts'
 
 export interface AnalyzedModel {
-  /** The model with its final activation, which `prepared` lacks. Pass this model to `discover`. */
+  /** Unlike `prepared`, this model still has its final activation. Pass this model to `discover`. */
   whole: PreparedModel
   prepared: PreparedModel
   discovered: Discovered

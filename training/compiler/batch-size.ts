@@ -1,6 +1,6 @@
 /*
- * Some models run with only one batch size, because it is a constant in the graph or a recurrent layer takes its state
- * as an input. This file finds that size so that the error message can suggest it.
+ * Some models run with only one batch size: the size is a constant in the graph, or a recurrent layer takes its state
+ * as an input. This file finds the working size, so that the error message can suggest it.
  */
 import { discover, type Discovered } from './frontend/discover.ts'
 import { ModelError } from '../errors.ts'

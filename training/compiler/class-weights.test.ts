@@ -31,7 +31,7 @@ describe('class weights', () => {
     expect(balancedWeights([6, 3, 1, 0])).toEqual([10 / 24, 10 / 12, 10 / 4, 1])
   })
 
-  it('treats a class weight of 2 like duplicating the samples of that class', async () => {
+  it('treats a class weight of 2 as if each sample of that class appeared twice', async () => {
     const { manifest } = await compileTraining(MODEL, settings({}))
     const [width, classes] = [manifest.input.shape[1] ?? 0, manifest.label.classes ?? 0]
     const row = (sample: number) => Array.from({ length: width }, (_, index) => Math.sin(sample * 7 + index))

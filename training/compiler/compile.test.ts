@@ -54,7 +54,7 @@ describe('compileTraining', () => {
     expect(first).toEqual(second)
   })
 
-  it('emits only standard operators, with the inputs and outputs that the descriptor names', async () => {
+  it('emits standard-operator graphs whose inputs and outputs match the descriptor', async () => {
     const { manifest, trainingStep, evaluation } = await compile(MLP, { evaluationBatchSize: 9 })
     const single = await compile(MLP, { stepsPerCall: 1 })
     const step = await InferenceSession.create(trainingStep)
@@ -158,7 +158,7 @@ describe('parameter detection', () => {
     )
   })
 
-  it('splits initializers that an exporter deduplicated because their initial values are equal', async () => {
+  it('splits equal-valued initializers that an exporter deduplicated', async () => {
     const parts: ModelParts = {
       nodes: [
         node('Gemm', ['x', 'w1', 'zeros'], 'h'),
@@ -173,7 +173,7 @@ describe('parameter detection', () => {
       'zeros.0.2': true,
       'zeros.2.2': true,
     })
-    // A small constant initial value, as in ConvNeXt's layer scale, is split too.
+    // An initializer that is filled with one small value, such as ConvNeXt's layer scale, is split too.
     const small = { ...parts, initializers: { ...parts.initializers, zeros: filled(1e-6, 3) } }
     expect(Object.keys(await getTrainableFlags(small))).toEqual(['w1', 'w2', 'zeros.0.2', 'zeros.2.2'])
   })
@@ -431,7 +431,7 @@ describe('untrainable models', () => {
     await expect(compile(parts)).rejects.toThrow(/ONNX Runtime does not accept the model|does not run/)
   })
 
-  it('names the failing node and omits ONNX Runtime source locations', async () => {
+  it('names the failing node in an error that has no ONNX Runtime source locations', async () => {
     const nodes = [
       node('ConstantOfShape', ['sides'], 'zeros'),
       node('ReduceSum', ['zeros'], 'sum', { keepdims: int(0) }),
@@ -499,7 +499,7 @@ describe('loss validation', () => {
     )
   })
 
-  it('strips only a final activation, even if a Reshape follows it', async () => {
+  it('strips an activation only if it is final, ignoring a trailing Reshape', async () => {
     const parts: ModelParts = {
       ...MLP,
       nodes: [
@@ -523,7 +523,7 @@ describe('loss validation', () => {
     expect(await operators({ ...parts, nodes: reused })).toContain('Sigmoid')
   })
 
-  it('supports per-position classes along axis 1 with SoftmaxCrossEntropy', async () => {
+  it('accepts one class per position with SoftmaxCrossEntropy when the classes are on axis 1', async () => {
     const parts: ModelParts = {
       inputs: [x('batch', 2, 5)],
       nodes: [node('Conv', ['x', 'w'], 'z'), node('Softmax', ['z'], 'y', { axis: int(1) })],

@@ -43,7 +43,7 @@ export interface CompiledModel {
   /** The model's initial parameters: little-endian float32, in graph descriptor order. */
   initialParameters: Uint8Array
   report: CompileReport
-  /** Signs that the model will train, but probably not as intended. The report lists them before its other hints. */
+  /** Warnings that the model will probably not train as intended. The report lists them before the other hints. */
   warnings: string[]
 }
 
@@ -154,7 +154,7 @@ async function compileWithPlan(
   return { training, evaluation, memory }
 }
 
-/** Compiles for one thread per batch shard. Returns undefined if that is no faster or exceeds the memory limit. */
+/** Compiles for one thread per batch shard. Returns undefined if sharding is no faster or uses too much memory. */
 async function compileInShards(
   { whole, prepared, settings }: AnalyzedModel,
   unsharded: Graphs,

@@ -28,7 +28,7 @@ describe('collectHints', () => {
     expect(collectHints(model, listParameters(model))).toEqual([])
   })
 
-  it('lists parameters from the older exporter that may be buffers', () => {
+  it("lists parameters that may be buffers if the model comes from PyTorch's older exporter", () => {
     const nodes = [node('MatMul', ['x', 'links'], 'h'), node('MatMul', ['h', 'one.weight'], 'y')]
     const initializers = { links: weight(3, 3), 'one.weight': weight(3, 3) }
     const notes = { parameters: new Set(Object.keys(initializers)), keepsNames: true }

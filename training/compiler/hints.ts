@@ -1,4 +1,4 @@
-/* Non-fatal hints for a model that will train differently than in its framework, with the export setting to use. */
+/* Non-fatal hints that a model will train differently than in its framework. They suggest export settings. */
 import { isGeneratedName } from '../onnx/exporter-metadata.ts'
 import type { FrameworkNames } from '../onnx/framework-names.ts'
 import { quote, type TensorValue } from '../graph/graph.ts'
@@ -124,7 +124,7 @@ function isTransposeOf({ shape, data }: TensorValue, other: TensorValue): boolea
   )
 }
 
-/** Data-movement operators. Training their output is equivalent to training the parameter. */
+/** Data-movement operators. Training such an operator's output is equivalent to training its input parameter. */
 const DATA_MOVEMENT =
   /^(alias|cat|clone|contiguous|detach|embedding|expand|flatten|permute|reshape|select|slice|squeeze|stack|t|transpose|unsqueeze|view)(_\d+)?$/
 
@@ -149,8 +149,8 @@ function precomputedHints({ metadata }: Model, all: readonly ModelParameter[]): 
 }
 
 /**
- * Detects folding by name. PyTorch's older exporter renames a convolution weight only if it recomputed it. TensorFlow's
- * converter keeps the batchnorm names on the scale and bias that it derives from the statistics.
+ * Detects folded normalization from names. PyTorch's older exporter renames a convolution weight only after recomputing
+ * it. TensorFlow's converter keeps the batchnorm names on the derived scale and bias.
  */
 function foldedNormHints(all: readonly ModelParameter[]): string[] {
   const inPyTorch = all.filter(({ initializer }) => initializer.startsWith('onnx::Conv'))
@@ -172,7 +172,7 @@ function foldedNormHints(all: readonly ModelParameter[]): string[] {
   ]
 }
 
-/** Finds parameters that PyTorch's newer exporter lists but stores in no initializer. */
+/** Finds parameters that PyTorch's newer exporter lists but does not store in any initializer. */
 function droppedHints(model: Model, all: readonly ModelParameter[], names: FrameworkNames): string[] {
   const { parameters, operands, layers, foldedFrom } = model.metadata
   if (operands.size === 0) return []

@@ -1,4 +1,7 @@
-/* In a model with several outputs, one is trained as if it were the only one. Published versions keep all outputs. */
+/*
+ * If a model has several outputs, the selected output is trained as if it were the only one. Published versions keep
+ * all outputs.
+ */
 import { InferenceSession, Tensor } from '../onnx/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
@@ -56,7 +59,7 @@ describe('a model with several outputs', () => {
   it.each([
     { name: 'directly', alias: [], zeros: 'zeros' },
     { name: 'through an Identity', alias: [node('Identity', ['zeros'], 'alias')], zeros: 'alias' },
-  ])('does not overwrite a zero initializer that another output reads $name', async ({ alias, zeros }) => {
+  ])('keeps a zero initializer unchanged if another output reads it $name', async ({ alias, zeros }) => {
     const shared = modelBytes({
       nodes: [node('Gemm', ['x', 'w1', 'zeros'], 'y'), ...alias, node('Gemm', ['x', 'w2', zeros], 'aux')],
       initializers: { w1: weight(3, 2), w2: weight(3, 2), zeros: filled(0, 2) },
@@ -70,7 +73,7 @@ describe('a model with several outputs', () => {
     expect(aux?.data).toEqual(Float32Array.of(0, 0))
   })
 
-  it('allows an output that is a constant of the trained subgraph', async () => {
+  it('allows a second output that is also a constant in the trained subgraph', async () => {
     const parts: ModelParts = {
       nodes: [
         node('Gemm', ['x', 'w1', 'zeros'], 'h'),

@@ -1,4 +1,4 @@
-// Tests the selection of local parameters by name, and Ditto's personal model.
+// Tests Ditto's personal model, and how local parameters are selected by name.
 import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'

@@ -12,7 +12,7 @@ import type { Model } from '../onnx/read.ts'
 import { getFrameworkNames } from './frontend/parameters.ts'
 
 export interface PersonalizedModel {
-  /** The model that nodes train together. With LocalParameters, its graph descriptor marks the local ones. */
+  /** The model that nodes train together. With LocalParameters, its graph descriptor marks the local parameters. */
   readonly shared: CompiledModel
   /** With Ditto: each node's personal model. It has the same parameter layout as `shared`. */
   readonly personal?: CompiledModel

@@ -75,13 +75,14 @@ describe('compile report', () => {
     const [small, large] = await Promise.all(
       [4, 40_000].map(async (batchSize) => (await compile(modelBytes(MLP), { batchSize })).report.memory),
     )
-    // The backward pass holds at least h or r [4], plus the gradients of y [2] and r [4], at the same time.
+    // At some point, the backward pass needs all of these in memory: h or r [4], the gradient of y [2] and the gradient
+    // of r [4].
     expect(large!.peak - small!.peak).toBeGreaterThanOrEqual(39_996 * 10 * 4)
     // At most twice the size of all forward and backward values.
     expect(large!.peak - small!.peak).toBeLessThan(2 * 40_000 * 40 * 4)
   })
 
-  it('estimates less memory with DP-SGD, which holds the activations of one example', async () => {
+  it("estimates less memory with DP-SGD, which stores only one example's activations", async () => {
     const { report } = await compile(modelBytes(MLP), {
       batchSize: 40_000,
       privacy: { clippingNorm: 1, noiseMultiplier: 0 },

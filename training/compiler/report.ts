@@ -20,7 +20,7 @@ export interface OperatorCount {
   evaluation: number
 }
 
-/** trained: updated by gradient. state: updated without one. frozen: listed in `frozen`, or a base weight. */
+/** trained: updated by the optimizer. state: updated otherwise. frozen: listed in `frozen`, or a base weight. */
 export type ParameterKind = 'trained' | 'state' | 'frozen'
 
 export interface ReportedParameter {
@@ -34,7 +34,7 @@ export interface ReportedParameter {
 export interface CompileReport {
   batchSize: number
   evaluationBatchSize: number
-  /** CPU threads, and batch shards computed in parallel. With 1 shard, the threads parallelize within operators. */
+  /** Number of CPU threads and of parallel batch shards. With 1 shard, the threads share each operator's work. */
   threads: number
   shards: number
   /** Maximum steps per call of the training graph. */
@@ -43,7 +43,7 @@ export interface CompileReport {
   operators: OperatorCount[]
   nodes: {
     model: number
-    /** Model nodes that were removed as dead or constant-folded. */
+    /** Model nodes that were removed because they were dead or could be constant-folded. */
     folded: number
     trainingStep: number
     /** Step nodes that were constant-folded. Not included in `trainingStep`. */
@@ -64,19 +64,19 @@ export interface CompileReport {
     constants: number
   }
   /**
-   * In bytes: old and new parameters, optimizer state (one copy with host updates) and activations (`values`). `peak`
-   * is an upper estimate of what training and evaluation add to a process, excluding samples.
+   * Sizes in bytes. Parameters and optimizer state include old and new copies, but host updates need only one. `values`
+   * are activations. `peak` is an upper estimate for training and evaluation, excluding samples.
    */
   memory: { parameters: number; optimizerState: number; values: number; peak: number }
   /** The plan that keeps the step within the configured memory limit. */
   plan: {
     memoryLimitBytes?: number
     microBatches: number
-    /** Number of forward pass segments, and of their nodes that are recomputed in the backward pass. */
+    /** Number of segments in the forward pass, and number of nodes that the backward pass recomputes. */
     segments: number
     recomputedNodes: number
   }
-  /** Counts matrix products and convolutions in the forward pass. A training step needs about three times as many. */
+  /** Covers the forward pass's matrix products and convolutions. A training step needs about three times as many. */
   multiplyAddsPerSample: number
   /** Bytes of the ONNX files. */
   files: { trainingStep: number; evaluation: number }

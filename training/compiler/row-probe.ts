@@ -1,6 +1,6 @@
 /*
  * Checks that the rows of a batch are independent: replacing half of a batch must not change the other half's output. A
- * model that fails, for example because its first axis is time, still trains, with a warning.
+ * model may fail this check, for example if its first axis is time. It still trains, with a warning.
  */
 import { discover, type Discovered } from './frontend/discover.ts'
 import { emitForward } from './step/forward.ts'
@@ -19,7 +19,7 @@ import { formatOrtError } from '../onnx/load-session.ts'
 const TOLERANCE = 1e-4
 
 export interface RowProbe {
-  /** Also false if the probe was inconclusive. */
+  /** False if the rows are independent or the probe was inconclusive. */
   readonly mixesRows: boolean
   /** The runtime's error, if the model does not run on a batch of zeros. */
   readonly failure?: string
@@ -60,7 +60,7 @@ export async function probeRows(prepared: PreparedModel, discovered: Discovered)
   try {
     return { mixesRows: !(await areRowsIndependent(outputs, input, batchSize)) }
   } catch {
-    // Random samples may be out of range, as indices for example. Zeros rarely are.
+    // Random samples may be out of range, for example if they are used as indices. Zeros are rarely out of range.
     return await outputs(new Float32Array(elementCount(input.shape))).then(
       () => ({ mixesRows: false }),
       (error: unknown) => ({ mixesRows: false, failure: formatOrtError(error) }),

@@ -2,8 +2,8 @@
 import type { TrainingConfiguration } from '../configuration.ts'
 
 /**
- * Minimum step cost for sharding to pay off, since threads synchronize at every step. It grows with the parameter
- * count, because each thread writes a full gradient.
+ * Threads synchronize at every step, so sharding pays off only above a minimum step cost. This minimum grows with the
+ * parameter count, because each thread writes a full gradient.
  */
 const MIN_MICROSECONDS = 1000
 const MICROSECONDS_PER_PARAMETER = 0.02

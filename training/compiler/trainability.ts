@@ -45,7 +45,7 @@ async function compileOnce(model: Model, frozen: readonly string[], size: number
   }
 }
 
-/** Throws a ModelError listing all problems, unless at least one output is trainable and so can be selected. */
+/** Requires at least one trainable output. Otherwise throws a ModelError that lists the problems. */
 export async function assertTrainable(model: Model): Promise<void> {
   const rejections: { name: string; count: number; text: string }[] = []
   for (const { name } of model.outputs) {

@@ -47,7 +47,7 @@ describe('categorical columns', () => {
     expect(await run(applyColumns(positions(3), COLUMNS), [[25, 3, 2]])).toEqual([231])
   })
 
-  it('trains only the original weights, on rows with one value per column', async () => {
+  it('trains only the original weights when rows have one value per column', async () => {
     const model = modelBytes({
       nodes: [
         node('Gemm', ['x', 'w1', 'b1'], 'h'),

@@ -1,4 +1,4 @@
-/* Stores an EdgeModel's columns, window and classes, if any, in ONNX metadata, which runtimes ignore. */
+/* Stores an EdgeModel's columns, window and classes in an ONNX metadata entry. Runtimes ignore this entry. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { BinaryReader } from '@bufbuild/protobuf/wire'
 import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'
@@ -8,7 +8,7 @@ import { ModelError } from '../errors.ts'
 
 /** Stored in published models, so this format must stay compatible. Unknown keys are stripped. */
 export const DataDescription = z.object({
-  /** In input order. With a window, the order within each row. */
+  /** Columns in input order. With a window, this is their order within each row. */
   columns: z
     .array(
       z.object({
@@ -70,7 +70,7 @@ function parseJson(text: string): unknown {
 const decodeMetadata = (metadata: readonly Uint8Array[]) =>
   fromBinary(ModelProtoSchema, Buffer.concat(metadata)).metadataProps
 
-/** Splits the top-level protobuf fields into metadata and the rest without decoding them, as weights may be large. */
+/** Separates the metadata from the other top-level protobuf fields. Decodes nothing, as weights may be large. */
 function splitMetadata(model: Uint8Array): { metadata: Uint8Array[]; others: Uint8Array[] } {
   const parts = { metadata: [] as Uint8Array[], others: [] as Uint8Array[] }
   const reader = new BinaryReader(model)

@@ -1,4 +1,4 @@
-/* Embeds an EdgeModel's data settings in the ONNX file as preprocessing nodes and model server metadata. */
+/* Embeds an EdgeModel's data settings in the ONNX file, as preprocessing nodes and as metadata for serving. */
 import { withCategories } from './categories.ts'
 import { type WindowShape, listWindowValues } from './windows.ts'
 import { type DataDescription, type DescribedColumn, withDescription } from './data-description.ts'

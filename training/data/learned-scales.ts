@@ -1,4 +1,4 @@
-// Scales and imputation values that the first campaign computes from a survey of its nodes. Later campaigns reuse them.
+// The first campaign surveys its nodes to compute scales and imputation values. Later campaigns reuse these.
 
 export interface ColumnStatistics {
   /** Number of non-missing values. */
@@ -24,7 +24,7 @@ interface Scaled {
   readonly learnt?: LearnedFields
 }
 
-/** Returns `data` (a plan's data JSON, or '') if it still has placeholders that need a survey. */
+/** Returns `data` if it still has placeholders that need a survey. `data` is a plan's data JSON, or ''. */
 export function getDataNeedingSurvey(data: string): string | undefined {
   return listSurveyedColumns(data).length > 0 ? data : undefined
 }

@@ -12,7 +12,7 @@ export function findInput({ input, initializer }: GraphProto): GraphProto['input
   return input.find(({ name }) => !initialized.has(name))
 }
 
-/** Prepends `nodes`, which compute `replacement` from `input`, and redirects all other consumers to it. */
+/** Prepends `nodes`, which compute `replacement` from `input`. Existing nodes then read `replacement` instead. */
 export function insertPreprocessing(
   input: string,
   graph: GraphProto,

@@ -22,12 +22,12 @@ describe('withScaledInput', () => {
   const raw = SCALES.map(({ center }, index) => center + index)
   const float = Math.fround
 
-  it('gives the same output for raw values as the original model gives for scaled values', async () => {
+  it('maps raw values to the output that the original model gives for scaled values', async () => {
     const byHand = SCALES.map(({ center, width }, index) => float(float(float(raw[index]!) - center) / width))
     expect(await run(scaled, raw)).toEqual(await run(plain, byHand))
   })
 
-  it('has the same trainable parameters and keeps its scales when published', async () => {
+  it('adds scales that are not trainable and stay in the published model', async () => {
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 4 } as const
     const [own, other] = [
       await compileTraining(readModel(plain), settings),

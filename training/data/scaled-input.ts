@@ -14,7 +14,7 @@ import { decodeModel, readModel } from '../onnx/read.ts'
 import { elementCount } from '../manifest.ts'
 import { CENTERS, isScale, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
 
-/** Normalization of one input value. A model has one per value of a sample, in input order. */
+/** Normalizes one input value. A model has one Scale for each value of a sample, in input order. */
 export interface Scale {
   readonly center: number
   readonly width: number
@@ -74,7 +74,7 @@ function buildScalingNodes(
   ]
 }
 
-/** Validates the input against the number of scales and returns its shape with batch size 1. */
+/** Checks that the input matches the number of scales. Returns the input's shape with batch size 1. */
 function getScaleShape(inputs: readonly ValueInfo[], count: number): number[] {
   const [input] = inputs
   if (!input || inputs.length > 1)

@@ -40,7 +40,7 @@ export class GraphBuilder {
   private readonly producers = new Map<string, Node>()
   private readonly shapes = new Map<string, Shape>()
 
-  /** @param fusions existing counts to add to */
+  /** @param fusions fusion counts so far, which this builder increments */
   constructor(taken: Iterable<string>, fusions = new Map<Fusion, number>()) {
     this.names = new FreshNames(taken)
     this.fusions = fusions

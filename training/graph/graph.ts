@@ -21,7 +21,7 @@ export type Attribute =
   | { kind: 'floats'; value: readonly number[] }
   | { kind: 'strings'; value: readonly string[] }
   | { kind: 'tensor'; value: TensorValue }
-  /** The body of a Loop or Scan. Only the compiler creates these; the reader never does. */
+  /** The body of a Loop or Scan. Only the compiler creates graph attributes; the ONNX reader never does. */
   | { kind: 'graph'; value: Graph }
 
 export type Attributes = Readonly<Record<string, Attribute>>

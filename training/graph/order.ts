@@ -1,4 +1,4 @@
-/* Topological sort, and a node order that lowers ONNX Runtime's peak memory. Neither changes the results. */
+/* Sorts nodes topologically, or in an order that lowers ONNX Runtime's peak memory. Results do not change. */
 import { type Graph, type Node, getValuesRead } from './graph.ts'
 
 /** Sorts topologically while staying as close as possible to the given order. */
@@ -24,8 +24,8 @@ export function sortTopologically(nodes: readonly Node[]): Node[] {
 }
 
 /**
- * Moves nodes without consumers to the end, in output order. ONNX Runtime schedules the last such node first, so the
- * last layers' gradients free their inputs before the first layers' gradients start.
+ * Moves nodes without consumers to the end, in output order. ONNX Runtime runs the last of them first. The last layers'
+ * gradients thus finish and free their inputs before the first layers' gradients start.
  */
 export function orderResults(graph: Graph): Graph {
   const read = new Set(graph.nodes.flatMap((node) => [...getValuesRead(node)]))

@@ -1,6 +1,6 @@
 /*
- * Finds the batch axis of each input. It is usually the first axis, but recurrent layers may have it second. A
- * dimension is the batch if its name contains "batch" or equals the name of some input's first dimension.
+ * Finds each input's batch axis: usually the first axis, but sometimes the second for recurrent layers. A dimension is
+ * the batch if its name contains "batch" or equals the name of some input's first dimension.
  */
 import type { ValueInfo } from '../graph/graph.ts'
 

@@ -68,7 +68,7 @@ describe("metadata of PyTorch's dynamo exporter", () => {
     expect(notes.fixed).toEqual(new Set(['mean', 'cat']))
   })
 
-  it('records the sources of folded constants and the parameters of each operation', () => {
+  it('records which values each folded constant came from and which parameters each operation uses', () => {
     expect(notes.foldedFrom.get('val_0')).toEqual(['body.0.weight', 'val_3'])
     expect(notes.operands).toEqual(new Map([['h', ['body.0.weight']]]))
   })

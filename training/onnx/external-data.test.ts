@@ -37,7 +37,7 @@ describe('external data', () => {
     expect(readModel(joined).nodes[0]?.attributes['value']).toEqual(constant)
   })
 
-  it('returns a model without external data unchanged', async () => {
+  it('leaves a model unchanged if it has no external data', async () => {
     expect(await inlineExternalData(inside, () => Promise.reject(new Error('nothing to read')))).toBe(inside)
   })
 

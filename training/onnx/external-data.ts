@@ -37,7 +37,7 @@ export async function inlineExternalData(
   return toBinary(ModelProtoSchema, model)
 }
 
-/** Throws a ModelError if any tensor, also in a subgraph, is stored in another file. */
+/** Throws a ModelError if any tensor of the graph or its subgraphs is stored in another file. */
 export function assertSelfContained(graph: GraphProto): void {
   const external = listTensors(graph).find(isExternal)
   if (external) throw externalDataError(external, describeTensor(external.name))

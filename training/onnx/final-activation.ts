@@ -1,6 +1,6 @@
 /*
- * Finds a classifier's final activation: a Softmax or Sigmoid, as one operator or decomposed, followed only by nodes
- * that reshape, cast or clamp the probabilities, or take their logarithm.
+ * Finds a classifier's final activation: a Softmax or Sigmoid, written as one operator or as a formula. Later nodes may
+ * only reshape, cast or clamp the probabilities, or take their logarithm.
  */
 import { getFloat, getInt, getInts, type Node, type TensorValue } from '../graph/graph.ts'
 
@@ -66,7 +66,7 @@ export class ActivationMatcher {
     return undefined
   }
 
-  /** Returns the activation node if `value` is computed only from its probabilities. */
+  /** If `value` is computed only from an activation's probabilities, returns that activation's node. */
   findProbabilitySource(value: string): Node | undefined {
     const sources = new Map<string, Node>()
     for (const node of this.nodes) {

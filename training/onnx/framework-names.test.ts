@@ -74,7 +74,7 @@ describe.each([
     expect(await listTrainable(model, ['*.weight', second])).toEqual(['body.0.bias'])
   })
 
-  it('rejects a pattern that matches nothing and lists the valid names', async () => {
+  it('lists the valid names when it rejects a pattern that matches nothing', async () => {
     await expect(listTrainable(model, ['trunk.*'])).rejects.toThrow(
       'frozen: "trunk.*" matches no initializer; the model has "body.0.weight", "body.0.bias", "body.1.weight", "head.weight"',
     )
@@ -89,7 +89,7 @@ describe.each([
     expect(local.map(({ shape }) => shape)).toEqual([[3, 4], [4], [4, 4]])
   })
 
-  it('reports the frozen tensors and warns about partially frozen layers', async () => {
+  it('warns about partly frozen layers in the report of frozen tensors', async () => {
     const { report } = await compileTraining(model, { ...CONFIGURATION, frozen: ['*.bias'] })
     expect(report.frozen).toEqual([{ pattern: '*.bias', tensors: 1, elements: 4 }])
     expect(report.hints).toEqual(['some layers are only partly frozen; still trainable: "body.0.weight"'])
@@ -97,7 +97,7 @@ describe.each([
   })
 })
 
-it("matches a TensorFlow weight by the layer of the node's other inputs", async () => {
+it("finds a TensorFlow weight's layer from the other inputs of its node", async () => {
   const conv = (inputs: string[], name: string) => named(name, node('Conv', inputs, `${name}:0`))
   const model = readModel(
     modelBytes({
@@ -147,7 +147,7 @@ it('freezes only the matching layer when the exporter deduplicated equal weights
   expect(await listTrainable(model, ['body.bias'])).toEqual(['body.weight', 'head.weight'])
 })
 
-it('matches a tied weight through either layer', async () => {
+it('matches a tied weight by the name of either layer', async () => {
   const nodes = [
     node('MatMul', ['x', 'head.weight'], 'h'),
     node('MatMul', ['h', 'w'], 'g'),

@@ -1,6 +1,6 @@
 /*
- * Recovers the framework's parameter names, so that `body.*` matches what it does in the framework. Weights that an
- * exporter renamed (`val_0`, `onnx::MatMul_17`) are resolved from its metadata or the consuming layer.
+ * Recovers the framework's parameter names, so that `body.*` selects the same weights as in the framework. If an
+ * exporter renamed a weight (`val_0`), its name is found from the metadata or from the layer that uses it.
  */
 import { isGeneratedName, parseLayerName } from './exporter-metadata.ts'
 import { type Node, quote, RECURRENT } from '../graph/graph.ts'
@@ -79,7 +79,7 @@ export class FrameworkNames {
     return [...new Set(layers)]
   }
 
-  /** Whether the file identifies the owning parameter of every use with certainty. */
+  /** Whether the file shows, for every use, exactly which parameter the use belongs to. */
   isCertain({ initializer, uses }: NamedParameter): boolean {
     const all = uses ?? this.#uses.get(initializer) ?? []
     return all.every((use) => this.findOwner(initializer, use) !== undefined)
@@ -145,7 +145,7 @@ export class FrameworkNames {
     return known.length > 0 ? known : sources.filter(isPath)
   }
 
-  /** Finds a node's layer. For generated node names, uses another input or, for a bias Add, the preceding weight. */
+  /** Finds a node's layer. If the node has a generated name, uses another input or the weight before a bias Add. */
   #findLayer(node: Node, input: number): string | undefined {
     const known = this.#model.metadata.layers.get(node.outputs[0] ?? '')
     if (known !== undefined) return known
@@ -203,7 +203,7 @@ function truncateName(name: string, depth: number): string {
   return parts.length > depth ? `${parts.slice(0, depth).join('.')}.*` : name
 }
 
-/** `*` matches any characters. Avoids building a regular expression from user input; each piece takes linear time. */
+/** `*` matches any characters. The pattern is user input, so use linear searches, not a regular expression. */
 export function matchesPattern(name: string, pattern: string): boolean {
   const pieces = pattern.split('*')
   const [first = '', ...rest] = pieces

@@ -1,4 +1,4 @@
-/* Loads a user's model into ONNX Runtime for inspection, and makes its errors readable. */
+/* Loads a user's model into ONNX Runtime for inspection, and makes the runtime's errors readable. */
 import { getErrorMessage } from '#lib/errors.ts'
 import { ModelError } from '../errors.ts'
 import * as ort from './onnx-runtime.ts'
@@ -11,7 +11,7 @@ export const QUIET: ort.InferenceSession.SessionOptions = {
 
 /** @param file the model's bytes or path */
 export async function loadSession(file: Uint8Array | string): Promise<ort.InferenceSession> {
-  // Disable optimization, which would evaluate constant subgraphs before their sizes are checked.
+  // Disable optimization, because it would evaluate constant subgraphs before their sizes are checked.
   const options = { ...QUIET, graphOptimizationLevel: 'disabled' } as const
   try {
     return await (typeof file === 'string'

@@ -1,7 +1,7 @@
 /*
- * Disables ONNX Runtime telemetry, which would store a machine ID and report models and sessions to Microsoft. The
- * variable must be set in the real process environment before the library first runs, and worker threads have only a
- * copy of it. Every module that loads the library, or starts threads that do, must import this file.
+ * Disables ONNX Runtime telemetry, which would store a machine ID and report models and sessions to Microsoft. Worker
+ * threads only copy the environment, so the main thread must set the variable before the library first runs. Import
+ * this file before loading the library or starting threads that load it.
  */
 import { isMainThread } from 'node:worker_threads'
 

@@ -61,7 +61,7 @@ describe('publishModel', () => {
   it.each([
     { name: 'an MLP', file: 'mlp.onnx', shape: [6] },
     { name: 'a CNN that was exported in training mode', file: 'cnn.onnx', shape: [1, 8, 8] },
-  ])('publishes $name with the loss and accuracy that evaluation measured', async ({ file, shape }) => {
+  ])('the published model has the loss and accuracy that evaluation measured: $name', async ({ file, shape }) => {
     const bytes = readFileSync(new URL(`../testdata/${file}`, import.meta.url))
     const size = shape.reduce((product, length) => product * length, 1)
     const { published, samples, metrics } = await trainAndPublish(bytes, size)
@@ -125,7 +125,7 @@ describe('publishModel', () => {
     expect(again.metrics.loss).toBeLessThan(metrics.loss ?? NaN)
   })
 
-  it('lists exactly the remaining initializers as inputs in an IR version 3 file', async () => {
+  it('makes the inputs of an IR version 3 file list exactly the initializers that remain', async () => {
     const { published } = await trainAndPublish(buildIrVersion3Model(), 3)
     const { input, initializer } = decodeModel(published).graph!
     const names = initializer.map(({ name }) => name)

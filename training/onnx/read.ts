@@ -1,6 +1,6 @@
 /*
- * Reads an untrusted ONNX file and throws a ModelError unless it is bounded in size, self-contained and acyclic, with
- * every value defined once. Unsupported nodes are only marked (`Node.problem`) for the compiler to report.
+ * Reads an untrusted ONNX file. Throws a ModelError if the file is too large, has external data or cycles, or does not
+ * define each value once. Unsupported nodes only get a `problem`, which the compiler reports.
  */
 import { fromBinary } from '@bufbuild/protobuf'
 import { type ModelProto, ModelProtoSchema, type ValueInfoProto } from 'onnx-buf'

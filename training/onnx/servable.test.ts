@@ -44,7 +44,7 @@ describe('assertServable', () => {
     await expect(assertServable(bytes)).rejects.toThrow(want)
   })
 
-  it('accepts a second output that ONNX Runtime supports, with or without a gradient', async () => {
+  it('accepts a second output that ONNX Runtime supports, even if that output has no gradient', async () => {
     await expect(assertServable(withSecondOutput(node('Sinh', ['y'], 'second')))).resolves.toBeUndefined()
   })
 })

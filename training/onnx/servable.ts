@@ -1,4 +1,4 @@
-/* Checks whether nodes can serve a model. Admission skips trainability, which depends on a campaign's settings. */
+/* Checks whether nodes can serve a model. Admission ignores trainability, which depends on the campaign. */
 import { TensorProto_DataType } from 'onnx-buf'
 
 import { SERVED_TYPES } from './served-types.ts'
@@ -12,7 +12,7 @@ import type * as ort from './onnx-runtime.ts'
 
 const FLOAT: number = TensorProto_DataType.FLOAT
 
-/** Requires a self-contained file within the limits. Call before ONNX Runtime could open external data files. */
+/** Throws unless the file is self-contained and within the limits. Call before ONNX Runtime opens the file. */
 export function assertLoadable(bytes: Uint8Array): void {
   const { graph } = decodeModel(bytes)
   if (!graph) throw new ModelError('the model has no graph; expected an ONNX inference model')
@@ -38,8 +38,8 @@ export function countParameters(bytes: Uint8Array): number {
 }
 
 /**
- * Loads the model, without running it, and throws a ModelError if it or an input or output type is unsupported. `file`
- * must have passed `assertLoadable`; pass a path to avoid holding the bytes in memory.
+ * Loads the model without running it. Throws a ModelError if the model or one of its input or output types is
+ * unsupported. Check `file` with `assertLoadable` first. Give a path to keep the bytes out of memory.
  */
 export async function assertServable(file: Uint8Array | string): Promise<void> {
   const session = await loadSession(file)

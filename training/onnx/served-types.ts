@@ -1,4 +1,4 @@
-/* Input and output types that can be served: all that the Open Inference Protocol can represent in JSON. */
+/* The input and output types that can be served: those that the Open Inference Protocol can represent in JSON. */
 export const SERVED_TYPES = [
   'float32',
   'float64',

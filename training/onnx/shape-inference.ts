@@ -11,7 +11,7 @@ export interface InferredType {
 
 export type Shapes = ReadonlyMap<string, InferredType>
 
-/** Returns one map for the graph and all its subgraphs, whose value names must not collide. */
+/** Returns one map for the graph and all its subgraphs, so value names must be unique across them. */
 export async function inferShapes(graph: Graph): Promise<Map<string, InferredType>> {
   const values = await inferTopLevel(graph)
   for (const node of graph.nodes) {

@@ -177,7 +177,7 @@ class Unroller {
     return { nodes, names }
   }
 
-  /** Makes all iterations one use via a no-op Cast, so that an all-zero weight is not split per iteration. */
+  /** Routes the weight through one no-op Cast. Otherwise an all-zero weight would get one copy per iteration. */
   #routeWeight(name: string, nodes: NodeProto[]): string {
     const entered = this.#names.from(name)
     nodes.push(this.#track(operator('Cast', [name], entered, { to: int(DataType.FLOAT) })))
@@ -203,7 +203,7 @@ class Unroller {
     return next
   }
 
-  /** @param own renames for this iteration; the node's outputs are added to it */
+  /** @param own this iteration's renames, to which the node's outputs are added */
   #copy(node: NodeProto, names: Names, own?: Map<string, string>): NodeProto {
     const { opType, domain, attribute } = node
     const input = node.input.map((name) => resolveName(name, names, own))

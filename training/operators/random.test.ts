@@ -29,7 +29,7 @@ async function sampleMoments(made: Node): Promise<{ mean: number; deviation: num
   return { mean, deviation: Math.sqrt(variance) }
 }
 
-/** Decodes x · encoder + noise, with one per-sample noise term and one shared across the batch. */
+/** Decodes x · encoder + noise. One noise term is drawn per sample, and the other is shared by the whole batch. */
 const AUTOENCODER: ModelParts = {
   nodes: [
     node('MatMul', ['x', 'encoder'], 'code'),
@@ -91,7 +91,7 @@ describe('random operators', () => {
     expect(Math.abs(deviation - want.deviation)).toBeLessThan(0.05)
   })
 
-  it('is reproducible from the seed and keeps the operators in the published model', async () => {
+  it('trains reproducibly from the seed and publishes a model that is still random', async () => {
     const [first, again, other] = [await train(1), await train(1), await train(2)]
     expect(again).toEqual(first)
     expect(other.epochLosses).not.toEqual(first.epochLosses)

@@ -94,7 +94,7 @@ const extreme: Gradient = ({ builder, x, y, dy, axes }) => {
   return builder.add('Mul', [chosen, share])
 }
 
-/** The product of all other elements. With one zero, only that element has a gradient; with more, none has. */
+/** An element's slope is the product of the other elements. If two or more elements are 0, all slopes are 0. */
 const product: Gradient = ({ builder, x, dy, axes }) => {
   const one = builder.scalar(1)
   const isZero = builder.add('Equal', [x, builder.scalar(0)])

@@ -4,7 +4,7 @@ import { Tensor } from '../onnx/onnx-runtime.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import type { Tensors } from './feeds.ts'
 
-/** Validates the size. Copies the data if it is misaligned for float32, or if shards need it in shared memory. */
+/** Checks the size of the base weights. Copies them if they are misaligned or if shards need shared memory. */
 export function prepareBaseWeights(
   { base, shards }: TrainingManifest,
   file: Uint8Array = new Uint8Array(),

@@ -1,4 +1,4 @@
-/* Reuses large arrays across rounds, because page faults and garbage collection can outweigh a short training run. */
+/* Reuses large arrays across rounds. Page faults and garbage collection can take longer than a short run. */
 export class BufferPool {
   private readonly arrays: Float32Array<ArrayBuffer>[] = []
   private taken = 0

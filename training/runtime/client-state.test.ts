@@ -6,7 +6,7 @@ const plain = { momentum: 0, nesterov: false }
 
 describe('nextClientControl (SCAFFOLD)', () => {
   it('returns the mean of the local gradients', () => {
-    // Gradients of two parameters in four steps; each step moved along g + c - cᵢ.
+    // The gradients of two parameters over four steps. Each step moved the parameters along g + c - cᵢ.
     const gradients = [
       [1, -2],
       [3, 0.5],
@@ -53,7 +53,7 @@ describe('gradientWeight', () => {
       want: 4.25,
     },
     {
-      // 1 + 0.5 · each moment.
+      // Each step contributes 1 + 0.5 · its moment.
       name: 'looks one step ahead with Nesterov momentum',
       optimizer: { momentum: 0.5, nesterov: true },
       steps: 3,

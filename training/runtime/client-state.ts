@@ -1,6 +1,6 @@
 /*
- * Pure updates of a participant's state between rounds (SCAFFOLD, FedDyn), computed in float64. Vectors have
- * `trainableCount` float32 elements.
+ * Pure functions that update a participant's state between rounds (SCAFFOLD, FedDyn). They compute in float64. Vectors
+ * have `trainableCount` float32 elements.
  */
 import type { OptimizerOptions } from '../compiler/optimizers/optimizer.ts'
 

@@ -16,7 +16,7 @@ const SAMPLES = {
 }
 
 describe('TrainingRun', () => {
-  it("frees the binding's output copies and keeps the trained parameters intact", async () => {
+  it("frees the binding's output copies without corrupting the trained parameters", async () => {
     const { manifest, trainingStep, initialParameters } = await compileTraining(readModel(modelBytes(MLP)), {
       loss: { type: 'SoftmaxCrossEntropy' },
       optimizer: { type: 'Adam' },

@@ -1,6 +1,6 @@
 import type { InferenceSession, Tensor } from 'onnxruntime-node'
 
-/** Frees onnxruntime-node's redundant output copies now; left to the garbage collector, they cause page faults. */
+/** Frees onnxruntime-node's redundant output copies now. Waiting for garbage collection causes page faults. */
 export function freeOutputCopies(
   outputs: InferenceSession.OnnxValueMapType,
   fetches: Readonly<Record<string, Tensor | null>>,

@@ -90,7 +90,7 @@ describe('LocalTrainer.trainEpochs', () => {
       expect(got.parameters[index]).toBeCloseTo(value, 5)
   })
 
-  it('returns the initial loss on request without affecting training', async () => {
+  it('can measure the initial loss without affecting training', async () => {
     const { trainer, parameters, request } = await setUpTrainer()
     const { metrics } = await trainer.evaluate({ parameters, samples: SAMPLES })
     const measured = await trainer.trainEpochs({ ...request, measureInitialLoss: true })
@@ -149,7 +149,7 @@ describe('Dropout', () => {
     initializers: { ...MLP.initializers },
   }
 
-  it('depends on the seed in training and is disabled in evaluation', async () => {
+  it('uses the seed during training but has no effect during evaluation', async () => {
     const { trainer, parameters, request } = await setUpTrainer({ batchSize: 10 }, parts)
     const first = await trainer.trainEpochs(request)
     expect(await trainer.trainEpochs(request)).toEqual(first)
@@ -187,7 +187,7 @@ describe('LocalTrainer.evaluate', () => {
     const { trainer, parameters } = await setUpTrainer({ loss: { type: 'Huber', delta: 1 } }, parts)
     const samples = { x: Float32Array.of(1, 2, 3), y: Float32Array.of(2, 3.5, 9), count: 3 }
     const { sums, metrics } = await trainer.evaluate({ parameters, samples })
-    // Errors 0, 0.5, -3: Huber 0, 0.125, 2.5.
+    // The errors are 0, 0.5 and -3, so the Huber losses are 0, 0.125 and 2.5.
     expect(sums).toEqual({ loss: 2.625, weight: 3, absoluteError: 3.5, squaredError: 9.25 })
     expect(metrics.meanAbsoluteError).toBeCloseTo(3.5 / 3)
   })

@@ -1,7 +1,7 @@
 /*
  * Trains and evaluates a compiled model deterministically, without modifying its inputs. A graph call may run many
- * steps and blocks the event loop, so use a worker thread to stay responsive. Progress is reported and the abort signal
- * is checked between calls.
+ * steps and blocks the event loop, so use a worker thread to stay responsive. Between calls, the trainer reports
+ * progress and checks the abort signal.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
@@ -38,7 +38,7 @@ export class LocalTrainer {
     return new LocalTrainer(await loadCpuEngine(artifacts, options))
   }
 
-  /** Only one thread per process may use the GPU. `scratchDir` stores a file until the first step completes. */
+  /** Only one thread per process may use the GPU. A file stays in `scratchDir` until the first step ends. */
   static async loadOnGpu(artifacts: TrainingArtifacts, scratchDir: string): Promise<LocalTrainer> {
     return new LocalTrainer(await loadGpuEngine(artifacts, scratchDir))
   }

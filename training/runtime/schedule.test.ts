@@ -87,7 +87,7 @@ describe('learning rate', () => {
     expect(learningRateAt(schedule, 1e-40, 5000, 5000)).toBe(1e-40)
   })
 
-  it('is an error for round 0', () => {
+  it('throws for round 0', () => {
     const schedule = LearningRateSchedule.parse({ type: 'Constant' })
     expect(() => learningRateAt(schedule, 1, 0, 3)).toThrow('round is 0, expected 1 or more')
   })

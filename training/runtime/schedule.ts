@@ -1,6 +1,6 @@
 /*
- * Learning-rate schedules, by 1-based round. The rate is never 0: Cosine and Linear would reach their minimum one round
- * after the last, as in torch.optim.lr_scheduler, and multiplicative decay is clamped.
+ * Learning-rate schedules. Rounds start at 1. The rate is never 0. Cosine and Linear would reach their minimum only
+ * after the last round, as in torch.optim.lr_scheduler. Multiplicative decay is clamped.
  */
 import { z } from 'zod'
 import { choiceSchema, type Table } from '../choice.ts'
@@ -44,7 +44,7 @@ export const warmupRounds = z
 export const LearningRateSchedule = choiceSchema(SCHEDULES, { warmupRounds })
 export type LearningRateSchedule = z.infer<typeof LearningRateSchedule>
 
-/** At least min(`base`, MIN_LEARNING_RATE). After `rounds` rounds, Cosine and Linear keep their last rate. */
+/** Returns at least min(`base`, MIN_LEARNING_RATE). Past `rounds`, Cosine and Linear keep their last rate. */
 export function learningRateAt(
   schedule: LearningRateSchedule,
   base: number,

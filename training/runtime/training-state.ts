@@ -1,6 +1,6 @@
 /*
- * Parameters and optimizer state between steps, without per-step allocation. In-graph updates alternate between two
- * buffers; host updates work in place from the gradients.
+ * Stores parameters and optimizer state between steps, and allocates nothing per step. In-graph updates alternate
+ * between two buffers. Host updates apply the gradients in place.
  */
 import type { Tensor } from 'onnxruntime-node'
 

@@ -1,6 +1,6 @@
 /*
- * Compares compiled gradients with central finite differences, in float64 where ONNX Runtime supports it and otherwise
- * with a fourth-order float32 stencil. Cases share one graph, so each run perturbs all of them.
+ * Compares compiled gradients with central finite differences. Uses float64 if ONNX Runtime supports it, and otherwise
+ * a fourth-order float32 stencil. All cases share one graph, so each run perturbs every case.
  */
 import { InferenceSession, Tensor } from '../onnx/onnx-runtime.ts'
 

@@ -1,6 +1,6 @@
 /*
- * Generators for single-node gradient test cases. Inputs stay away from each other and from the operator's kinks
- * (non-differentiable points), where finite differences are meaningless.
+ * Generators for single-node gradient test cases. Input values are kept apart from each other and from the operator's
+ * kinks (non-differentiable points), because finite differences are meaningless there.
  */
 import fc from 'fast-check'
 

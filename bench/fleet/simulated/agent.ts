@@ -1,4 +1,4 @@
-// A simulated agent: runs the real HubFollower and downloads each version, but reports it served without loading it.
+// A simulated agent built on the real HubFollower. It downloads each version but only pretends to serve it.
 import { createHash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { pino } from 'pino'

@@ -2,7 +2,7 @@
 export interface NodeEvent {
   readonly kind: 'train' | 'accepted' | 'evaluated' | 'desired' | 'serving' | 'error'
   readonly node: string
-  /** The round for training events, or the model version for `serves`. */
+  /** The round number in a training event, or the model version in a `serves` event. */
   readonly number: number
   /** Error text for `trouble` events. */
   readonly detail: string

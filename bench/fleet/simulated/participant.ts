@@ -52,7 +52,7 @@ export class Participant {
       },
       onOpen: (send) => {
         this.#send = send
-        // An evaluation may have been lost with the previous stream, in which case the hub requests it again.
+        // If an evaluation was lost with the previous stream, the hub requests that evaluation again.
         this.#evaluatedRound = 0
         const value = { campaign: task.campaign, softwareVersion: 'fleet', round: this.#trainedRound }
         send({ kind: { $case: 'hello', value } })

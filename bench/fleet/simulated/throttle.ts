@@ -1,5 +1,5 @@
-// Limits how many agents in a worker connect or download at once. Real agents have their own CPU, but thousands in one
-// process would starve each other, miss the hub's pings and reconnect forever.
+// Limits how many agents in a worker connect or download at once. Without the limit, thousands of agents in one process
+// would compete for the CPU, miss the hub's pings and reconnect forever.
 import { ConcurrencyLimiter } from '#federation/coordinator/server/concurrency-limiter.ts'
 import { Backoff } from '#lib/backoff.ts'
 import { sleep } from '#lib/sleep.ts'

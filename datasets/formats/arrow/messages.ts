@@ -1,5 +1,5 @@
-// Indexes Arrow messages from their headers alone, so that limits apply before any data is read and batches can be
-// decoded incrementally. Field numbers follow Arrow's Message.fbs and File.fbs.
+// Indexes Arrow messages by reading only their headers. This lets the reader check limits before it reads any data, and
+// decode batches incrementally. Field numbers follow Arrow's Message.fbs and File.fbs.
 import type { FileHandle } from 'node:fs/promises'
 
 import { readBytes } from '../common/columnar.ts'

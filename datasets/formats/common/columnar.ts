@@ -1,4 +1,4 @@
-// Shared reader for Parquet and Arrow: typed columns, possibly with records and lists, stored in row batches.
+// Shared reader for Parquet and Arrow. Both store typed columns in row batches and allow records and lists.
 import type { FileHandle } from 'node:fs/promises'
 
 import { matchColumns, renameColumns } from '../../table/match-columns.ts'
@@ -59,7 +59,7 @@ export async function readColumnar(
     const { path, list } = columns[columnIndex] as Column
     const select = createSelector(path.slice(1), file.timeTypeAt(path), units.get(columnIndex))
     return (part) => {
-      // Longer lists are fine if the model names its inputs: it may use only the first elements.
+      // Allow longer lists if the model names its inputs, because the model may use only the first elements.
       if (list && !settings.featureColumns) checkLengths(part, list, columnIndex)
       table.fill(columnIndex, part.first, select(part.cells))
     }
@@ -84,7 +84,7 @@ function combineFills<Part>(fills: readonly ((part: Part) => void)[]): (part: Pa
   }
 }
 
-/** Expands lists into one column per element, using their length in the first row. */
+/** Expands each list into one column per element. The first row determines the list's length. */
 async function listColumns(file: ColumnarFile): Promise<Column[]> {
   checkColumnCount(file.fields.length)
   const columns: Column[] = []

@@ -1,5 +1,5 @@
-// Decompresses LZ4, which Node.js lacks, in the three framings that Parquet and Arrow use. The caller passes the exact
-// output size, and any other size throws. Checksums are not verified.
+// Decompresses the three LZ4 framings that Parquet and Arrow use, because Node.js has no LZ4. Throws unless the output
+// has exactly the size that the caller passed. Checksums are not verified.
 
 const FRAME_MAGIC = 0x184d2204
 const [HAS_DICTIONARY, HAS_CHECKSUM, HAS_SIZE, HAS_BLOCK_CHECKSUMS] = [0x01, 0x04, 0x08, 0x10]
@@ -7,7 +7,7 @@ const STORED = 2 ** 31
 const MIN_MATCH = 4
 /** Below this length, a loop is faster than `set`. */
 const SHORT_COPY = 32
-/** One byte of input yields at most 255. */
+/** One input byte decompresses to at most 255 bytes. */
 const MAX_RATIO = 255
 
 /** One block: Parquet's LZ4_RAW. */

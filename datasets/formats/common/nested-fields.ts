@@ -5,7 +5,7 @@ export interface Field {
   readonly path: readonly string[]
 }
 
-/** The deepest path that fits a 256-character column name. Anything deeper is treated as one unusable value. */
+/** The deepest path that fits in a 256-character column name. Deeper content counts as a single invalid value. */
 const MAX_DEPTH = 128
 
 export function isFlattened(value: unknown, depth: number): value is Record<string, unknown> {

@@ -18,7 +18,7 @@ const NOT_ONE_VALUE: Diagnosis = {
 }
 const AS_NUMBERS = 'store numbers with a numeric type, not as strings'
 
-/** Maximum number of invalid cells buffered until the rest of their rows is read. */
+/** Invalid cells are buffered until their rows are completely read. This limits the number of buffered cells. */
 const MAX_PENDING = 100_000
 
 /** The line or row numbers of skipped rows. */
@@ -37,7 +37,7 @@ interface InvalidCell {
 export class TypedCells {
   readonly #cells: CellReader
   readonly #skipped: SkippedRows
-  /** Invalid cells that reject the file unless another cell causes their row to be skipped. */
+  /** Each of these invalid cells rejects the file, unless its row is skipped because of another cell. */
   readonly #pending: InvalidCell[] = []
   /** Sensor readings may have missing values; sample building handles them later. */
   readonly #isCollected: boolean
@@ -50,7 +50,7 @@ export class TypedCells {
     this.#cells = new CellReader(settings, unit)
   }
 
-  /** `toNumber` returns values below this magnitude unchanged, so callers can bypass it for them. */
+  /** Callers may skip `toNumber` for values below this magnitude, because it would return them unchanged. */
   getFastPathLimit(isFloat32: boolean): number {
     if (this.#cells.form.missing.numbers.length > 0) return 0
     return isFloat32 ? Infinity : LARGE
@@ -94,7 +94,7 @@ export class TypedCells {
     this.#cells.skipBrokenLine(diagnosis, place)
   }
 
-  /** Reports the invalid cells of rows that are not skipped. Call it after their labels and keys are read. */
+  /** Reports invalid cells, except in skipped rows. Call it after reading the rows' labels and keys. */
   reportInvalidCells(): void {
     if (this.#pending.length === 0) return
     for (const { text, role, place } of this.#pending.splice(0)) {

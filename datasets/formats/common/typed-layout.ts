@@ -16,7 +16,7 @@ export function checkColumnCount(count: number): void {
   if (count > MAX_COLUMNS) throw new UnreadableError(`it has more than ${MAX_COLUMNS} columns`)
 }
 
-/** Each element of a list repeats the list's name, so a small file can have very long names. */
+/** Each list element's column name repeats the list's name, so a small file can yield a huge total length. */
 const MAX_NAME_CHARACTERS = 2 ** 27
 
 export function checkNameCharacters(count: number): void {

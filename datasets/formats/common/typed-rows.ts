@@ -36,7 +36,7 @@ export class TypedRows {
     return this.#layout.columns
   }
 
-  /** Whether the row has any input or label. A row with only an unknown label string is a status message. */
+  /** Whether the row has any input or label. A row whose only value is an unknown label is a status message. */
   hasValues(getCell: (column: number) => unknown): boolean {
     const isPresent = ({ column }: ColumnRole): boolean => getCell(column) !== undefined
     const isLabel = (role: ColumnRole): boolean =>
@@ -52,7 +52,7 @@ export class TypedRows {
     return count
   }
 
-  /** Returns false if skipped. `place` is the line or row number; `fractionRead` is the file progress, if known. */
+  /** Returns false for a skipped row. `place` is the line or row number; `fractionRead` is the read progress. */
   add(getCell: (column: number) => unknown, place: number, fractionRead?: number): boolean {
     const target = this.#matrix.getWriteBlock(fractionRead)
     if (!target) throw tooManyRows(this.#layout)

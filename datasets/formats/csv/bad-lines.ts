@@ -1,4 +1,4 @@
-// Classifies each unusable line below the header: it is counted under one skip reason or rejects the file.
+// Classifies each unusable line below the header. Either the line is skipped or the file is rejected.
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { CellReader } from '../../table/cell-reader.ts'
@@ -74,7 +74,7 @@ export class BadLines {
 
   #handleDamaged(line: SplitLine, layout: Layout): void {
     const columns = layout.columns.length
-    // The NUL run already counts as one lost row. Count another only if it damaged two rows.
+    // The run of NUL bytes already counts as one lost row. Count a second row only if the run damaged two.
     if (line.afterZeros)
       countSkipped(
         this.#skipped,
@@ -117,7 +117,7 @@ export class BadLines {
 
   #handleFullWidth({ cells, wrong, line }: SplitLine, { used }: Layout): void {
     const isSkipped = (role: ColumnRole): boolean => this.#cells.skipRow(cells[role.column] ?? '', role, line)
-    // Check labels first: a declared-missing label does not count toward the bad-row limit.
+    // Check labels first, because a label that is declared as missing does not count toward the bad-row limit.
     if (wrong.some((role) => role.isLabel && isSkipped(role)) || wrong.some(isSkipped)) return
     if (wrong.length === used.length && !cells.some(isNumber) && wrong.some(({ classes }) => !classes)) {
       this.#cells.skipBrokenLine(NO_NUMBERS, line)

@@ -1,6 +1,6 @@
-// The CSV reader: splits bytes into lines and passes them to the header search, then to the row reader. Lines end at
-// LF, CRLF or CR, and are truncated by end of file or by NUL bytes, which a power failure leaves behind. Every
-// non-blank line becomes the header or a row, or is counted as skipped.
+// The CSV reader. It splits bytes into lines and passes them to the header search, then to the row reader. Lines end at
+// LF, CRLF or CR. The end of the file or NUL bytes (left by a power failure) can truncate a line. Every non-blank line
+// becomes the header, a row or a skipped line.
 import { type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { RowKeyReader } from '../../table/row-keys.ts'
@@ -15,7 +15,7 @@ import type { Diagnosis } from '../../table/diagnosis.ts'
 
 const [NUL, TAB, LINE_FEED, CARRIAGE_RETURN, SPACE] = [0x00, 0x09, 0x0a, 0x0d, 0x20]
 const MAX_LINE_BYTES = 4 * 1024 * 1024
-/** Allows two empty lines per row at the row limit. A small compressed file can contain billions. */
+/** Two empty lines per row for the largest allowed file. A small compressed file could contain billions. */
 const MAX_EMPTY_LINES = 100_000_000
 const WINDOWS = new TextDecoder('windows-1252')
 const ZEROS: Diagnosis = { what: 'has zero bytes between its cells', remedies: ['expected text'] }
@@ -133,7 +133,7 @@ export class CsvReader {
     }
   }
 
-  /** Returns the offset of the first line that has more than spaces and tabs. */
+  /** Returns the offset of the first line that contains anything other than spaces and tabs. */
   #skipEmptyLines(bytes: Buffer, start: number, end: number): number {
     let next = start
     let lines = 0
@@ -194,7 +194,7 @@ export class CsvReader {
     this.#rows.skipBrokenLine(ZEROS, line)
   }
 
-  /** Strips a byte-order mark. Falls back to Windows-1252 for invalid UTF-8; digits are the same in both. */
+  /** Strips a byte-order mark. Decodes invalid UTF-8 as Windows-1252; both encodings have the same digits. */
   #decode(bytes: Buffer, line: number): string {
     const text = bytes.toString('utf8')
     if (!text.includes('\uFFFD')) return text.replace(/^\uFEFF/, '')

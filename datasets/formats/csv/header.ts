@@ -1,5 +1,5 @@
-// Finds the CSV header and delimiter: the first line that has every column named in the manifests. Titles and comments
-// may precede it. Any candidate line might be data, so messages give counts and never quote it.
+// Finds the CSV header and delimiter. The header is the first line that has every column named in the manifests. Titles
+// and comments may precede it. Messages never quote a candidate line, because it might be data.
 import { type Delimiter, isNumber, splitCells } from '../../table/parse-cell.ts'
 import {
   type ColumnMatches,
@@ -52,12 +52,12 @@ export class HeaderSearch {
   /** Consumed lines that may include the header. */
   readonly #lines: Line[] = []
   #count = 0
-  /** For each delimiter, the most non-empty cells in any line so far. */
+  /** For each delimiter, the highest number of non-empty cells seen in one line. */
   readonly #cells = new Map<Delimiter, number>()
   /** The closest match so far, used in the error message. */
   #best: Candidate | undefined
   #comment: Candidate | undefined
-  /** A doubtful candidate: it has all names, but an earlier line is as wide or looks like data. */
+  /** A doubtful header. It has all the names, but an earlier line is equally wide or looks like data. */
   #fallback: Candidate | undefined
   #isBelowData = false
 
@@ -117,7 +117,7 @@ export class HeaderSearch {
     return undefined
   }
 
-  /** A numeric line may be a title or a headerless row. Below it, a header must contain no numbers. */
+  /** A numeric line may be a title or a row of a headerless file. A header below that line must have no numbers. */
   #searchBelowData({ text, line }: Line): HeaderMatch | undefined {
     const candidates = this.#delimiters.flatMap((delimiter) => {
       const cells = splitCells(text, delimiter) ?? []
@@ -130,7 +130,7 @@ export class HeaderSearch {
     return undefined
   }
 
-  /** With `csv.header`, the first line that splits into that many cells determines the delimiter. */
+  /** If `csv.header` is set, the delimiter comes from the first line that splits into one cell per declared name. */
   #matchDeclared(names: readonly string[], line: Line): HeaderMatch | undefined {
     this.#lines.push(line)
     const delimiter = this.#delimiters[this.#cellCounts(line).indexOf(names.length)]
@@ -178,7 +178,7 @@ export class HeaderSearch {
     return missing.length === 0 && (featureColumns !== undefined || columns.length > labelColumns.length)
   }
 
-  /** A header must be non-numeric and wider than the titles above it, or a data row could match. */
+  /** A header must be non-numeric and wider than the titles above it. Otherwise a data row could be taken for it. */
   #isBelowTitles(header: Candidate): boolean {
     return !isData(header) && countNonEmpty(header.columns) > (this.#cells.get(header.delimiter) ?? 0)
   }
@@ -225,7 +225,7 @@ function pickBetter(one: Candidate | undefined, other: Candidate | undefined): C
   return one.columns.length >= other.columns.length ? one : other
 }
 
-/** Describes the line by counts only, because in a headerless file it is a data row. */
+/** Describes the line without quoting it, because in a headerless file the line is a data row. */
 function describe({ line, columns }: Candidate): string {
   const { length } = columns
   const numbers = columns.filter(isNumber).length

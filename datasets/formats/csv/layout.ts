@@ -1,5 +1,5 @@
-// The column roles, output matrix and scanner of a CSV file. Built from the first row, because trailing columns with
-// neither a name nor a value in that row are ignored.
+// The column roles, output matrix and scanner of a CSV file. The layout depends on the first row: a trailing column is
+// ignored if it has no name and is empty in that row.
 import type { KeyColumn } from '../../table/row-keys.ts'
 import { isBlank } from '../../table/parse-cell.ts'
 import { type ColumnRole, type Roles, checkUniqueNames, assignRoles } from '../../table/columns.ts'
@@ -17,7 +17,7 @@ export interface Layout extends Roles {
   readonly used: readonly ColumnRole[]
   /** Minimum number of cells that covers every required column. */
   readonly neededCells: number
-  /** Number of the first line split into cells below the header. */
+  /** Line number of the first line below the header that was split into cells. */
   readonly firstLine: number
   readonly matrix: Matrix
   /** Absent if a column has several roles. All rows then take the slow path. */
@@ -83,7 +83,7 @@ function createScanner(
   return scanner
 }
 
-/** Returns undefined if no number is declared to mark a missing label. */
+/** Returns undefined unless the settings declare a number as the marker of a missing label. */
 function createMissingLabelTest({
   missing,
   labelColumns,

@@ -1,14 +1,14 @@
-// Joins the lines of a quoted multi-line cell. A stray quote loses only its own line, because the lines after it are
-// parsed again.
+// Joins the lines of a quoted multi-line cell. If a line has a stray quote, only that line is lost, because the
+// following lines are parsed again.
 import { type Delimiter, splitCells } from '../../table/parse-cell.ts'
 
 export interface Line {
   readonly text: string
-  /** Line number; for joined lines, the first one's. */
+  /** Line number. Joined lines have the number of their first line. */
   readonly line: number
   /** Whether the line is unterminated and so may be partially written. */
   readonly isUnterminated?: boolean
-  /** Set if the line follows NUL bytes: `cutting` if they truncated a preceding line, otherwise `alone`. */
+  /** Set if NUL bytes precede the line. It is `cutting` if they truncated the previous line, otherwise `alone`. */
   readonly afterZeros?: 'alone' | 'cutting'
 }
 

@@ -60,7 +60,7 @@ export function beginsInNumber({ cells }: SplitLine, { used: [first] }: Layout):
   return first?.column === 0 && DECIMALS.test(cells[0] ?? '')
 }
 
-/** Returns notes about a line that is read as a row although it may be incomplete. */
+/** Returns notes for a possibly incomplete line that is still read as a row. */
 export function noteIncompleteRow(
   { cells, line, isUnterminated, afterZeros }: SplitLine,
   { used }: Layout,
@@ -81,7 +81,7 @@ export function isEmptyRow(cells: readonly string[]): boolean {
   return cells.every(isBlank)
 }
 
-/** Whether the line is a truncated row: only its last cell may be invalid, and only as a prefix of a valid value. */
+/** Whether the line is a truncated row. Only the last cell may be invalid; it must begin like a valid value. */
 function isTruncated({ cells, wrong }: SplitLine, columns: number): boolean {
   const last = cells.length - 1
   const text = (cells[last] ?? '').trim()

@@ -1,4 +1,4 @@
-// A logger restarted with different channels appends a new header. The rows below it must not be read with the old one.
+// A logger that restarts with different channels appends a new header. The old header does not fit later rows.
 import { isBlank, isNumber } from '../../table/parse-cell.ts'
 import type { ColumnRole } from '../../table/columns.ts'
 import { COMMENT, type Header } from './header.ts'
@@ -7,7 +7,7 @@ import type { SplitLine } from './non-data-lines.ts'
 import { matchColumns, renameColumns } from '../../table/match-columns.ts'
 import type { TableSettings } from '../../table/settings.ts'
 
-/** Compares the line with the header, in the model's columns only. Undefined if the line is not a header. */
+/** Compares the line with the header, using only the model's columns. Returns undefined for a non-header line. */
 export function compareWithHeader(
   line: SplitLine,
   { used, neededCells }: Layout,

@@ -1,4 +1,4 @@
-// Reads the CSV rows below the header: simple rows with the byte scanner (fast path), others as text (slow path).
+// Reads CSV rows. The byte scanner reads simple rows (fast path); other rows are parsed as text (slow path).
 import { type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { RowKeyReader } from '../../table/row-keys.ts'
@@ -88,7 +88,7 @@ export class CsvRowReader {
     return cells.length >= (this.#layout?.neededCells ?? 1) && isEmptyRow(cells.slice(length))
   }
 
-  /** Fast path: reads rows from line number `line` up to the first line that needs the slow path. */
+  /** Fast path. Starts at line number `line` and reads rows until a line needs the slow path. */
   scan(bytes: Buffer, start: number, end: number, line: number): { at: number; rows: number } {
     if (!this.#layout?.scanner || this.#cells.marks.isUndecided || this.#totals.isBuffering)
       return { at: start, rows: 0 }
@@ -182,7 +182,7 @@ export class CsvRowReader {
     const wrong: ColumnRole[] = []
     for (const role of (this.#layout as Layout).used) {
       if (role.column >= cells.length) break
-      // An empty last cell of an unterminated line may not be written yet, so it does not count as missing.
+      // In an unterminated line, the writer may still fill an empty last cell. Do not treat that cell as missing.
       const isOpen = isUnterminated && role.column === cells.length - 1
       if (!this.#read(cells, isOpen ? { ...role, isOptional: false } : role)) wrong.push(role)
     }

@@ -23,7 +23,7 @@ function getParts(
   return [part(features, 0), part(labels, firstLabel)]
 }
 
-/** From row `first` on, turns missing-value markers into NaN in optional columns and reports them in others. */
+/** Handles missing-value markers from row `first` on. They become NaN in optional columns and errors elsewhere. */
 export function resolveMissingValues(
   target: MatrixBlock,
   roles: Numbers,

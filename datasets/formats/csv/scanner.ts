@@ -30,7 +30,7 @@ export class RowScanner {
   readonly #starts: Int32Array
   readonly #strides: Int32Array
   #target: MatrixBlock | undefined
-  /** Flags for the decimal mark usages seen so far. A row with a new usage takes the slow path, which records it. */
+  /** Flags for the ways in which decimal marks have been used. The slow path reads and records any new usage. */
   knownUses = 0
   #bytes: Buffer = Buffer.alloc(0)
   #at = 0
@@ -253,7 +253,7 @@ export class RowScanner {
   }
 }
 
-/** Returns 0, or NaN to defer to the slow path, which also handles other encodings. */
+/** Returns 0 if the key is valid. Otherwise returns NaN, so that the slow path can try other encodings. */
 function consumeKey(text: string, consume: (text: string) => boolean): number {
   return !text.includes('\uFFFD') && consume(text) ? 0 : NaN
 }

@@ -1,5 +1,5 @@
-// Some writers omit a row's trailing empty cells. Such a row looks truncated, possibly in the middle of a number. A few
-// are therefore skipped as broken lines; a file with many is read again with short rows allowed.
+// Some writers omit a row's trailing empty cells, so the row looks truncated. If a file has only a few such rows, they
+// are skipped as broken lines. If it has many, it is read again with short rows allowed.
 import { getBadRowLimit } from '../../table/problems.ts'
 
 /** Check after this many short rows, to avoid reading the whole file twice. */
@@ -18,7 +18,7 @@ export class ShortRows {
     this.areAllowed = areAllowed
   }
 
-  /** Counts a short line that has all required columns, and returns whether to accept it as a row. */
+  /** Records a short line that has all required columns. Returns whether to accept the line as a row. */
   accept(rowsRead: number): boolean {
     this.#count += 1
     if (this.#count % CHECK_INTERVAL === 0) this.check(rowsRead)

@@ -423,7 +423,7 @@ const FAULTS: readonly (readonly [reason: SkipReason, write: (row: number) => st
   ['repeatedHeader', () => 'a,time,id,note,y'],
 ]
 
-it('reads or counts every row regardless of chunk boundaries', async () => {
+it('reads or skips every row, wherever the chunk boundaries fall', async () => {
   const file = fc.record({
     faults: fc.array(fc.tuple(fc.nat(59), fc.constantFrom(...FAULTS)), { maxLength: 6 }),
     lineEnd: fc.constantFrom('\n', '\r\n', '\r'),
@@ -448,7 +448,7 @@ it('reads or counts every row regardless of chunk boundaries', async () => {
   )
 })
 
-it.each([1, 100_000])('reads gzip members of %i rows that follow zero bytes', async (rows) => {
+it.each([1, 100_000])('continues past NUL bytes between gzip members (%i rows per member)', async (rows) => {
   const member = (text: string): Buffer => gzipSync(text, { level: 0 })
   const [lines, zeros] = ['0,1\n'.repeat(rows), Buffer.alloc(16)]
   const table = await read(

@@ -1,5 +1,5 @@
-// Detects totals lines by their first word. "average" can also be a data value, so a valid row is dropped only with
-// more evidence: it is among the last lines, it equals the sum of the rows above, or its keyword is unambiguous.
+// Detects totals lines by their first word. A word such as "average" can also be data. A valid row is therefore dropped
+// only if it is among the last lines, equals the sum of the rows above, or has an unambiguous keyword.
 import { isBlank } from '../../table/parse-cell.ts'
 import type { SplitLine } from './non-data-lines.ts'
 
@@ -21,9 +21,9 @@ interface Sink {
 
 export class Totals {
   readonly #sink: Sink
-  /** Keywords found to mark totals (true) or to be data values (false). */
+  /** Maps each keyword seen so far to true if it marks totals, or to false if it is a data value. */
   readonly #meanings = new Map<string, boolean>()
-  /** Buffered lines, by keyword, that count as totals if no data row follows. */
+  /** Buffered lines, by keyword. They count as totals if no data row follows. */
   readonly #buffered = new Map<string, SplitLine>()
   /** Index of the first row after the last keyword line. */
   #firstRow = 0
@@ -41,8 +41,8 @@ export class Totals {
   }
 
   /**
-   * Returns whether the line was consumed. Call `release` before adding a row that was not.
-   * @param isValue whether the model reads this column; a class may be named like a totals keyword
+   * Returns true if it consumed the line. Otherwise, call `release` before adding the line as a row. @param isValue
+   * whether the model reads this column; a class may be named like a totals keyword
    */
   consume(line: SplitLine, isRow: boolean, isValue: (column: number) => boolean): boolean {
     const first = line.cells.findIndex((cell) => !isBlank(cell))

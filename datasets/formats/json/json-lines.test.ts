@@ -190,7 +190,7 @@ describe('JSON lines fields', () => {
   const first = '{"v":[1,2],"y":0}\n'.repeat(1000)
 
   it.each(['{"v":[1,2,3],"y":0}\n', '{"v":[1,2],"secret":1,"y":0}\n'])(
-    'adds a note for a late field if features are named, and rejects it otherwise: %s',
+    'accepts a field that first appears late only if the features are named, and adds a note: %s',
     async (late) => {
       const { notes } = await readCounts([first, late, late], { featureColumns: ['v.0', 'v.1'] })
       expect(notes).toEqual([
@@ -229,7 +229,7 @@ describe('JSON lines that lack the inferred fields', () => {
   const reading = '{"temp":1,"y":0}\n'
   const named = { featureColumns: ['temp'] }
 
-  it('counts a line as broken if its fields are only spelled differently', async () => {
+  it('counts a line as broken if its field names differ from the known ones only in spelling', async () => {
     const other = '{"Temp":1,"Y":0}\n'
     expect((await readCounts([reading.repeat(20), other], named)).skipped).toEqual({ brokenLine: 1 })
     await expect(readCounts([reading.repeat(20), other.repeat(20)], named)).rejects.toThrow(
@@ -243,7 +243,7 @@ describe('JSON lines that lack the inferred fields', () => {
     expect((await readCounts([...lines, reading], named)).notes).toBeUndefined()
   })
 
-  it('treats a line with only a string in the label field as a status message', async () => {
+  it('treats a line as a status message if its only value is a string in the label field', async () => {
     expect(await readCounts([reading, '{"y":"online"}\n'], named)).toEqual({
       rows: 1,
       skipped: { otherMessage: 1 },

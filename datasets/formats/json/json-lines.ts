@@ -1,5 +1,5 @@
-// Reads JSON lines, inferring the columns from the first lines because any line may omit a value. Later lines may add
-// fields only if the model names its features. Every non-blank line becomes a row or is counted as skipped.
+// Reads JSON lines. The columns are inferred from several initial lines, because any one line may omit a value. Later
+// lines may add fields only if the model names its features. Every non-blank line is read or counted as skipped.
 import { type SkipReason, type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { toNotesField } from '../../table/notes.ts'
@@ -17,7 +17,7 @@ const LINE_FEED = 0x0a
 const MAX_LINE_BYTES = 4 * 1024 * 1024
 /** Lines sampled to infer the columns. */
 const SAMPLE_LINES = 1000
-/** Matches Python's NaN and Infinity, and strings so as to skip them. The optional last quote keeps it linear. */
+/** Matches Python's NaN and Infinity. Strings are matched to skip them; the optional quote avoids backtracking. */
 const PYTHON_LITERALS = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/g
 
 /** A JavaScript number holds 15 digits, but an id such as a SIM card's has 20. */
@@ -49,7 +49,7 @@ interface Table {
   readonly rows: TypedRows
 }
 
-/** A CSV column name may also start with a brace. In JSON, a key or the end of the object or line follows it. */
+/** A CSV column name may also start with a brace. In JSON, the brace is followed by a key, `}` or a line end. */
 export function looksLikeJson(start: Buffer): boolean {
   return /^\uFEFF?[\s\0]*(?:\[\s*)?\{[ \t]*(?:["\0]|\}?[ \t]*(?:[\r\n]|$))/.test(
     start.toString('utf8', 0, 1024),
@@ -220,7 +220,7 @@ export class JsonLinesReader {
   }
 }
 
-/** If every field is a feature, only labeled lines define columns, so that status messages add none. */
+/** If the model names no features, only labeled lines define columns. Status messages then add no columns. */
 function findColumns(objects: readonly object[], settings: TableSettings): JsonFields {
   const all = new JsonFields(objects)
   if (settings.featureColumns || settings.labelColumns.length === 0) return all

@@ -129,7 +129,7 @@ it('copies a column to every input that names it', async () => {
   ])
 })
 
-it('adds notes for skipped archive entries without naming them', async () => {
+it('notes that archive entries were skipped, but does not name them', async () => {
   const files = {
     'x.npy': createLabels(2),
     'y.npy': createLabels(2),
@@ -154,7 +154,7 @@ it.each([
   { type: '<f4', shape: '(1000, 100000)', want: 'it has more than 41 rows' },
   { type: '<f4', shape: `(1000${', 1'.repeat(64)})`, want: 'with an unsupported header' },
   { type: '<f4', shape: '(1000, 10)', want: 'it is a truncated or corrupt NumPy file' },
-])('rejects an archive from its header alone: $want', async ({ type, shape, want }) => {
+])('rejects an archive after reading only its header: $want', async ({ type, shape, want }) => {
   const content = zip(
     { 'x.npy': npy(`'${type}'`, shape, Buffer.alloc(0)), 'y.npy': createLabels(1000) },
     true,

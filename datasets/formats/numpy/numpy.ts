@@ -1,4 +1,4 @@
-// Reads .npy and .npz files, one column per element of a row. Rejects pickled objects, which could run code.
+// Reads .npy and .npz files. Each element of a row becomes a column. Rejects pickles, which could run code.
 import { type FileHandle, open as openFile } from 'node:fs/promises'
 
 import { type Entry, type ZipFile, openPromise } from 'yauzl'
@@ -68,7 +68,7 @@ function noteSkipped(count: number, what: string): string[] {
   return count === 0 ? [] : [`skipped ${count} of ${what}`]
 }
 
-/** Passes on only system errors, because ZIP library errors may quote the file. */
+/** Rethrows system errors. Replaces ZIP library errors, because they may quote the file. */
 function throwNotNpz(error: NodeJS.ErrnoException): never {
   throw error.syscall === undefined ? new UnreadableError(NO_ARRAYS) : error
 }
@@ -107,7 +107,7 @@ async function readHeader(open: NamedArray['open']): Promise<NpyHeader> {
   return await reader.readHeader()
 }
 
-/** Archives often include test arrays too. Selects the arrays with as many rows as the named columns. */
+/** Selects the arrays that have the same row count as the named columns. This leaves out test arrays. */
 function selectArrays(arrays: readonly NamedArray[], settings: TableSettings): readonly NamedArray[] {
   if (new Set(arrays.map(({ header }) => header.rows)).size === 1) return arrays
   const { positions, missing } = matchColumns(

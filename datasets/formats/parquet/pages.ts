@@ -1,4 +1,4 @@
-// Reads a flat column chunk page by page to bound memory. The library's reader decodes the whole row group.
+// Reads a flat column chunk page by page, to limit memory use. The library would decode the whole row group.
 import type { DataReader, DecodedArray } from 'hyparquet'
 import { parquetHeader, readPage } from 'hyparquet/src/column.js'
 import { convert, convertWithDictionary } from 'hyparquet/src/convert.js'

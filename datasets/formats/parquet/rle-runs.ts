@@ -53,13 +53,13 @@ function checkValues(
   } else if (encoding?.endsWith('_DICTIONARY')) checkRuns(body.subarray(1), body[0] ?? 0, values)
 }
 
-/** Every value needs a level. With too few, the library would read past them into the following bytes. */
+/** Every value needs a level. If levels are missing, the library would misread the following bytes as levels. */
 function checkLevels(bytes: Uint8Array, level: number, values: number): void {
   const left = checkRuns(bytes, 32 - Math.clz32(level), values)
   if (left > 0) throw new Error('level runs are shorter than the page')
 }
 
-/** Throws if the runs hold more values than the page. Otherwise returns the number of values not covered. */
+/** Returns how many of the page's values the runs do not cover. Throws if the runs have too many values. */
 function checkRuns(bytes: Uint8Array, width: number, values: number): number {
   let left = values
   let at = 0

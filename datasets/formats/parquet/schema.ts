@@ -1,5 +1,5 @@
-// Interprets the column types of a Parquet file. Parquet has no duration type and INT96 times have no time zone, so
-// writers record both in the Arrow schema or pandas metadata in the footer.
+// Interprets the column types of a Parquet file. Parquet has no duration type, and INT96 times have no time zone.
+// Writers record this information in the footer, as an Arrow schema or as pandas metadata.
 import { type FileMetaData, type SchemaElement, type SchemaTree, parquetSchema } from 'hyparquet'
 import { z } from 'zod'
 
@@ -26,7 +26,7 @@ export class ParquetSchema {
   readonly fields: readonly SchemaField[]
   /** fastparquet stores an unnamed index as the column `index`. */
   readonly hasRowIndex: boolean
-  /** Set once an INT96 column without time zone metadata has been looked up. */
+  /** Becomes true when the reader looks up an INT96 column that has no time zone metadata. */
   guessesZone = false
   readonly #tree: SchemaTree
   readonly #children = new Map<SchemaTree, ReadonlyMap<string, SchemaTree>>()

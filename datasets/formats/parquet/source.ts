@@ -145,7 +145,7 @@ export class ParquetSource {
     return readPages(bytes, { ...chunk, ...form, parsers: PARSERS, compressors: COMPRESSORS }, group.rows)
   }
 
-  /** Reads a nested column. Passes only its metadata, or each library call would scan the whole footer. */
+  /** Reads a nested column. Passes only this column's metadata, so the library does not scan the whole footer. */
   async #readNested(
     column: string,
     { chunks, rows }: RowGroup,
@@ -162,7 +162,7 @@ export class ParquetSource {
       row_groups: [{ columns, num_rows: BigInt(rows), total_byte_size: 0n }],
     }
     const parts: ArrayLike<unknown>[] = []
-    // Only collect here: an exception in onChunk would crash the process.
+    // onChunk only collects the data, because an exception inside it would crash the process.
     const onChunk = ({ columnData }: ColumnData): unknown => parts.push(columnData)
     await parquetRead({
       file: this.#file,

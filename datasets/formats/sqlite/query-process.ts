@@ -1,5 +1,5 @@
-// Runs a query in a child process, because a view can run forever: Node.js cannot interrupt SQLite, and a busy thread
-// prevents exit. The child exits as soon as its parent process or thread does.
+// Runs a query in a child process. A view can run forever, Node.js cannot interrupt SQLite, and a busy thread would
+// prevent exit. The child exits as soon as its parent process or thread does.
 import { spawn } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 import { deserialize } from 'node:v8'
@@ -23,7 +23,7 @@ interface Batch {
 
 export async function* queryInProcess(query: Query): AsyncGenerator<readonly unknown[][]> {
   const child = spawn(process.execPath, ['--eval', `(${serveQuery.toString()})()`], {
-    // Rows use descriptor 3: starting a Worker makes stdout non-blocking, so a full pipe would truncate a batch.
+    // Send rows on descriptor 3. A Worker makes stdout non-blocking, so a full stdout pipe would truncate a batch.
     stdio: ['pipe', 'ignore', 'ignore', 'pipe'],
   })
   const [input, , , batches] = child.stdio as [Writable, null, null, Readable, undefined]
@@ -50,7 +50,7 @@ export async function* queryInProcess(query: Query): AsyncGenerator<readonly unk
   }
 }
 
-/** Runs as the child's whole program via toString(), so it must not reference anything else in this file. */
+/** This function's source text is the child's whole program, so it must not use anything else in this file. */
 function serveQuery(): void {
   const { readSync, writeFileSync } = process.getBuiltinModule('node:fs')
   const { DatabaseSync } = process.getBuiltinModule('node:sqlite')

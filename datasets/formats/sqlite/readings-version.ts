@@ -1,4 +1,4 @@
-// A readings database's format version is SQLite's user_version. The default 0 means 1, so writers leave it unset.
+// SQLite's user_version holds a readings database's format version. The default, 0, means version 1.
 import type { DatabaseSync } from 'node:sqlite'
 
 import { describeNewerFormat } from '#lib/files/format-version.ts'

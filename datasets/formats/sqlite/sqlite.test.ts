@@ -84,7 +84,7 @@ it('waits for a writer without blocking the thread', async () => {
   expect((await reading).rows).toBe(1)
 })
 
-it('exits on SIGTERM during an endless view and leaves no query running', async () => {
+it('exits on SIGTERM while reading an endless view, and leaves no query running', async () => {
   const { path, database } = create(
     'stuck',
     `CREATE TABLE t (y); INSERT INTO t VALUES (0); CREATE VIEW v AS ${NUMBERS} SELECT max(x) AS x, y FROM t, n`,

@@ -46,7 +46,7 @@ export async function readSqlite(path: string, settings: TableSettings, limits: 
 interface State {
   /** The database is in WAL mode but has no WAL file, so no connection has it open. */
   readonly isClosed: boolean
-  /** Changes when a writer connects (the sign flips) or the last one disconnects and checkpoints the WAL. */
+  /** The file's mtime, negated unless `isClosed`. Changes when a writer connects or the last writer disconnects. */
   readonly changedNs: bigint
 }
 
@@ -69,7 +69,7 @@ async function readDatabase(
   limits: Limits,
 ): Promise<Rows> {
   const location = pathToFileURL(file)
-  // Reading in WAL mode creates files next to the database. Without a WAL, immutable mode avoids that.
+  // Reading in WAL mode creates files next to the database. If no WAL file exists, immutable mode avoids that.
   if (isClosed) location.search = 'immutable=1'
   using database = new DatabaseSync(location, { readOnly: true })
   await beginReading(database)

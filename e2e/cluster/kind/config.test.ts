@@ -26,7 +26,7 @@ const registrations = config.nodes.map(
 )
 
 describe('kindConfig', () => {
-  it('uses the node names of the topology, with one untainted control plane', () => {
+  it('declares one untainted control plane and names the nodes after the topology', () => {
     expect(registrations.map(({ nodeRegistration }) => nodeRegistration.name)).toEqual(
       defaultTopology.nodes.map((node) => node.name),
     )

@@ -3,7 +3,7 @@ import { stringify } from 'yaml'
 import { AGENT_PORT } from '../cluster.ts'
 import { nodeLabels, nodeTaints, type NodeTopology, type Topology } from '../topology.ts'
 
-/** The node image published for the pinned kind release. Same Kubernetes minor version as in netns clusters. */
+/** The node image of the pinned kind release. Its Kubernetes minor version matches that of netns clusters. */
 const nodeImage =
   'kindest/node:v1.34.11@sha256:44e222ee2132dab25ff87301682f89eb82c7880ea3a1bf543bfe9708fd08d67d'
 

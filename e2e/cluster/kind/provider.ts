@@ -1,5 +1,5 @@
-// Cluster provider that uses kind and Docker. Never run against real Docker: only its types and configuration are
-// tested, and the calls were written from the kind and Docker source code.
+// Cluster provider that uses kind and Docker. It has never been run against real Docker. Only its types and
+// configuration are tested. Its calls are based on the kind and Docker source code.
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Cluster, ClusterProvider, ClusterSettings } from '../cluster.ts'

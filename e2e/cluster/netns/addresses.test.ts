@@ -6,7 +6,7 @@ const blocks = Array.from({ length: blockCount }, (_, index) => addressBlock(ind
 const first = blocks[0]!
 
 describe('addressBlock', () => {
-  it('gives every node of every cluster a unique address and pod range inside its block', () => {
+  it("gives every node a unique address and pod range inside its cluster's block", () => {
     const addresses = blocks.flatMap((block) =>
       Array.from({ length: maxNodes }, (_, node) => [nodeAddress(block, node), podRange(block, node)]),
     )

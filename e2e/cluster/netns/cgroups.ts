@@ -1,5 +1,5 @@
-// Manages one cgroup per node, nested under one per cluster, in every v1 hierarchy or in the unified v2 hierarchy. All
-// of a node's processes run under its cgroup, which is how cleanup finds them.
+// Manages one cgroup per cluster, with a child cgroup per node. Supports cgroups v1 and v2. All of a node's processes
+// run under the node's cgroup, so cleanup can find them.
 import { access, mkdir, readFile, readdir, rmdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { waitFor } from '../wait.ts'
@@ -26,7 +26,7 @@ export async function ensureNodeCgroup(cgroup: string): Promise<void> {
   }
 }
 
-/** The cgroup.procs files that a process writes its pid to in order to join the node's cgroup. */
+/** To join the node's cgroup, a process writes its pid to these cgroup.procs files. */
 export async function systemProcsFiles(cgroup: string): Promise<string[]> {
   const hierarchies = hierarchiesInUse(await readHierarchies()).filter(
     (one) => one.version === 2 || one.controllers.includes('pids'),
@@ -34,7 +34,7 @@ export async function systemProcsFiles(cgroup: string): Promise<string[]> {
   return hierarchies.map((one) => path.join(one.folder, cgroup, systemGroup, 'cgroup.procs'))
 }
 
-/** Limits the node's memory. Returns the cgroup.procs file that a process must join for the limit to apply. */
+/** Limits the node's memory. The limit applies to processes added to the returned cgroup.procs file. */
 export async function limitMemory(cgroup: string, bytes: number): Promise<string> {
   const hierarchy = hierarchiesInUse(await readHierarchies()).find(
     (one) => one.version === 2 || one.controllers.includes('memory'),

@@ -1,5 +1,5 @@
-// Tears down a netns cluster. Finds resources by process record or by name, so it also cleans up after an `up` that
-// crashed at any point. Never touches processes or links that belong to anything else.
+// Tears down a netns cluster. Finds resources by process record or by name, so it also cleans up after a crashed `up`.
+// Touches only the cluster's own processes and links.
 import { access, readFile, readdir, readlink, rm } from 'node:fs/promises'
 import { listRecordNames, stopProcess } from '../process-record.ts'
 import type { Progress } from '#build/common/progress.ts'
@@ -14,7 +14,7 @@ export async function tearDownCluster(layout: NetnsLayout, progress: Progress): 
     step.update('pods and nodes')
     // Killing the cgroup stops all node processes; their mount namespaces disappear with them.
     await killProcessesIn(layout.cgroup)
-    // Commands that a killed `up` was running on a node are in its mount namespace, but not in its cgroup.
+    // A killed `up` can leave commands running in a node's mount namespace, outside the node's cgroup.
     for (const pid of await findProcessesByMount(layout.folder)) killNow(pid)
     step.update('control plane')
     await stopControlPlane(layout)
@@ -67,7 +67,7 @@ function findProcessesByPath(folder: string): Promise<number[]> {
   })
 }
 
-/** Finds processes in another mount namespace that mounts part of the directory, i.e. processes on a node. */
+/** Finds the processes on nodes. They run in other mount namespaces, where part of `folder` is mounted. */
 async function findProcessesByMount(folder: string): Promise<number[]> {
   const ours = await readlink('/proc/self/ns/mnt')
   return findOtherProcesses(async (pid) => {

@@ -32,14 +32,14 @@ export interface NodeLayout {
   /** Cgroup path in the kubelet's format, e.g. /tributary-0a1b2c3d/edge-a1. */
   readonly cgroup: string
   readonly folder: string
-  /** Holds the directories that the node mounts over `nodeLocalFolders`. */
+  /** Contains the directories that the node mounts over `nodeLocalFolders`. */
   readonly privateRoot: string
   readonly configFolder: string
   readonly address: string
   readonly podRange: string
 }
 
-/** Each node mounts a private directory over these host directories, so that hostPath volumes are per node. */
+/** Each node mounts its own directory over each of these paths, so nodes do not share hostPath volumes. */
 export const nodeLocalFolders = ['/var', '/srv', '/run', '/mnt'] as const
 
 export function netnsLayout(clusterName: string): NetnsLayout {

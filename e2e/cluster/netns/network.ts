@@ -44,7 +44,7 @@ export async function ensureNodeNetwork(
   await setLinkUp(node)
 }
 
-/** Routes cloud pod ranges from the host (the API server calls webhooks) and from the other cloud nodes. */
+/** Adds routes to cloud pods on the other cloud nodes and on the host, where the API server calls webhooks. */
 export async function ensureCloudRoutes(nodes: readonly NodeLayout[]): Promise<void> {
   const cloud = nodes.filter((node) => node.node.role === 'cloud')
   for (const node of cloud) {

@@ -5,7 +5,7 @@ import type { NodeLayout } from './layout.ts'
 
 export const sandboxImage = 'docker.io/tributary/pause:dev'
 export const containerdSocket = '/run/containerd/containerd.sock'
-/** Pods with this runtime handler get the Vulkan driver from this directory on their node. */
+/** Pods that use this runtime handler load the Vulkan driver from their node's `driverFolder`. */
 export const gpuRuntime = { handler: 'vulkan', driverFolder: '/srv/vulkan' }
 const cniPlugins = '/usr/lib/cni'
 
@@ -55,7 +55,7 @@ disabled_plugins = [
 `
 }
 
-/** Uses routed veths, not a bridge, so that Service replies pass through the node's NAT without bridge netfilter. */
+/** Uses routed veths. With a bridge, Service replies would need bridge netfilter to reach the node's NAT. */
 export function podNetwork(node: NodeLayout): string {
   return JSON.stringify(
     {

@@ -1,5 +1,5 @@
-// Creates the Node objects before the kubelets start, because a kubelet may not set the edge role label itself, and an
-// edge node must never be schedulable without its taint.
+// Creates the Node objects before the kubelets start. A kubelet may not set the edge role label itself. Also, an edge
+// node must have its taint before it becomes schedulable.
 import type { Cluster } from '../cluster.ts'
 import { nodeLabels, nodeTaints } from '../topology.ts'
 import { waitFor } from '../wait.ts'

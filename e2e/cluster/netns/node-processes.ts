@@ -14,8 +14,8 @@ import { containerdSocket } from './node-config.ts'
 type Role = 'keeper' | 'containerd' | 'kubelet' | 'kube-proxy'
 
 // Runs as `sh -c <script> keeper <state dir> <private root> <dirs…>` in a new mount namespace, so only the node's
-// processes see its mounts. The checkout may be under a directory that is mounted over, so the script opens its sources
-// first, mounts from the file descriptors, and remounts the state directory at its original path.
+// processes see its mounts. These mounts may hide the checkout. The script therefore opens the source directories first
+// and mounts from the file descriptors. It then remounts the state directory at its original path.
 const keeperScript = `
 set -e
 exec 8<"$2" 9<"$1"
@@ -37,7 +37,7 @@ exec "$@"
 export async function ensureKeeper(layout: NetnsLayout, node: NodeLayout): Promise<void> {
   const name = recordName(node, 'keeper')
   if ((await isRunning(layout.recordsFolder, name)) && (await isInNetns(layout, node))) return
-  // The keeper is the process that holds the mount namespace open. Processes in its old namespace cannot be reused.
+  // The keeper holds the mount namespace open. Processes in a previous keeper's namespace cannot be reused.
   await killProcessesIn(node.cgroup)
   await ensureNodeCgroup(node.cgroup)
   await makePrivateRoot(node)

@@ -1,4 +1,4 @@
-// Cases whose result deliberately differs from one release, which had a bug. They must match the other releases.
+// Cases that one release got wrong. The current result must still match the other releases.
 import type { Release } from '../release.ts'
 import type { Kind } from './outcome.ts'
 
@@ -9,7 +9,7 @@ export interface Exception {
   readonly release: Release
   /** An excerpt of the CHANGELOG.md entry that announces the fix. */
   readonly changelog: string
-  /** The release's check wrongly exited with 0, so the case must now be rejected. Other cases must stay accepted. */
+  /** Set if the release wrongly exited with 0. The case must now be rejected; otherwise it must stay accepted. */
   readonly isWrongVerdict?: true
 }
 

@@ -31,7 +31,10 @@ afterEach(async () => {
   await site.close()
 })
 
-/** Returns the inodes of the nodes' unsent update files. A changed inode shows that the node retrained. */
+/**
+ * Returns the inodes of the update files that the nodes have not sent yet. A changed inode shows that the node trained
+ * again.
+ */
 async function readUpdateInodes(): Promise<number[]> {
   const path = (node: string): string => join(site.folder, `node-${node}`, 'work', 'outbox', 'update.json')
   return await Promise.all(WITH_FINISHED_UPDATE.map(async (node) => (await stat(path(node))).ino))
@@ -62,7 +65,7 @@ describe.each(RELEASES)('state directories written by release %s', { timeout: TI
     expect(relativeDistance(Float32Array.from(expected.next), parameters)).toBeLessThan(TRAINING_TOLERANCE)
   })
 
-  it('merges a committed round with only the hub running, and keeps the published versions', async () => {
+  it('merges a committed round when only the hub is running', async () => {
     const { committed, expected } = recording
     await unpack(committed, join(site.folder, 'hub'))
     await site.startHub(PRESENT)

@@ -1,7 +1,5 @@
-// Records a release's mid-campaign state directories and final results: `node e2e/compatibility/folders/main.ts
-// <commit>`.
-// At the snapshot in round 3, zone east has computed its sum but not sent it. Zone west and the hub each have one
-// accepted update, and one node with a finished but unsent update.
+// Records a release's mid-campaign state and final results: `node e2e/compatibility/folders/main.ts <commit>`. In the
+// snapshot (round 3), zone east has an unsent sum. Zone west and the hub have each accepted one update.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -80,14 +78,14 @@ async function stopMidRound(): Promise<void> {
   log('the campaign is stopped mid-round')
 }
 
-/** Packs the state directories, except those of nodes whose update was accepted and that have no work left. */
+/** Packs the state directories. Skips nodes whose update was already accepted. */
 async function packOpenRound(): Promise<Packed> {
   const done = NODES.filter((node) => !WITH_FINISHED_UPDATE.includes(node)).map((node) => `node-${node}/`)
   const files = Object.entries(await pack(site.folder))
   return Object.fromEntries(files.filter(([name]) => !done.some((folder) => name.startsWith(folder))))
 }
 
-/** Returns the hub's volume after the round's commit record is persisted and before the merge. */
+/** Returns the hub's volume after the round is committed and before it is merged. */
 async function commitRound(): Promise<Packed> {
   const hub = await site.startHub(sources, [crashAfter(`rounds/${OPEN_ROUND}/commit.json`)])
   await site.apply(buildPlan(OPEN_ROUND, NODES, WITHOUT_EVALUATION))

@@ -1,4 +1,5 @@
-// Tests rarely read node state. Nodes treat unreadable records as absent, so a format break would go unnoticed.
+// Tests the stored state that nodes rarely read. Nodes treat an unreadable record as absent, so an incompatible format
+// change would otherwise go unnoticed.
 import { mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,7 +37,7 @@ it.each(RELEASES)(
 )
 
 it.each(RELEASES)(
-  'reads an update that release %s kept after losing its edge controller',
+  'reads an update that a node of release %s kept after losing its edge controller',
   async (release) => {
     const work = await unpackWorkFolder(release)
     const kept = join(work, 'unsettled')

@@ -1,4 +1,4 @@
-// The stored formats that 0.2.0 added. `write` calls a release's writer; `read` returns the values its reader finds.
+// The stored formats that 0.2.0 added. `write` and `read` call the given release's writer and reader.
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 

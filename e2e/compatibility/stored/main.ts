@@ -1,5 +1,5 @@
 // Records the files a release writes and the values it reads back: `node e2e/compatibility/stored/main.ts <commit>`.
-// formats.ts uses this checkout's module names, so run it from a checkout of that release.
+// Run this script from that release's checkout, because module names change.
 import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,11 +1,11 @@
-// Extracts the names that dashboards, alerts and scripts depend on from the sources: reasons, metrics and flags.
+// Extracts reasons, metrics and flags from the sources. Dashboards, alerts and scripts depend on these names.
 import { existsSync } from 'node:fs'
 import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /** Each list is sorted. */
 export interface Names {
-  /** Documented condition types, phases, and reasons of conditions and events. */
+  /** Documented condition types, phases, condition reasons and event reasons. */
   readonly reasons: string[]
   readonly metrics: string[]
   readonly flags: string[]

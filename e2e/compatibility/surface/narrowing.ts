@@ -46,7 +46,7 @@ interface Change {
   readonly stored: unknown
 }
 
-/** Samples updates. Every second one is a no-op, with the new value equal to the stored value. */
+/** Generates sample updates. In every other update, the new value equals the stored value. */
 function sampleChanges(schema: Schema, rules: readonly string[]): Change[] {
   const values = sampleValues({ ...schema, 'x-kubernetes-validations': [] }, rules)
   return values.map((value, index) => ({ value, stored: values[index - (index % 2)] }))

@@ -155,7 +155,7 @@ it('reports a rule that requires a new field as a breaking change', () => {
   expect(findBreakingChanges(object(PAIR), after)).toEqual([expect.stringContaining('which was accepted')])
 })
 
-it('reports a changed rule when too few accepted samples exist to test it', () => {
+it('reports a changed rule if the release accepted too few samples for a comparison', () => {
   const before = text(rules("self.startsWith('a') && self.endsWith('b') && size(self) == 7"))
   expect(findBreakingChanges(before, text(rules('size(self) > 0')))).toEqual([
     expect.stringContaining('too few'),

@@ -1,4 +1,4 @@
-// Reads a release's public API: CRD schemas, chart values and names. Stored formats and the wire are tested elsewhere.
+// Reads a release's public API: CRD schemas, chart values and names. Excludes stored and wire formats.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -1,5 +1,5 @@
-// Preload that starts Date.now() at a given time, so that deadlines in recorded state have not expired.
-// Usage: `clock-at.ts?unixMs=<time>`
+// Preloaded module that makes Date.now() start at a given time, so that recorded deadlines have not expired. Usage:
+// `clock-at.ts?unixMs=<time>`
 export function clockAt(unixMs: number): URL {
   return new URL(`?unixMs=${unixMs}`, import.meta.url)
 }

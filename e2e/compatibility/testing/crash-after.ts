@@ -1,4 +1,4 @@
-// Preload that kills the process once a file is renamed into place: `crash-after.ts?file=<path suffix>`.
+// Kills the process once a file is renamed into place. Preload as `crash-after.ts?file=<path suffix>`.
 import { promises } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 

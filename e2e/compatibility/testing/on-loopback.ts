@@ -1,4 +1,4 @@
-// Preload that binds every TCP server to 127.0.0.1, for programs that otherwise listen on all interfaces.
+// Preload this module to bind every TCP server to 127.0.0.1 instead of all interfaces.
 import { Server } from 'node:net'
 
 const ADDRESS = '127.0.0.1'

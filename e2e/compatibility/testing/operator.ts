@@ -1,4 +1,4 @@
-// Runs the current operator's decision logic against a real hub, for the test model and a one-round campaign.
+// Runs the current operator's decision logic against a real hub. Uses the test model and a one-round campaign.
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { API_VERSION, FINALIZER } from '#crds/common/names.ts'

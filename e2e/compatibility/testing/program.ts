@@ -1,4 +1,4 @@
-// Runs a release's program as a child process, started as in its pod but listening only on loopback.
+// Runs a release's program as a child process. The program starts as in its pod, but listens only on loopback.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -60,7 +60,7 @@ export class Program {
   }
 }
 
-/** Prefers the bundle, as in the release's images, because it starts faster than the sources. */
+/** Prefers the bundle, which starts faster than the sources. The release's images also run the bundle. */
 function programFile(sources: string, entry: ProgramStart['entry']): string {
   if (sources === PRESENT) return fileURLToPath(resolveEntry(pathToFileURL(join(sources, entry))))
   return join(sources, 'dist', entry.replace(/\.ts$/, '.mjs'))

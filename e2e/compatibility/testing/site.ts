@@ -59,7 +59,7 @@ export class Site {
   /** Public key for the versions that this site's hub signs. */
   readonly signingKey: string
   readonly #parts: Parts
-  /** Recreated for each hub start, because the old client's reconnect backoff has grown. */
+  /** Recreated whenever the hub starts, because the old client would wait out a long reconnect backoff. */
   #operator: HubClient
   /** Keyed by state directory. Starting a program kills the previous one in that directory. */
   readonly #programs = new Map<string, Program>()
@@ -242,7 +242,7 @@ export class Site {
     }, `round ${round} to finish`)
   }
 
-  /** @param reader authenticates as the agent, or as this node's training pod */
+  /** @param reader whom to authenticate as: the agent, or the named node's training pod */
   async fetchBlob(digest: string, reader: NodeName | 'agent'): Promise<Buffer> {
     const { port, certificate } = this.#parts
     const endpoint = { port, authority: certificate.authority }

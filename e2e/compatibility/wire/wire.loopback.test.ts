@@ -11,7 +11,7 @@ import { Site } from '../testing/site.ts'
 
 const [ZONE_NODE, DIRECT_NODE] = ['edge-a', 'edge-e'] as const
 const MEMBERS: readonly NodeName[] = [ZONE_NODE, DIRECT_NODE]
-/** The tests may install packages, and start a dozen processes on a possibly busy machine. */
+/** The tests may install packages. They also start a dozen processes, possibly on a busy machine. */
 const TIMEOUT_MS = 15 * 60_000
 
 let site: Site
@@ -50,7 +50,8 @@ async function publishTo(sources: string, round: number): Promise<void> {
   await site.waitForAgent(version)
 }
 
-// A shallow clone lacks the release's sources. messages.test.ts and the recorded state still run there.
+// A shallow clone lacks the release's sources. Such a clone still runs messages.test.ts and the tests of recorded
+// state.
 describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
   'a campaign with programs of release %s',
   { timeout: TIMEOUT_MS },

@@ -1,4 +1,4 @@
-// Runs seeded outage sequences. Devices share broker and collector outages, and also disconnect individually.
+// Runs seeded outage sequences. Broker and collector outages affect all devices. Each device also goes offline.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { Rng } from '../ledger/rng.ts'
@@ -19,12 +19,12 @@ export interface History {
   /** Time until the device's last state change, measured from the last reconnect or input change. */
   readonly settleMs: number
   readonly changes: number
-  /** Number of state changes that came sooner than HOLD_SECONDS after the previous one. Excludes fail-safe changes. */
+  /** Number of state changes less than HOLD_SECONDS after the previous change. Excludes fail-safe changes. */
   readonly early: number
 }
 
 const TIMEOUT_MS = 60_000
-/** Long enough to lose readings. Without device acknowledgments, a shorter outage is undetectable. */
+/** Long enough to lose readings. Shorter outages cannot be detected, because devices do not acknowledge. */
 const MIN_OUTAGE_MS = 3 * READING_MS
 
 export async function runHistories({
@@ -105,10 +105,10 @@ async function injectPlantOutages(plant: Plant, rng: Rng, stormMs: number): Prom
   return performance.now()
 }
 
-/** Randomly changes the level, disconnects, and may stop publishing. Returns the time of the last level change. */
+/** Changes the device's level and disconnects the device at random. Returns the time of the last level change. */
 async function injectDeviceOutages(device: Device, rng: Rng, stormMs: number): Promise<number> {
   const flip = () => (device.level = Number(rng.pick({ 0: 2, 5: 1, 9: 2 })))
-  // Runs longer than the broker and collector outages, because their restarts take extra time.
+  // Run longer than the broker and collector outages, because restarting those processes takes extra time.
   for (let leftMs = rng.between(1, 2) * stormMs; leftMs > 0;) {
     const isOffline = rng.chance(0.3)
     const ms = isOffline ? MIN_OUTAGE_MS + rng.between(0, 0.25) * stormMs : rng.between(300, 3_000)
@@ -128,7 +128,7 @@ async function injectDeviceOutages(device: Device, rng: Rng, stormMs: number): P
   return decidedMs
 }
 
-/** Times out without throwing, so that the returned histories show what went wrong. */
+/** Does not throw on timeout, so that the histories can still show what went wrong. */
 async function waitUntil(isDone: () => boolean): Promise<void> {
   const endMs = performance.now() + TIMEOUT_MS
   while (!isDone() && performance.now() < endMs) await delay(100)

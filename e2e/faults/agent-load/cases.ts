@@ -50,7 +50,7 @@ function requestCase(name: string, allowed: readonly string[], build: () => Payl
   }
 }
 
-/** A case that stalls `count` connections and reports the outcome of one valid request sent meanwhile. */
+/** Builds a case that stalls `count` connections, then sends one valid request and reports its outcome. */
 function stallCase(name: string, count: number, parts: () => (string | Uint8Array)[]): Case {
   const run = async (port: number) => {
     const sockets = await stall(port, count, parts())

@@ -1,4 +1,4 @@
-// Sends each case to an agent once, then mixed traffic. A well-behaved client keeps sending requests throughout.
+// Sends each case to an agent once, then mixes the cases. A well-behaved client sends requests throughout.
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 
@@ -13,17 +13,17 @@ const CASE_PAUSE_MS = 3_000
 const DIGITS = new URL('../../../examples/digits/model.onnx', import.meta.url)
 
 export interface LoadOptions {
-  /** Duration of the mixed traffic. 0 also skips the cases that wait for a timeout. */
+  /** Duration of the mixed traffic. If 0, the cases that wait for a timeout are skipped too. */
   readonly seconds: number
   readonly print?: (line: string) => void
 }
 
 export interface LoadResult {
-  /** Counts by case and outcome. */
+  /** Number of requests by case and outcome. */
   readonly outcomes: Record<string, Record<string, number>>
   readonly wrongOutcomes: string[]
   readonly isRunning: boolean
-  /** Failures and errorRate counts that the agent reported to the hub. Either could trigger a rollback. */
+  /** The failures and errorRate counters that the agent reported to the hub. Either could trigger a rollback. */
   readonly evidence: string[]
   readonly peakMebibytes: number | undefined
 }
@@ -79,7 +79,7 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
       await Promise.all([run(FULL_QUEUE), agent.serve(withSlow(2))])
       await runMixedTraffic(run, seconds)
     }
-    // Loading a new version makes the agent report its counts immediately.
+    // The agent reports its counters immediately when it loads a new version.
     await agent.serve([{ ...digits, version: 3 }])
     stop.abort()
     await validRequests

@@ -1,6 +1,6 @@
 /*
- * Sends malformed, oversized and stalled requests to an agent in a 512 MiB cgroup, singly and then mixed for ten
- * minutes. Usage (as root): node e2e/faults/agent-load/main.ts [--out FILE]
+ * Sends malformed, oversized and stalled requests to an agent in a 512 MiB cgroup. Runs each case alone, then mixes
+ * them for ten minutes. Usage (as root): node e2e/faults/agent-load/main.ts [--out FILE]
  */
 import { report, row } from '#build/report/rows.ts'
 

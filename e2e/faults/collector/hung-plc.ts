@@ -1,5 +1,5 @@
-// Counts the short pulses that a collector detects on an OPC UA server, then freezes the server and measures spurious
-// rows and the fail-safe delay.
+// Counts the short pulses that a collector detects on an OPC UA server. Then freezes the server, counts spurious rows
+// and measures the fail-safe delay.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { applyDataSettings } from '#training/data/data.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
-/** Each case is a sensor with a constant value, and an actuator that this value switches on. */
+/** In each case, a sensor's constant value switches an actuator on. */
 const CASES = [
   { name: 'on-change', stepSeconds: undefined, afterSeconds: 5 },
   { name: 'short-steps', stepSeconds: 1, afterSeconds: 5 },
@@ -137,7 +137,7 @@ async function countPulses({ plc, folder }: Fixture): Promise<number> {
   ).length
 }
 
-/** Freezes and resumes the PLC. `lateMs` is how long after its deadline each fail-safe came; it can be negative. */
+/** Freezes and resumes the PLC. `lateMs` is each fail-safe's delay past its deadline (negative if early). */
 async function freeze(fixture: Fixture, phaseMs: number): Promise<{ rows: number; lateMs: number[] }> {
   const { plc, folder, received } = fixture
   await delay(10_000 - ((Date.now() - phaseMs) % 10_000))

@@ -1,4 +1,4 @@
-// Kills a collector at random while a device publishes a counter, and checks for lost, duplicate and reordered values.
+// Kills a collector at random while a device publishes a counter. Detects lost, repeated or reordered values.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import type { CollectorFixture } from '#edge-agent/testing/collector-fixture.ts'
@@ -15,7 +15,7 @@ export interface KillStats {
 }
 
 const PUBLISH_INTERVAL_MS = 5
-/** Spans two database commits. */
+/** Long enough for two database commits. */
 const MAX_LIFETIME_MS = 2_500
 
 export async function killCollectors(fixture: CollectorFixture, killCount: number): Promise<KillStats> {

@@ -1,6 +1,6 @@
 /*
- * Tests collectors with kills, ten times the rated load, invalid messages and a frozen OPC UA server.
- * Usage: node e2e/faults/collector/main.ts [--out FILE]
+ * Tests how collectors handle kills, ten times the rated load, invalid messages and a frozen OPC UA server. Usage: node
+ * e2e/faults/collector/main.ts [--out FILE]
  */
 import { report, row } from '#build/report/rows.ts'
 import { CollectorFixture } from '#edge-agent/testing/collector-fixture.ts'

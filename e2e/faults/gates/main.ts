@@ -1,6 +1,6 @@
 /*
- * Measures the false-failure rate of rollout gates: 1,000 fleets exactly at the threshold, evaluated 500 times each.
- * Usage: node e2e/faults/gates/main.ts [--out FILE]
+ * Measures how often rollout gates fail wrongly. Simulates 1,000 fleets whose error rate equals the threshold, and
+ * evaluates each fleet 500 times. Usage: node e2e/faults/gates/main.ts [--out FILE]
  */
 import { report, row } from '#build/report/rows.ts'
 import { countFalseFailures } from '#hub/rollout/testing/false-failures.ts'

@@ -1,5 +1,5 @@
-// Applies the chart to a standalone API server (no Kubernetes controllers), and runs the operator and hub as local
-// processes with their pods' service accounts.
+// Applies the chart to a standalone API server (no Kubernetes controllers). The operator and the hub run as local
+// processes and use the chart's service accounts.
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// Builds an agent's installer on a state directory, without an HTTP server. A directory of blobs replaces the hub.
+// Creates an agent's installer without an HTTP server. A directory of blobs stands in for the hub.
 import { copyFile, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -1,4 +1,5 @@
-// A short version of `node e2e/faults/installs/main.ts`, which kills at every operation.
+// Kills an agent at a few file system operations of an install. `node e2e/faults/installs/main.ts` covers every
+// operation.
 import { expect, it } from 'vitest'
 
 import { describeFailure, killInstalls } from './installs.ts'

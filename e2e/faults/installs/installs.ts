@@ -1,5 +1,5 @@
-// Kills an agent during an install, rollback or activation. After a restart it must serve the old or new version
-// intact.
+// Kills an agent during an install, rollback or activation. After a restart, the agent must serve an intact copy of
+// either the old or the new version.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'

@@ -18,7 +18,7 @@ it.each<{ name: string; victim: Partial<KillSettings> }>([
   { name: 'a hub', victim: {} },
   { name: 'an edge controller', victim: controller },
 ])(
-  '$name resumes its round after a kill, without retraining accepted updates',
+  '$name resumes its round after a kill, and nodes with an accepted update do not retrain',
   async ({ victim }) => {
     const points = await killAtPoints({ ...settings, ...victim })
     expect(
@@ -34,7 +34,7 @@ it.each<{ name: string; victim: Partial<KillSettings> }>([
 it(
   'detects a hub that acknowledges an update without persisting it',
   async () => {
-    // Only some kill points fall between an acknowledgment and the merge. The run stops at the first that does.
+    // Only some kills fall between an acknowledgment and the merge. The run stops at the first such kill.
     const wrong = { ...settings, participants: 6, points: 30, preloads: [mutantUrl('forgetful')] }
     const points = await killAtPoints(wrong)
     const findings = points.flatMap((point) => point.findings)

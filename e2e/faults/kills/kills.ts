@@ -1,5 +1,5 @@
-// Kills the hub or an edge controller at a random point of every round and restarts it. The round must resume: no
-// participant retrains an accepted update, and the merged updates match the acknowledged ones.
+// In every round, kills and restarts the hub or an edge controller at a random point. The round must resume. Nodes with
+// an accepted update must not retrain, and the merged updates must match the acknowledged updates.
 import { writeFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -114,7 +114,7 @@ class KillTest {
     await this.#restarter?.end()
   }
 
-  /** Starts fresh pods for a round, so that earlier kills do not affect their backoff. Resolves when all exit. */
+  /** Runs fresh pods until they all exit. Reused pods would carry over their backoff from earlier kills. */
   async #runPods(signal: AbortSignal): Promise<void> {
     const { settings, folder, topology } = this.#parts
     await Promise.all(
@@ -151,7 +151,7 @@ class KillTest {
     await deliver(context, { ...delivery, variant: 0, backoff: settings.backoff })
   }
 
-  /** Runs rounds without a kill to measure their duration and number of disk operations. */
+  /** Measures the duration and the disk operations of rounds that have no kill. */
   async runBaselineRounds(): Promise<void> {
     // Round 1 includes compilation. The operation count of round 2 is only written when round 3 starts.
     for (let round = 0; round < 3; round++) {
@@ -244,7 +244,8 @@ class KillTest {
   }
 
   /**
-   * Waits for the round to finish. If the hub lost acknowledged updates, the round would hang, so returns those early.
+   * Waits for the round to finish. If the hub has lost acknowledged updates, the round would hang, so this method
+   * returns the lost updates immediately.
    */
   async #waitForRoundEnd(): Promise<string[]> {
     const ledger = this.#ledger

@@ -1,4 +1,4 @@
-/* Restarts the process under test whenever it exits. Runs across rounds, as an exit may be noticed after its round. */
+/* Restarts the process under test whenever it exits. Spans all rounds, because an exit may be noticed late. */
 import type { Victim } from './victim.ts'
 
 export interface Crash<Snapshot> {
@@ -30,7 +30,7 @@ export class Restarter<Snapshot> {
   /** Kills the victim without restarting it. */
   async end(): Promise<void> {
     this.#isStopped = true
-    // Wait for any start in progress, because it would retry if the process were killed now.
+    // Wait for any start in progress. Killing the process now would make that start retry.
     await this.#restarted
     this.#process.sendKill()
     await this.#watching

@@ -1,4 +1,4 @@
-/* Describes the process to kill, its volume, and how to detect that its round has advanced. */
+/* Describes the process to kill: its volume, and a way to detect that its round has advanced. */
 import type { KillableProcess } from '#federation/coordinator/testing/killable-process.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 import type { Topology } from '../ledger/topology.ts'

@@ -1,5 +1,5 @@
-// One chaos run: a hub and edge controllers in separate processes, participants behind faulty links, and repeated
-// kills. After each round, the oracle checks the merged sum against the responses that participants received.
+// One chaos run. The hub and edge controllers run in separate processes and are killed repeatedly. Participants use
+// faulty links. After each round, the oracle checks the merged sum against the responses they received.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,7 +29,7 @@ const FAULTS_PER_PARTICIPANT = 3
 const FAULTS_PER_CONTROLLER = 6
 /** About ten times the duration of a run on a busy machine. */
 const RUN_TIMEOUT_MS = 10 * 60_000
-/** Shortens the pods' 30 s failover timeout to under a second. */
+/** Shortens the pods' 30 s failover timeout to less than one second. */
 const CLOCK_SPEED = 50
 /** How long background uploads may continue after their round is merged. */
 const GRACE_MS = 1_000
@@ -172,7 +172,7 @@ class ChaosRun {
     if (round < settings.rounds) await operator.waitForClose(round)
   }
 
-  /** Waits for the merge. Returns false early if the hub lost an update or acknowledged two updates from one node. */
+  /** Waits for the merge. Returns false early if the hub loses an update or acknowledges two from one node. */
   async #awaitMerge({ round, ledger }: RoundContext): Promise<boolean> {
     let findings: Finding[] = []
     let acknowledged = ledger.getAckedByHub()
@@ -255,7 +255,7 @@ class ChaosRun {
     return { own, aside, rng: rng.fork('acts') }
   }
 
-  /** After the merge, some participants upload for the first time and others upload again. None may change the sum. */
+  /** Sends first and repeated uploads after the merge. These late uploads must not change the sum. */
   async #sendLateUploads(open: OpenRound): Promise<void> {
     const { topology, timeout } = this.#context
     const again = open.behaviors.flatMap((behavior, participant) => {

@@ -10,9 +10,9 @@ export interface ChaosSettings {
   /** Number of edge controllers, one per zone. With 0, all participants connect directly to the hub. */
   readonly controllers: number
   readonly rounds: number
-  /** Random kills per round, for the hub and for the controllers separately. Targeted kills are additional. */
+  /** The hub and the controllers each get this many random kills per round. Targeted kills are additional. */
   readonly killsPerRound: number
-  /** Hub clock speed-up (default 1). A fast hub soon deems a controller unreachable and serves its nodes directly. */
+  /** Hub clock speed-up (default 1). With a fast clock, the hub soon takes over an unreachable controller's nodes. */
   readonly hubClockSpeed?: number
   /** Overrides the default behavior weights. */
   readonly behaviors?: Record<Behavior, number>
@@ -29,7 +29,7 @@ export interface ChaosCounts extends KillCounts {
   /** Updates whose upload was started. */
   updates: number
   acknowledged: number
-  /** Updates sent without receiving an acknowledgment. */
+  /** Updates that were sent but never acknowledged. */
   unanswered: number
   /** Unacknowledged updates that were merged anyway. */
   unansweredCounted: number

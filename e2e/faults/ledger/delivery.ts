@@ -1,6 +1,6 @@
 /*
- * Uploads updates with the real client, recording each in the ledger before the first byte and again with its outcome.
- * One participant's uploads may overlap, as when a pod restarts while its old connection is still open.
+ * Uploads updates with the real client. Records each upload in the ledger before it starts, and adds the outcome later.
+ * A participant's uploads may overlap, as they do when a pod restarts with a connection still open.
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -44,10 +44,10 @@ export interface Delivery {
   readonly backoff?: BackoffOptions
 }
 
-/** Weights for uploading in one chunk or in three. Three chunks exercise resumed uploads. */
+/** Relative odds of uploading in one chunk or in three. Three chunks exercise resumed uploads. */
 const CHUNK_WEIGHTS = { one: 2, three: 1 }
 export const CHAOS_BACKOFF = { initialMs: 20, maximumMs: 2_000 }
-/** Abandons a connection before the longest injected stall ends, but tolerates a machine that is merely busy. */
+/** Strict enough to abandon a connection during the longest injected stall, but lenient on a busy machine. */
 const PACE = { windowMs: 1_000, minimumBytes: 1 }
 
 /** Returns the upload's outcome, or undefined if it was aborted first. */

@@ -123,7 +123,7 @@ export class FakeOperator {
         return await work(clients)
       } catch (error) {
         this.#signal.throwIfAborted()
-        // Reconnect to skip the old channel's backoff, unless a concurrent call has already done so.
+        // Reconnect to skip the old channel's backoff. A concurrent call may already have reconnected.
         if (this.#clients === clients) this.close()
         if (!isRetryable(error)) throw error
         await this.#pause()

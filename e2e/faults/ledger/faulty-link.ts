@@ -1,6 +1,6 @@
 /*
- * A loopback TCP proxy that injects a random fault per connection. Traffic is encrypted, so faults trigger at byte
- * offsets, drawn from a range that covers handshakes, headers, bodies and responses.
+ * A loopback TCP proxy that injects a random fault per connection. Traffic is encrypted, so faults trigger at random
+ * byte offsets. An offset can fall in a handshake, header, body or response.
  */
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
@@ -13,7 +13,7 @@ export type LinkFault =
   | { readonly kind: 'reset'; readonly afterBytes: number }
   /** Drops the server's data after the client has sent `afterBytes`, and resets both sides `forMs` later. */
   | { readonly kind: 'mute'; readonly afterBytes: number; readonly forMs: number }
-  /** Delays the client's data beyond `afterBytes` by `forMs`, and delivers it even if the client has disconnected. */
+  /** After `afterBytes`, delays the client's data by `forMs`. The data arrives even if the client disconnects. */
   | { readonly kind: 'hold'; readonly afterBytes: number; readonly forMs: number }
   /** Delays every chunk, so that connections overtake one another. */
   | { readonly kind: 'slow'; readonly byMs: number }
@@ -95,7 +95,7 @@ export class FaultyLink {
     await closed
   }
 
-  /** Draws a fault only once the server accepts, so that no budget is spent while it is down. */
+  /** Draws a fault only after the server accepts the connection. A server outage therefore uses no budget. */
   #connect(client: Socket, upstreamSocket: Socket, draw: () => LinkFault): void {
     const resetClient = (): void => resetSocket(client)
     client.on('error', () => client.destroy())
@@ -173,7 +173,7 @@ function forward(client: Socket, upstreamSocket: Socket, { fault, reset }: Forwa
   upstreamSocket.on('end', () => downstream.end())
 }
 
-/** Forwards chunks in order, either with a fixed delay each or all at once when `holdFor` expires. */
+/** Forwards chunks in order. Either delays each chunk by a fixed time, or buffers all until `holdFor` expires. */
 class DelayedWriter {
   readonly #to: Socket
   readonly #delayMs: number

@@ -1,7 +1,8 @@
 /*
- * Records what each participant sent in one round and which responses it received. The hub's responses are binding.
- * A controller's acknowledgment can be lost with its disk, so it is binding only if the node sent a single update. If a
- * node sends several, two controllers may acknowledge different updates; the hub must then count exactly one.
+ * Records what each participant sent in one round and which responses it received. The hub's responses are binding. A
+ * controller's acknowledgment is binding only if the node sent a single update, because the controller may lose its
+ * disk. If a node sends several updates, two controllers may acknowledge different ones. The hub must then merge
+ * exactly one.
  */
 import { RoundState_Phase, type CampaignState } from '#federation/wire/generated/tributary.ts'
 import type { UploadOutcome } from '#federation/wire/transfer/upload.ts'
@@ -87,7 +88,7 @@ export class Ledger {
     }
   }
 
-  /** Returns the responses that violate the protocol. `counted` holds the participants whose update was merged. */
+  /** Returns the responses that violate the protocol. `counted` lists the participants whose update was merged. */
   findInvalidResponses(counted: ReadonlySet<number>): string[] {
     const doubts = this.#accounts.flatMap(({ sent, doubts: own }, participant) =>
       sent.size === 1 && !counted.has(participant) ? own : [],
@@ -133,7 +134,7 @@ export class Ledger {
   }
 }
 
-/** A controller may send these rejections if another server took the update or it does not know the round. */
+/** A controller may send these rejections if the round is unknown to it or another server took the update. */
 const CONTROLLER_REJECTIONS = new Set(['NotThisParticipant', 'UnknownRound'])
 
 function toEntry({ sent, acknowledged, refused, gaveUp }: Account): Entry {

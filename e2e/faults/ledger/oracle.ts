@@ -1,17 +1,17 @@
 /*
- * Checks a merged sum against the ledger: acknowledged updates must appear exactly once, unsent or permanently rejected
- * updates never, and unanswered updates at most once. The commit record must agree with the sum.
+ * Checks a merged sum against the ledger and the commit record. Acknowledged updates must appear exactly once, and
+ * unanswered updates at most once. Unsent or permanently rejected updates must not appear.
  */
 
 /** One participant's uploads and responses in one round. */
 export interface Entry {
   /** Digests whose upload was started. */
   readonly sent: ReadonlySet<string>
-  /** Digests acknowledged by the hub, or by a controller if the node sent only one update and did not give up. */
+  /** Acknowledged digests. A controller's ack is included only if the node sent one update and did not give up. */
   readonly acknowledged: ReadonlySet<string>
   /** Digests that were permanently rejected, because the round had closed or another update was accepted. */
   readonly refused: ReadonlySet<string>
-  /** Whether some update of this participant must be merged: one was acknowledged and the node did not give up. */
+  /** True if an update was acknowledged and the node did not give up. One of its updates must then be merged. */
   readonly owed: boolean
 }
 

@@ -1,6 +1,6 @@
 /*
- * Kills the hub at random, on its first update and at the commit. Kills edge controllers at random, on the first
- * acknowledgment and during a sum upload, and sometimes replaces one. Killed processes restart with their disk.
+ * Kills the hub at its first update and at the commit. Kills edge controllers at the first acknowledgment and during a
+ * sum upload. Also kills both at random and replaces controllers. Restarted processes keep their disk.
  */
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
@@ -16,7 +16,7 @@ export interface ProcessFaultSettings {
   readonly round: number
   readonly ledger: Ledger
   readonly rng: Rng
-  /** Number of random kills, for the hub and for the controllers separately. */
+  /** The hub and the controllers each get this many random kills. */
   readonly kills: number
   /** Sends the hub a plan with the current edge controllers. */
   readonly plan: () => Promise<void>
@@ -32,7 +32,7 @@ export interface KillCounts {
 }
 
 const REPLACE_PROBABILITY = 0.5
-/** Weights of the ways in which a replaced controller is lost. */
+/** What happens to a replaced controller, with relative odds. */
 const LOSSES = {
   /** The old controller is killed and its disk is deleted. */
   gone: 1,

@@ -1,4 +1,4 @@
-/* A seeded random number generator. Each actor forks its own, so that timing cannot change its sequence. */
+/* A seeded random number generator. Each actor forks its own generator, so timing cannot affect the draws. */
 import { createHash } from 'node:crypto'
 
 export class Rng {

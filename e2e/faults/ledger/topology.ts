@@ -1,6 +1,6 @@
 /*
- * The system under test: a hub and optional edge controllers, each in a killable process. A controller can be replaced
- * by one with a higher epoch and a new directory, while the old controller keeps running or restarts.
+ * The system under test: a hub and optional edge controllers, each in its own process. A replacement controller gets a
+ * higher epoch and a new directory. The old controller may keep running or restart.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -42,7 +42,7 @@ export interface ControllerInstance {
 
 /** Longer than any run, so that the deadline cannot hide a stuck round. */
 const ZONE_DEADLINE_SECONDS = 850
-/** Links to controllers listen on this address, so that each can use the same port as its controller. */
+/** Faulty links listen on this address, so that each link can use the same port as its controller. */
 const LINK_ADDRESS = '127.0.0.2'
 
 export class Topology {
@@ -112,7 +112,7 @@ export class Topology {
     return instance ? controllerName(instance) : 'a controller'
   }
 
-  /** Makes a controller with the next epoch the zone's active one, without starting it. */
+  /** Replaces the zone's active controller with one of the next epoch. Does not start the new controller. */
   async replace(index: number): Promise<{ before: ControllerInstance; next: ControllerInstance }> {
     const before = this.controllers[index] as ControllerInstance
     const next = await this.#createController(index, before.zone.epoch + 1)

@@ -22,7 +22,7 @@ describe('test update vectors', () => {
     },
   )
 
-  it('keep their sum recoverable from a float32 mean of 50 updates added to large parameters', () => {
+  it('allow the sum of 50 updates to be recovered after their float32 mean is added to large parameters', () => {
     const vectors = Array.from({ length: 50 }, (_, participant) =>
       buildVector({ ...submission, participant }, shape),
     )

@@ -40,7 +40,7 @@ export function toBytes(vector: Float32Array): Buffer {
   return Buffer.from(vector.buffer, vector.byteOffset, vector.byteLength)
 }
 
-/** Recovers the sum of updates from the parameters before and after their mean (of total `weight`) was added. */
+/** Recovers the sum of the updates. `after` is `before` plus their mean, and `weight` is their total weight. */
 export function recoverSum(before: Float32Array, after: Float32Array, weight: number): number[] {
   return Array.from(after, (value, at) => (value - (before[at] ?? Number.NaN)) * weight)
 }

@@ -1,4 +1,4 @@
-/* Tracks the background campaign that runs while models are tested: polls its status for round completion times. */
+/* Polls the campaign that runs in the background of the model tests, and records when each round completes. */
 import { row, type Row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { type Ref, getRound, waitForRound } from '#e2e/product/campaign-status.ts'

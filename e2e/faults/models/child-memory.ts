@@ -1,4 +1,4 @@
-/* Measures the anonymous resident memory of this process's children, which excludes file-backed pages. */
+/* Measures the anonymous resident memory of child processes. File-backed pages are excluded. */
 import { readdirSync, readFileSync } from 'node:fs'
 
 const parseParentPid = (status: string): number => Number(/^PPid:\s*(\d+)$/m.exec(status)?.[1])

@@ -24,7 +24,7 @@ function plusConstant(nodes: readonly Node[], initializers: ModelParts['initiali
   return modelBytes({ nodes: [...nodes, ...rest], initializers: { ...initializers, w: weight(3, 2) } })
 }
 
-/** Builds a model with `products` multiplications of large constant matrices, which run at compile time. */
+/** Builds a model that multiplies large constant matrices `products` times during compilation. */
 function slowToCompileModel(products: number): Uint8Array {
   const nodes = [node('ConstantOfShape', ['sides'], 'product0')]
   for (let i = 1; i <= products; i++) {

@@ -94,7 +94,7 @@ const NODES = ['a', 'b']
 
 class BackgroundCampaign {
   readonly #fixture: Scenario
-  /** Pods connect in the first round, because the hub disconnects pods of an unknown campaign. */
+  /** Pods wait for the first round to connect, because the hub disconnects pods of an unknown campaign. */
   readonly #pods = new Map<string, TestParticipant>()
   rounds = 0
 

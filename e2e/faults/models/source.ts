@@ -24,7 +24,7 @@ const SERVER_DIR = '/srv/model-server'
 /** Safely below the ConfigMap size limit. */
 const MAX_CONFIGMAP_BYTES = 1_000_000
 
-/** Installs the model server, and Tributary with the server's CA. */
+/** Installs the model server, then installs Tributary so that it trusts the server's CA. */
 export async function installWithServer(cluster: Cluster, progress: Progress): Promise<void> {
   await imagesUp(cluster, progress)
   await step(progress, 'https server for models', async () => startServer(cluster))

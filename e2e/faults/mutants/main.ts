@@ -1,8 +1,7 @@
 /*
- * Mutation test of the reconciler fault plans: they must kill every mutant in mutants.ts and pass on the real operator.
- * Usage: node e2e/faults/mutants/main.ts [--out FILE] [--only TEXT] [--plans N]
- * --only TEXT: run only mutants whose name contains TEXT
- * --plans N: run at most N plans per mutant (default 12)
+ * Mutation test of the reconciler fault plans. The plans must detect every mutant in mutants.ts and pass on the real
+ * operator. Usage: node e2e/faults/mutants/main.ts [--out FILE] [--only TEXT] [--plans N]. --only selects the mutants
+ * whose name contains TEXT. --plans limits the plans per mutant (default 12).
  */
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,7 +23,7 @@ const { values } = parseArgs({
   },
 })
 
-/** Long enough for a busy machine, short enough for mutants that hang. */
+/** Long enough for a busy machine, but short enough to detect a hanging mutant quickly. */
 const TIMEOUTS = { patienceMs: 20_000, requestTimeoutMs: 2_500 }
 const TRIAL_TIMEOUT_MS = 900_000
 

@@ -1,4 +1,4 @@
-// Operator mutants, each with one common reconciler bug, defined as text replacements in source files.
+// Operator mutants. Each injects one common reconciler bug by replacing text in source files.
 
 export interface Edit {
   /** Relative to the repository root. */

@@ -1,4 +1,4 @@
-/* `make faults T=e2e/faults/older-agents`: rolls out and pins versions on released agents with the current hub. */
+/* `make faults T=e2e/faults/older-agents`: tests rollouts and pins with the current hub and released agents. */
 import { row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
@@ -14,7 +14,7 @@ import { installReleased } from '../upgrade/released.ts'
 const MINUTE = 60_000
 const REF = { namespace: 'older-agents', name: EXAMPLE }
 const PIXELS = 784
-/** Rolls out to one node, then to half of the nodes. The rest get the version only once it is pinned. */
+/** Rolls out to one node, then to half of the nodes. The other nodes get the version only when it is pinned. */
 const STEPS = [
   { nodes: 1, minReadySeconds: 5 },
   { nodes: '50%', minReadySeconds: 5 },

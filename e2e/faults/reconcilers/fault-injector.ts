@@ -16,7 +16,7 @@ const LIST_BEHIND = 3
 
 export interface FaultInjector {
   readonly hit: boolean
-  /** True while an event is being delayed, so the operator has not reacted to it yet. */
+  /** True while an event is being delayed. The operator has not seen that event yet. */
   readonly isHolding: boolean
   call: (method: string, detail: string) => HubFate
 }

@@ -1,4 +1,4 @@
-// One operator instance's hub client, with fault injection. After that instance crashes, all of its calls fail.
+// The hub client of one operator instance. Injects faults, and fails every call after that instance crashes.
 import type {
   CampaignIdentity,
   CampaignPlan,

@@ -1,5 +1,5 @@
-// Runs one scenario with an operator behind a fault proxy, a scripted hub and a fake kubelet. Records the state at each
-// checkpoint, and compares it with the fault-free (golden) run if there is one.
+// Runs one scenario with a scripted hub, a fake kubelet and an operator behind a fault proxy. Records the state at each
+// checkpoint. If a fault-free (golden) run exists, the states must match that run.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nodes } from '#operator/kube/resources.ts'
 import { startFaultProxy } from '#operator/kube/testing/fault-proxy.ts'

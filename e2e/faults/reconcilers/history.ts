@@ -36,7 +36,7 @@ export class History {
     views.push({ ...last, resourceVersion, items })
   }
 
-  /** Returns the list as of `changes` changes ago, or the oldest known. Undefined before the first list. */
+  /** Returns the list as it was `changes` changes ago, or else the oldest list. Undefined if none was recorded. */
   olderList(resource: string, changes: number): Buffer | undefined {
     const views = this.#getViews(resource)
     const view = views[Math.max(0, views.length - 1 - changes)]

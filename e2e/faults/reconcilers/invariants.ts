@@ -1,4 +1,4 @@
-// Checks invariants that must hold throughout a run, based on the operator's committed writes in response order.
+// Checks invariants throughout a run. Observes the operator's committed writes in the order of their responses.
 import { FINALIZER, LABELS } from '#crds/common/names.ts'
 import type { ProxiedRequest } from '#operator/kube/testing/fault-rules.ts'
 import type { KubeObject } from '#operator/kube/types.ts'

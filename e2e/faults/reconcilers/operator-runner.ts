@@ -27,7 +27,7 @@ interface Instance {
   waitForExit: () => Promise<void>
 }
 
-/** Simulates a container's restart delay, which lets the crashed instance's in-flight requests arrive. */
+/** Simulates a container's restart delay. Meanwhile, the crashed instance's in-flight requests arrive. */
 const RESTART_AFTER_MS = 30
 
 export class OperatorRunner {

@@ -38,7 +38,7 @@ describe('fault plans', () => {
     expect(descriptions).toContain('crash campaign: crashBefore at applyModel #1')
   })
 
-  it('skip list requests and most repeats of a hub call', () => {
+  it('do not target list requests or most repeated hub calls', () => {
     expect(descriptions.filter((line) => line.includes('GET pods #'))).toEqual([])
     expect(descriptions.filter((line) => line.includes('getModel'))).toEqual([
       'hub campaign: refuse at getModel #1',
@@ -65,7 +65,7 @@ describe('fault plans', () => {
 })
 
 describe('request tracking', () => {
-  it('keys a request by resource, object and occurrence, and identifies pods by node', () => {
+  it('keys a request by resource, object (for a pod, its node) and occurrence', () => {
     const tracker = new Tracker(lane)
     const pods = '/api/v1/namespaces/plan-a1/pods'
     const pod = { metadata: { name: 'digits-0123456789ab' }, spec: { on: 'edge-2-lane-a0' } }

@@ -1,4 +1,4 @@
-// Generates fault plans. Each injects one fault into one operation from a scenario's golden trace.
+// Generates fault plans. Each plan injects one fault into one operation of a scenario's golden trace.
 
 export const WRITE_FAULTS = ['dropResponse', '409', '429', '500', 'reset', 'hang'] as const
 export const EVENT_FAULTS = ['drop', 'twice', 'delay'] as const
@@ -30,7 +30,7 @@ export const EMPTY_TRACE: Trace = { writes: [], reads: [], events: [], calls: []
 
 /** Calls that change the hub's state. A crash around any other call is equivalent to a crash between two writes. */
 const MUTATING_CALLS = /^(apply|delete|orphan|publish)/
-/** Every reconcile calls the hub, so target only these occurrences of each call. They cover every scenario stage. */
+/** Every reconcile calls the hub, so plans target only these occurrences of a call. They span all stages. */
 const TARGETED_OCCURRENCES = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32]
 
 export function generatePlans(scenario: string, { writes, reads, events, calls }: Trace): Plan[] {

@@ -28,7 +28,7 @@ export interface Timeouts {
   requestTimeoutMs: number
 }
 
-/** Runs each scenario twice without faults. The end states must match; operations seen in both become fault targets. */
+/** Runs each scenario twice without faults; end states must match. Plans target only operations common to both. */
 export async function recordGoldenRuns(
   laboratory: TestEnv,
   scenarios: readonly string[],

@@ -35,7 +35,7 @@ export function snapshotState(
   return JSON.parse(applyMask(JSON.stringify(state).replace(DELETED_CAMPAIGNS, ''), mask)) as State
 }
 
-/** Not compared, because a fault may drop a campaign from this cleanup list. Its directory then stays for weeks. */
+/** Not compared: a fault may drop a campaign from this list, which delays its directory's cleanup by weeks. */
 const DELETED_CAMPAIGNS = /,\{"name":"TRIBUTARY_DELETED_CAMPAIGNS","value":"[^"]*"\}/g
 
 function countUids(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<string, number> {
@@ -46,7 +46,7 @@ function countUids(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<strin
   )
 }
 
-/** Strips server-managed fields, and `status.participants`, which depends on the pods connected at the end. */
+/** Strips server-managed fields. Also strips `status.participants`, which varies with the connected pods. */
 function stripVolatileFields(object: KubeObject): KubeObject {
   const metadata: Record<string, unknown> = { ...object.metadata }
   for (const field of ['resourceVersion', 'managedFields', 'generation'])

@@ -1,5 +1,5 @@
-// Keys each request, watch event and hub call by action, object and occurrence, so that plans can target it across
-// runs.
+// Gives each request, watch event and hub call a key made of its action, object and occurrence. Plans use the key to
+// target the same operation in every run.
 import { LABELS } from '#crds/common/names.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { LANE_LABEL } from './test-env.ts'

@@ -1,4 +1,4 @@
-// Watches the namespace's real state, bypassing the fault proxy, and acts as scheduler and kubelet for its pods.
+// Watches the namespace without going through the fault proxy. Also acts as the pods' scheduler and kubelet.
 import { LABELS } from '#crds/common/names.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'

@@ -1,5 +1,5 @@
-// The hub loses its volume with three models deployed: one without a rollout, one pinned, and one mid-rollout after a
-// rejected version. Version lists are in node order: the canary, edge-2, and the node with the hold label.
+// The hub loses its volume. Three models are deployed: one has no rollout, one is pinned, and one is mid-rollout after
+// a rejected version. Expected versions are ordered by node: canary, edge-2, node with the hold label.
 import assert from 'node:assert/strict'
 import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -59,7 +59,7 @@ async function setUpStaged(cluster: Cluster): Promise<void> {
   const impossible = { metric: 'latencyP95Seconds', atMost: 0.000001 }
   await patchSpec(cluster, STAGED, { rollout: { steps, gates: [impossible] } })
   await train(cluster, STAGED, 'rejected')
-  // The gate needs requests. They go to a separate log, because this rollback is intended.
+  // The gate needs requests. Log them separately, because this rollback is intended.
   await withRequestLoad(cluster, [STAGED], () => waitForReason(cluster, STAGED, 'RolledOut', 'RolledBack'))
   await patchSpec(cluster, STAGED, { rollout: { gates: null } })
   await train(cluster, STAGED, 'candidate')
@@ -82,7 +82,7 @@ async function loseAndRecover(cluster: Cluster): Promise<void> {
   const { status } = await waitForReason(cluster, PINNED, 'RolledOut', 'Pinned')
   assert.partialDeepStrictEqual(status, { history: { highestVersion: 4, lostVersions: [4] } })
 
-  // No node stored version 4 of the pinned model, but its number must not be reused.
+  // No node stored version 4 of the pinned model, but that version number must not be reused.
   assert.equal((await train(cluster, PINNED, 'after')).status?.modelVersion, 'v5')
   assert.deepEqual(await servedVersions(cluster, PINNED), [3, 3, 2])
   assert.deepEqual(await servedVersions(cluster, STAGED), [4, 2, 2])

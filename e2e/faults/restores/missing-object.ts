@@ -1,5 +1,5 @@
-// An EdgeModel is lost while the hub is stuck recovering another model. The orphaned model must stay on the nodes until
-// that recovery ends, be removed after the grace period, and return when its EdgeModel is restored.
+// An EdgeModel is lost while the hub is stuck recovering another model. Nodes must keep the orphaned model during that
+// recovery and remove it after the grace period. Restoring the EdgeModel must bring it back.
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#e2e/cluster/cluster.ts'

@@ -1,5 +1,5 @@
-// The cluster is replaced, and only the backup and the agents' stores survive. One model has a version that is newer
-// than the backup. Another is missing from the backup, so an administrator must adopt its versions from the nodes.
+// The cluster is replaced. Only the backup and the agents' stores survive. One model has a version that is newer than
+// the backup. A second model is not in the backup, so an administrator adopts its versions from the nodes.
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -38,7 +38,7 @@ export const newCluster: Scenario = {
         train(old, SAVED, 'not-in-backup'),
       ])
       await waitForServed(old, SAVED, 3)
-      // Share the log between both clusters, so that a node's responses are compared with those from the old cluster.
+      // Use one log for both clusters, so that each node's responses are compared before and after the replacement.
       const stores = await withRequestLoad(old, [SAVED, UNSAVED], () => readAgentStores(old), log)
       const cluster = await replaceCluster(stores.result, backup, progress)
       await withRequestLoad(

@@ -1,4 +1,4 @@
-// Restores the hub from a backup that lacks the three newest versions. Nodes store only two, so one is lost.
+// Restores a hub backup that lacks the three newest versions. Nodes store two of them, so the third is lost.
 import assert from 'node:assert/strict'
 import { runSection, withBackup } from '#e2e/product/backup-page.ts'
 import { waitForRollout } from '#e2e/product/campaign-status.ts'

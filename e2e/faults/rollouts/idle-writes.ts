@@ -10,7 +10,7 @@ const POLL_MS = 5_000
 const QUIET_MS = 30_000
 const TIMEOUT_MS = 300_000
 
-/** Returns a live list of this process's object writes from now on, including no-op writes. */
+/** Returns a list that collects this process's future object writes, including no-op writes. */
 export function countWrites(): readonly string[] {
   const writes: string[] = []
   for (const name of ['create', 'update', 'delete'] as const) {

@@ -18,7 +18,7 @@ import { edgeModels } from '#operator/runtime/custom-resources.ts'
 const ENTRY = resolveEntry(new URL('../../../cli/main.ts', import.meta.url))
 const TIMEOUT_MS = 600_000
 
-/** This model rolls out to all nodes at once, and follows pins. */
+/** This model rolls out to all nodes at once. Pinning a version switches every node to that version. */
 export const MODEL = 'forecast'
 /** This model's second version reaches one node and then waits for a pin. */
 export const WAITING = 'waiting'

@@ -1,4 +1,4 @@
-/* `make faults T=e2e/faults/tiers`: runs one campaign flat and in four zones, and compares models and hub traffic. */
+/* `make faults T=e2e/faults/tiers`: compares models and hub traffic between a flat and a four-zone campaign. */
 import { row, type Row } from '#build/report/rows.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
 import { step } from '#e2e/product/up.ts'

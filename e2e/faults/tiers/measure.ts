@@ -11,7 +11,7 @@ export interface Measurement {
   /** The smallest number of updates merged in any round. */
   updates: number
   artifacts: Artifacts
-  /** Hub traffic from the start of the campaign until all agents serve its version. */
+  /** Hub traffic from the start of the campaign until all agents serve the published version. */
   traffic: Traffic
 }
 

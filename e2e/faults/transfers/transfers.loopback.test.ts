@@ -1,11 +1,14 @@
-// A short version of `make faults T=e2e/faults/transfers`, which uses 100 MiB.
+// Transfers 20 MiB over a faulty link. `make faults T=e2e/faults/transfers` transfers 100 MiB.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 import { Transfers } from './transfers.ts'
 
 const MIB = 1024 * 1024
 const SIZE = 20 * MIB
-/** Data that a busy server has not read before a cut must be resent. A slow link keeps that amount small. */
+/**
+ * When the link is cut, any data that the server has not read must be resent. A slow link keeps that amount small, even
+ * if the server is busy.
+ */
 const BYTES_PER_SECOND = 2_000_000
 
 let transfers: Transfers

@@ -38,7 +38,7 @@ export type TransferFault = Pick<LinkOptions, 'cutEvery'> & {
   readonly silentAfter?: number
 }
 
-/** A hub with an open round, whose parameters and expected update have the same size. */
+/** A hub with an open round. The round's parameters and the expected update have the same size. */
 export class Transfers {
   readonly #hub: KillableHub
   readonly #dir: string
@@ -46,7 +46,7 @@ export class Transfers {
   readonly #parameters: BlobReference
   readonly #bytesPerSecond: number
 
-  /** @param size bytes of the update and of the parameters, a multiple of 4 */
+  /** @param size size in bytes of both the update and the parameters; must be a multiple of 4 */
   static async open(size: number, bytesPerSecond = LINK_BYTES_PER_SECOND): Promise<Transfers> {
     const parameters = randomValues(size, 1)
     const hub = await KillableHub.create(tinyModel(parameters))
@@ -124,7 +124,7 @@ export class Transfers {
   }
 }
 
-/** Polls a link to measure the longest pause, and silences it after `silentAfter` bytes. */
+/** Polls a link to measure the longest pause. Makes the link drop all traffic after `silentAfter` bytes. */
 class LinkMonitor {
   longestPauseMs = 0
   readonly #timer: NodeJS.Timeout

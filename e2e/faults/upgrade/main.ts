@@ -1,6 +1,6 @@
 /*
- * `make faults T=e2e/faults/upgrade`: upgrades from the released chart and images to the current ones while a campaign
- * with zones runs. Operator and hub go first, then agents, edge controllers and training pods.
+ * `make faults T=e2e/faults/upgrade`: upgrades a released installation to the current code during a campaign with
+ * zones. The operator and hub are upgraded first, then agents, edge controllers and training pods.
  */
 import { row } from '#build/report/rows.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'

@@ -37,7 +37,7 @@ export async function runRounds(campaign: LocalCampaign, rounds: number): Promis
   return await campaign.parameters(digest)
 }
 
-/** Allows an error of 1e-6 relative to the largest value, because rounding differences carry over between rounds. */
+/** Rounding errors accumulate over rounds, so values may differ by 1e-6 times the largest value. */
 export function expectClose(actual: Float32Array, expected: Float32Array): void {
   expect(actual).toHaveLength(expected.length)
   expect(relativeDistance(expected, actual)).toBeLessThanOrEqual(1e-6)

@@ -133,7 +133,7 @@ export class LocalCampaign {
 
   /** Admits the model and applies the campaign, without starting a round. */
   static async begin(settings: CampaignSettings, changes: Partial<HubOptions> = {}): Promise<LocalCampaign> {
-    // Share one compiler across hub restarts. A hub closes its compiler on exit, so pass it a no-op close().
+    // Reuse one compiler across hub restarts. A hub closes its compiler on exit, so replace close() with a no-op.
     const compiler = startModelCompiler({ entry: resolveEntry(TOOL) })
     const shared = { ...compiler, close: () => Promise.resolve() }
     const hub = await startTestHub({ compiler: shared, port: await findStablePort(), ...changes })

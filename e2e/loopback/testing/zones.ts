@@ -193,7 +193,7 @@ export class Zones {
     return metric?.values[0]?.value ?? Number.NaN
   }
 
-  /** Starts pods with only the hub's address, as the operator does. */
+  /** Starts pods that know only the hub's address, as the operator does. */
   async startPods(...nodes: readonly string[]): Promise<void> {
     const { campaign } = this
     for (const node of nodes) {
@@ -214,7 +214,8 @@ export class Zones {
   }
 
   /**
-   * Retries after a missed quorum, as the operator does, so that nodes that missed the zone's deadline can take part.
+   * Retries a round that missed its quorum, as the operator does. Nodes that missed the zone's deadline can then take
+   * part.
    */
   async #retryRound({ round: number, attempt, minimumUpdates }: RoundState): Promise<void> {
     const planned = this.campaign.buildPlan(number)

@@ -106,7 +106,7 @@ it('sends the fail-safe while the agent is down, even after a collector restart'
   await expectCommand(9, 'open')
 })
 
-it('sends the fail-safe to a device that was seen only before its sensor was renamed', async () => {
+it('sends the fail-safe to a device that has not been seen since its sensor was renamed', async () => {
   await startAgent()
   const collector = await start()
   await expect
@@ -120,7 +120,7 @@ it('sends the fail-safe to a device that was seen only before its sensor was ren
   await expect.poll(() => commands.at(-1)).toBe('press/a/valve safe')
 })
 
-it('connects to an agent with TLS and tokens, even after both are rotated', async () => {
+it('stays able to reach an agent after its TLS certificate and tokens are rotated', async () => {
   const [agentDir, collectorDir] = [join(folder, 'protection'), join(folder, 'secrets', 'access')]
   const write = async (into: string, files: Record<string, string>) => {
     await mkdir(into, { recursive: true })
@@ -137,7 +137,7 @@ it('connects to an agent with TLS and tokens, even after both are rotated', asyn
   await start({ secret: 'access', tls: true })
   await expectCommand(9, 'open')
   const updateAgain = await rotate('second')
-  // The agent has the new token and the collector the old one.
+  // The agent has the new token, but the collector still has the old token.
   await expectCommand(9, 'safe')
   await updateAgain()
   await expectCommand(1, 'close')

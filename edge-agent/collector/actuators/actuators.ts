@@ -1,4 +1,4 @@
-// Runs a DeviceProfile's actuators: each passes its sensor's rows to the node's agent and sends the resulting commands.
+// Runs a DeviceProfile's actuators. Each sends sensor rows to the node's agent and commands to the devices.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -109,7 +109,7 @@ function restoreRecentRows(
 ): void {
   const beforeMs = (failSafe?.afterSeconds ?? 0) * 1000
   const limits = { rows: input?.rows ?? 1, among: RECENT_ROWS, beforeMs }
-  // A step's timestamp is its start, so its age is counted from one step later.
+  // A row's timestamp marks the start of its step, but its age is measured from the end of the step.
   const stepMs = (sensor.stepSeconds ?? 0) * 1000
   // An OPC UA sensor without steps stores only changes, so an old row may have been valid until the restart.
   const isOnChange = sensor.opcua !== undefined && sensor.stepSeconds === undefined

@@ -126,7 +126,7 @@ it.each([
   expect(received).toEqual([])
 })
 
-it('tries the next token after a rejection and reuses the accepted token', async () => {
+it('tries the next token after a rejection, then keeps using the token that worked', async () => {
   const { address, folder, received } = await start(undefined, {
     inference: 'revoked\r\n\nnot a token\ngood\nother\n',
   })

@@ -67,7 +67,7 @@ export class AgentConnection {
     throw this.#handleUnauthorized(token, files)
   }
 
-  /** During a rotation the agent may know only some of the tokens, so the next request tries the next one. */
+  /** During a rotation, the agent may know only some of the tokens. The next request tries the next token. */
   #handleUnauthorized(token: string | undefined, { tokens }: Files): AgentAccessError {
     if (token === undefined)
       return new AgentAccessError(
@@ -111,8 +111,8 @@ async function readFiles(folder: string): Promise<Files> {
 }
 
 /**
- * All nodes share one certificate, so the host name is not checked. Accepts the Secret's certificates, or one from a
- * trusted CA that shares a name with the current certificate. Without `ca.crt`, trusts public CAs.
+ * Accepts the Secret's certificates. Also accepts a certificate that has a trusted CA and shares a name with the
+ * current one. Without `ca.crt`, public CAs are trusted. Ignores the host name: all nodes share a certificate.
  */
 function createVerifyingPool({ chain, authorities }: Files): Sockets {
   const given = [...(chain + authorities).matchAll(CERTIFICATE)].map(([pem]) => pem)

@@ -1,12 +1,12 @@
-// Prevents a device's backlog from replaying old states by passing on only the newest sample once the device has caught
-// up. A clock that is steadily behind is not a backlog. Times are monotonic milliseconds.
+// Keeps a device's backlog from replaying old states: waits until the device has caught up, then releases only the
+// newest sample. A clock with a constant lag is not a backlog. Times are monotonic milliseconds.
 
 interface Dated {
   /** When the sample's newest row was complete. */
   readonly overMs: number
 }
 
-/** A row that arrives this much older than the device's usual delay may be the start of a backlog. */
+/** If a row's delay exceeds the device's usual delay by this much, a backlog may be starting. */
 const TOLERANCE_MS = 2_000
 /** Check interval. The backlog has ended when the rows' age shrinks by less than half an interval. */
 const CHECK_MS = 1_000

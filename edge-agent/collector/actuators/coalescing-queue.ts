@@ -1,4 +1,4 @@
-// A work queue with limited concurrency. Per device, one item runs at a time and only the newest one waits.
+// A work queue with limited concurrency. Each device has at most one running item and one (the newest) waiting.
 export class CoalescingQueue<Item> {
   readonly #work: (device: string, item: Item) => Promise<void>
   readonly #maxConcurrent: number

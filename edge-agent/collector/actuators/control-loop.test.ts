@@ -130,7 +130,7 @@ it('sends the fail-safe to devices without predictions, and reports the cause', 
   expect(loop.report()).toMatchObject({ failSafe: 2, problemReason: '' })
 })
 
-it("times the fail-safe from each device's last stored row after a restart", async () => {
+it("after a restart, starts the fail-safe timeout at each device's last stored row", async () => {
   const loop = createLoop()
   loop.restoreRow(makeRow(55), 50_000)
   loop.restoreRow(makeRow(55, 'b'), 500_000)
@@ -169,7 +169,7 @@ it('waits holdSeconds after a restart, because the device may just have been swi
   expect(sent).toEqual(['a off'])
 })
 
-it('reports a problem when the windows of further devices no longer fit in memory', async () => {
+it('reports a problem when there is no memory for the windows of additional devices', async () => {
   const loop = createLoop({ ...SWITCH, input: { columns: ['speed'], rows: 10_000 } })
   for (let device = 0; device < 72; device++) await take(loop, 55, `d${device}`)
   expect(loop.report().problemReason).toBe('')
@@ -280,7 +280,7 @@ describe('the current state', () => {
     { repeatSeconds: 25, want: ['1 on', '26 on', '45 off', '70 off'] },
     { repeatSeconds: 0, want: ['1 on', '45 off'] },
   ])(
-    'is repeated, even to a silent device, with repeatSeconds $repeatSeconds',
+    'is repeated even to a silent device (repeatSeconds: $repeatSeconds)',
     async ({ repeatSeconds, want }) => {
       const loop = createLoop({ ...SWITCH, failSafe, repeatSeconds })
       await run(loop, 40, 55)
@@ -289,14 +289,14 @@ describe('the current state', () => {
     },
   )
 
-  it('is sent and repeated as a clamped number for a set point', async () => {
+  it('is sent and repeated as a clamped number if the actuator uses a set point', async () => {
     const loop = createLoop({ setPoint: { maximum: 50 }, failSafe, repeatSeconds: 4 })
     await run(loop, 5, 21.5)
     await run(loop, 6, 99)
     expect(timeline).toEqual(['1 21.5', '5 21.5', '6 50'])
   })
 
-  it('is unknown after a restart, so nothing is sent between the thresholds', async () => {
+  it('is unknown after a restart, so predictions between the thresholds send no command', async () => {
     const loop = createLoop({ ...SWITCH, repeatSeconds: 5 }, { isRestart: true })
     loop.restoreRow(makeRow(55), 0)
     await run(loop, 70, 45)
@@ -394,7 +394,7 @@ describe('stale rows', () => {
     await tickAt(loop, seconds)
   }
 
-  it('ignores queued rows and does not let them postpone the fail-safe', async () => {
+  it('ignores queued rows, so they do not postpone the fail-safe', async () => {
     const loop = createLoop()
     await take(loop, 55)
     seconds = 59
@@ -414,7 +414,7 @@ describe('stale rows', () => {
     expect([sent, loop.report().ignored]).toEqual([['a off'], { backlog: 51 }])
   })
 
-  it('stops deferring rows once the device clock proves to be steadily behind', async () => {
+  it("stops deferring rows once the device's clock turns out to have a constant lag", async () => {
     const loop = createLoop()
     for (seconds = 1; seconds < 8; seconds++) await late(loop, seconds < 5 ? 55 : 35, 20)
     expect(timeline).toEqual(['2 on', '5 off'])
@@ -428,7 +428,7 @@ describe('stale rows', () => {
   })
 })
 
-it("times the fail-safe from an OPC UA server's last value, not from when its step closed", async () => {
+it("starts the fail-safe timeout at an OPC UA server's last value, not when the step closes", async () => {
   const opcua = { address: 'opc.tcp://127.0.0.1', security: 'None' } as const
   const loop = createLoop(
     { failSafe: { afterSeconds: 10, payload: 'safe' } },
@@ -442,7 +442,7 @@ it("times the fail-safe from an OPC UA server's last value, not from when its st
   expect(timeline.at(-1)).toBe('12 safe')
 })
 
-it('clears the fail-safe only for readings that arrived after it triggered', async () => {
+it('clears a triggered fail-safe only when newer readings arrive', async () => {
   const failSafe = { afterSeconds: 12, payload: 'safe' }
   const loop = createLoop({ ...SWITCH, failSafe }, { sensor: { ...sensor, stepSeconds: 10 } })
   const close = async (timeMs: number, heardMs: number) => {
@@ -467,7 +467,7 @@ describe('a constant value confirmed by its source', () => {
     }
   }
 
-  it('triggers the fail-safe only while the agent is down or confirmations stop', async () => {
+  it('triggers the fail-safe only if the agent is down or the confirmations stop', async () => {
     const loop = createLoop()
     await take(loop, 55)
     await confirm(loop, 100)

@@ -1,5 +1,5 @@
-// Runs inference on each new row and sends the result to its device. A device gets the fail-safe when predictions stop
-// for any reason (no rows, model or agent). Stale and undated rows are counted and ignored.
+// Runs inference on each new row and sends the result to the row's device. If predictions stop for any reason (no rows,
+// no model or no agent), the device gets the fail-safe. Stale and undated rows are only counted.
 import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { LruMap } from '#lib/lru-map.ts'
@@ -47,11 +47,11 @@ const MAX_TIMEOUT_MS = 10_000
 const TIMEOUT_SHARE = 0.25
 /** Time allowed for the first prediction after a restart, so that healthy devices do not get the fail-safe. */
 const GRACE_MS = 5_000
-/** A silent device's step closes within one step plus this delay after its last reading. */
+/** If a device goes silent, its step closes at most stepSeconds plus this delay after the last reading. */
 const CLOSING_MS = 6_000
 /** Devices may take this long to reconnect after a broker outage. */
 const SETTLE_MS = 120_000
-/** Minimum time that a failure is reported, because the next success may be for a different device. */
+/** A failure is reported for at least this long, because the next success may be for a different device. */
 const MIN_PROBLEM_MS = 60_000
 /** Stale rows (from a device's buffer, or old steps closed after a restart) must not drive actuators. */
 const OUTDATED: Problem = {
@@ -140,7 +140,7 @@ export class ActuatorLoop {
       this.#queue.add(name, { rows, overMs: clock(), heardMs: clock(), isConfirmation: true })
   }
 
-  /** Sends messages that became due through a timeout or a reconnect. Call several times a second. */
+  /** Sends the messages that are due after a timeout or a reconnect. Call several times a second. */
   tick(): void {
     const { actuator, target, clock } = this.#options
     const nowMs = clock()
@@ -192,7 +192,7 @@ export class ActuatorLoop {
       delivery: new DeliveryTracker(actuator, (sensor.stepSeconds ?? 1) * 1000, this.#restartedMs),
       backlog: new Backlog(),
     })
-    // Sensors apply the same device limit per hour, so an evicted device got its fail-safe long ago.
+    // Sensors limit the devices per hour to the same number, so an evicted device got its fail-safe long ago.
     return this.#devices.getOrCreate(name, begin)
   }
 
@@ -247,7 +247,7 @@ export class ActuatorLoop {
     const { actuator, sensor, clock } = this.#options
     const device = this.#devices.peek(name)
     if (!device) return
-    // A dead source's unfinished step closes late and must not clear the fail-safe.
+    // If the source dies, its unfinished step closes late. That step must not clear the fail-safe.
     if (heardMs < device.failSafeMs) {
       this.#ignore('outdated')
       return
@@ -258,7 +258,7 @@ export class ActuatorLoop {
     const dueMs = sensor.opcua ? overMs : heardMs + (sensor.stepSeconds ?? 0) * 1000 + CLOSING_MS
     const answeredMs = Math.max(Math.min(dueMs, clock()), device.state.answeredMs)
     const state = applyPrediction(actuator, device.state, devicePrediction, answeredMs)
-    // Discard an unwritable prediction, or the device would keep an old value and never get the fail-safe.
+    // Discard a prediction the target cannot write. Otherwise the device would keep an old value with no fail-safe.
     const mismatch = state.message && this.#options.target.checkPayload?.(state.message.payload)
     if (mismatch) {
       this.#failure = { ...mismatch, atMs: clock(), isOver: false }

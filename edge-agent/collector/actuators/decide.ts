@@ -25,7 +25,7 @@ export interface DeviceState {
   readonly answeredMs: number
   /** The fail-safe has triggered, and no prediction has arrived since. */
   readonly isSilent: boolean
-  /** The desired message. Absent as long as all predictions have been between the two thresholds. */
+  /** The message that the device should have. Absent while every prediction has been between the thresholds. */
   readonly message?: Command | undefined
 }
 

@@ -1,7 +1,7 @@
-// Decides when to send a command to one device. A state is resent whenever the device may have missed it, and a change
-// waits until holdSeconds after the device received the previous state. Times are monotonic milliseconds.
-// A broker's acknowledgment does not prove delivery, so each resend restarts holdSeconds until a send falls between two
-// on-time rows. Resends pause while a change is waiting, so the change cannot starve.
+// Decides when to send a command to one device. A state is resent whenever the device may have missed it. A new state
+// waits until the device has had the previous state for holdSeconds. Times are monotonic milliseconds. A broker's
+// acknowledgment does not prove delivery, so each resend restarts holdSeconds. This ends once a send falls between two
+// on-time rows. Resends pause while a new state is waiting, so they cannot delay it forever.
 import type { Command } from './decide.ts'
 import { Presence } from './presence.ts'
 import type { Actuator } from './settings.ts'
@@ -23,13 +23,13 @@ type Outcome = 'acknowledged' | 'unsettled' | 'failed'
 const RETRY_MS = 5_000
 /** Repeats are sent this much early, because due times are checked only a few times a second. */
 const EARLY_MS = 400
-/** Delays the resend to a returning device, because the prediction on its first row may replace the state. */
+/** Delays the resend to a device that is back online, because its next prediction may replace the state. */
 const PREDICTION_WAIT_MS = 1_000
 /** Assumed latency from the broker to a connected device. */
 const TRANSIT_MS = 250
 /** With holdSeconds, messages expire quickly so that a persistent session cannot queue several changes. */
 const HOLD_EXPIRY_SECONDS = 1
-/** Longest time a broker queues a message with that expiry, which it counts in whole seconds. */
+/** The longest that a broker queues a message with HOLD_EXPIRY_SECONDS. Brokers count in whole seconds. */
 const QUEUED_MS = (HOLD_EXPIRY_SECONDS + 1) * 1000
 
 /** How long a broker may queue a message for an offline device. Undefined means no limit. */
@@ -47,13 +47,13 @@ export class DeliveryTracker {
   readonly #presence: Presence
   readonly #restartedMs: number
   #last: Attempt | undefined
-  /** When the current state was first acknowledged since the device's last row. */
+  /** Time of the current state's first acknowledgment after the device's last row. */
   #acknowledgedMs: number | undefined
   /** When the device is assumed to have first received the current state. */
   #receivedMs: number | undefined
   #resendMs = Infinity
 
-  /** Rows are expected every `intervalMs`. A previous process may have switched the device until `restartedMs`. */
+  /** Rows are expected every `intervalMs`. A previous process may have sent a command as late as `restartedMs`. */
   constructor(rules: Rules, intervalMs: number, restartedMs: number) {
     this.#rules = rules
     this.#presence = new Presence(intervalMs)

@@ -43,7 +43,7 @@ export class DeviceList {
   }
 }
 
-/** Returns an empty list if the file is missing or corrupt. The sensor's database usually has the devices too. */
+/** Returns an empty list if the file is missing or corrupt. The sensor's database usually lists the devices too. */
 function readNames(file: string, log: Logger): string[] {
   try {
     return Names.parse(JSON.parse(readFileSync(file, 'utf8')))

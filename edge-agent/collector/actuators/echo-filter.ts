@@ -1,5 +1,5 @@
-// Recognizes an actuator's own commands when a sensor's subscription receives them, which would otherwise create a
-// feedback loop. Broker address, topic and payload must all match, so a device's readings on the same topic are kept.
+// Prevents a feedback loop by recognizing an actuator's own commands in a sensor's subscription. The broker address,
+// topic and payload must all match, so a device's readings on the same topic are kept.
 import { LruMap } from '#lib/lru-map.ts'
 
 /** A broker is assumed to echo a message within this time. */

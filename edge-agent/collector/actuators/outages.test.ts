@@ -13,7 +13,10 @@ const ROW_MS = 500
 const FAIL_SAFE_SECONDS = 4
 const sensor = makeSensor({})
 
-/** `broker` affects only the actuator's broker: rows continue, and the device reconnects later than the collector. */
+/**
+ * A `broker` outage affects only the actuator's broker. Rows keep arriving, and the device reconnects later than the
+ * collector.
+ */
 const Phase = fc.record({
   away: fc.constantFrom('nothing', 'nothing', 'device', 'broker', 'collector', 'agent', 'acknowledgements'),
   level: fc.constantFrom(0, 5, 9),
@@ -103,7 +106,7 @@ class Plant {
   }
 }
 
-it('converges after any outage, and bypasses holdSeconds only for the fail-safe', async () => {
+it('reaches the correct state after any outage; only the fail-safe bypasses holdSeconds', async () => {
   const property = fc.asyncProperty(History, async (history) => {
     const { phases, holdSeconds, repeatSeconds, reconnectMs, last } = history
     const plant = new Plant(history)

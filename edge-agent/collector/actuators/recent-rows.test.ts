@@ -21,7 +21,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-/** Stores one row per character of `devices`, and returns the restored rows as device plus time. */
+/** Stores one row per character of `devices`. Returns the device and time of each restored row. */
 function storeAndRestore(devices: string, limits: Partial<ScanLimits>): string[] {
   const settings = {
     file,

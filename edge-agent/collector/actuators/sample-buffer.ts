@@ -29,9 +29,9 @@ export interface Sample {
   readonly isConfirmation?: boolean
 }
 
-/** Memory budget for all devices, counted in numbers. */
+/** Memory budget for all devices, measured in stored values. */
 const MAX_VALUES = 8_000_000
-/** Object overhead per row, counted in numbers. */
+/** Object overhead per row, in the same unit as MAX_VALUES. */
 const ROW_OVERHEAD = 10
 /** A device that is silent for this long can be evicted. */
 const SILENT_MS = 3_600_000
@@ -60,12 +60,12 @@ export class SampleBuffer {
     return this.#devices.peek(device)?.at(-1)?.timeMs
   }
 
-  /** Adds a row. Returns the sample (oldest row first) unless incomplete or unchanged. `nowMs` is wall-clock time. */
+  /** Adds a row. Returns the sample (oldest row first) if it is complete and changed. `nowMs` is wall-clock time. */
   add({ device, timeMs, values }: Row, nowMs = Infinity): readonly SampleRow[] | undefined {
     const { rows: length, places, isStepped, maximumGapSeconds = Infinity } = this.#shape
     if (!this.#admit(device, timeMs)) return undefined
     const rows = this.#devices.getOrCreate(device, () => [])
-    // Drop rows dated before a backward clock correction; otherwise every new row would look older than them.
+    // Drop future-dated rows after the clock is set back. Otherwise every new row would look older than they are.
     while ((rows.at(-1)?.timeMs ?? -Infinity) > nowMs + MAX_CLOCK_SKEW_MS) rows.pop()
     const index = rows.findLastIndex((row) => row.timeMs <= timeMs) + 1
     const isOlderThanAll = index === 0 && rows.length === length

@@ -13,7 +13,7 @@ export const Actuator = z.strictObject({
   /** The model's name at the agent: <namespace>.<name>. */
   model: z.string().min(1).max(512),
   sensor: z.string().min(1).max(63),
-  /** Absent while the EdgeModel does not exist; no inference runs until then. */
+  /** Absent while the EdgeModel does not exist. No inference runs without it. */
   input: z
     .strictObject({
       columns: z.array(z.string().min(1).max(256)).min(1).max(4096),
@@ -23,9 +23,9 @@ export const Actuator = z.strictObject({
       maximumGapSeconds: z.number().gt(0).optional(),
     })
     .optional(),
-  /** Sent at or above this level. */
+  /** The `on` command is sent at or above this level. */
   on: Level.optional(),
-  /** Sent below this level. */
+  /** The `off` command is sent below this level. */
   off: Level.optional(),
   setPoint: z.strictObject({ minimum: z.number().optional(), maximum: z.number().optional() }).optional(),
   holdSeconds: z.int().min(0).default(0),

@@ -43,7 +43,7 @@ export class Aggregate {
   }
 }
 
-/** Median of the last `length` values, or of all values until there are that many. */
+/** Median of the last `length` values. Uses all values if there are fewer. */
 export class RunningMedian {
   readonly #length: number
   readonly #values: number[] = []

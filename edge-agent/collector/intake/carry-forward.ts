@@ -7,7 +7,7 @@ interface LastValue {
   readonly timeMs: number
   /** When the device marked the value as no longer valid. */
   readonly untilMs?: number
-  /** The preceding value, which an earlier step that is still open may need. */
+  /** The preceding value. An earlier step may still be open and need it. */
   readonly previous?: LastValue | undefined
 }
 
@@ -24,8 +24,8 @@ export class CarriedValues {
   }
 
   /**
-   * Returns whether anything changed. `isUndated` marks a retained message without a timestamp, which the broker
-   * resends on every connect and which must not reset the age of a known value.
+   * Returns whether anything changed. `isUndated` marks a retained message without a timestamp. The broker resends such
+   * a message on every connect, so it must not reset the age of a known value.
    */
   record({ timeMs, values }: Omit<Reading, 'device'>, nowMs: number, isUndated = false): boolean {
     let isChanged = false
@@ -33,7 +33,7 @@ export class CarriedValues {
       const value = values[index]
       if (value === undefined || carryForwardSeconds === undefined) continue
       const last = this.#last.get(name)
-      // A stored value dated in the future predates a clock correction, so it is replaced.
+      // Replace a stored value with a future timestamp: it was recorded before the clock was corrected.
       const isOutdated = last !== undefined && timeMs < last.timeMs && last.timeMs <= nowMs
       if (isOutdated || (isUndated && last?.value === value)) continue
       this.#last.set(name, { value, timeMs, previous: last && { ...last, previous: undefined } })
@@ -51,7 +51,7 @@ export class CarriedValues {
     return true
   }
 
-  /** Returns the value to carry into a row spanning these times, unless expired, withdrawn or newer than the row. */
+  /** Returns the value to carry into a row that spans these times. Ignores expired, withdrawn and later values. */
   valueFor(index: number, firstMs: number, lastMs: number): number | undefined {
     const { name = '', carryForwardSeconds } = this.#properties[index] ?? {}
     const newest = this.#last.get(name)

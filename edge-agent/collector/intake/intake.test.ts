@@ -64,7 +64,7 @@ it("counts gaps between a device's steps, and backward clock jumps", () => {
   expect(intake.breaks).toEqual({ gaps: 2, clockSteps: 1 })
 })
 
-it('reports a high share of dropped readings with a stable message until the share falls', () => {
+it('keeps reporting the same message while the share of dropped readings stays high', () => {
   const messages = new Set<string | undefined>()
   for (let second = 0; second < 900; second++) {
     const nowMs = NOON + second * 1000
@@ -79,7 +79,7 @@ it('reports a high share of dropped readings with a stable message until the sha
   expect(intake.getProblem(NOON + 900_000)?.message).toBeUndefined()
 })
 
-it.each(['duplicate', 'invalidValue'])('counts %s by reason, but not as a lost reading', (reason) => {
+it.each(['duplicate', 'invalidValue'])('records the skip reason for %s without counting a lost reading', (reason) => {
   intake.skip(reason, '')
   expect(intake.skipped).toEqual({ [reason]: 1 })
   expect(intake.counts).toEqual({ refused: 0, late: 0, dropped: 0 })

@@ -34,9 +34,9 @@ export class Intake {
   #lastUnrelated = ''
   /** When a message, retained or live, last contained a reading. */
   #relatedMs = -Infinity
-  /** How long to tolerate only unrelated messages. Values that are published on change can be rare. */
+  /** How long all messages may be unrelated before that is a problem. Values published on change can be rare. */
   readonly #unrelatedTimeoutMs: number
-  /** Detail of the latest skip, even if it lost no reading. */
+  /** Detail of the latest skip, including skips that lost no reading. */
   #lastSkip = ''
   #arrivedMs = -Infinity
   #clockSteps = 0
@@ -154,7 +154,7 @@ export class Intake {
     else this.takeReading(reading, arrivedMs, isUndated ? queuedSinceMs : undefined)
   }
 
-  /** Returns the message's parts, oldest first. A message with only invalid values also counts as rejected. */
+  /** Returns the message's parts, oldest first. If all its values are invalid, the message is counted as rejected. */
   #read(message: ReceivedMessage): (Reading | Withdrawal)[] {
     const { totals } = this.#skips
     const { refused } = totals
@@ -165,7 +165,7 @@ export class Intake {
       totals.refused += 1
       this.#lastRejection = this.#lastSkip
     }
-    // At equal timestamps withdrawals sort first, so that they apply to the row of their own message.
+    // At equal timestamps, withdrawals sort first. They then apply to the row built from the same message.
     return [...withdrawals, ...readings].sort((one, other) => one.timeMs - other.timeMs || 0)
   }
 }

@@ -25,7 +25,7 @@ function restart(fields: object, state: SensorState, second: number): RowBuilder
   return devices
 }
 
-/** Adds a reading of 1 that is dated `second` and arrives at `arrived`. */
+/** Adds a reading with the value 1. Its timestamp is `second`, and it arrives at `arrived`. */
 function arrive(devices: RowBuilder, arrived: number, second: number, queuedSince?: number) {
   const sinceMs = queuedSince === undefined ? undefined : NOON + queuedSince * 1000
   return devices.add(
@@ -168,7 +168,7 @@ describe('a step that sums ten readings', () => {
       arrival: (second: number) => (second < 25 || second >= 215 ? second : 238),
       rows: 32,
     },
-  ])('counts every reading despite $name', ({ arrival, rows: count }) => {
+  ])('includes every reading despite $name', ({ arrival, rows: count }) => {
     const devices = createBuilder(sums)
     const seconds = Array.from({ length: 300 }, (_, second) => second)
     for (let now = -50; now < 340; now++) {
@@ -179,7 +179,7 @@ describe('a step that sums ten readings', () => {
     expect(rows).toHaveLength(count)
   })
 
-  it("closes five seconds after the step's end on the device's clock if the device goes silent", () => {
+  it("closes five seconds after it ends (by the device's clock) if the device goes silent", () => {
     const devices = createBuilder(sums)
     arrive(devices, 23, 3)
     devices.closeDueSteps(NOON + 34_999)
@@ -248,7 +248,7 @@ describe('a value with carryForwardSeconds', () => {
     expect(emittedRows().at(-1)).toEqual([40, 1, -1])
   })
 
-  it('can come from a retained MQTT message, whose resend does not reset its age', () => {
+  it('can come from a retained MQTT message, and keeps its age when that message is resent', () => {
     const devices = createBuilder({ properties })
     for (const second of [0, 100]) {
       const timeMs = NOON + second * 1000
@@ -276,7 +276,7 @@ describe('timestamp limits', () => {
   })
 })
 
-it('limits the number of devices, and evicts a device that was silent for an hour', () => {
+it('evicts a device that has been silent for an hour when the device limit is reached', () => {
   const devices = createBuilder({ stepSeconds: 600 })
   const add = (device: string, nowMs: number) => devices.add({ device, timeMs: nowMs, values: [1] }, nowMs)
   for (let number = 0; number < MAX_DEVICES; number++) add(`d${number}`, NOON)

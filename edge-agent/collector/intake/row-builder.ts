@@ -1,5 +1,5 @@
-// Builds rows from readings: one per reading, or one per device and step (a stepSeconds interval). Steps close by each
-// device's own timestamps, so slow clocks, batching gateways and backlogs lose no data.
+// Builds one row per reading, or one row per device and step (a stepSeconds interval). A device's own timestamps decide
+// when its steps close, so slow clocks, batching gateways and backlogs lose no data.
 import { RunningMedian } from './aggregates.ts'
 import { CarriedValues, type SavedValues } from './carry-forward.ts'
 import type { Sensor } from '../configuration.ts'
@@ -23,7 +23,7 @@ interface Device {
 export const MAX_DEVICES = 10_000
 /** How far a device clock may be ahead of the node's. */
 export const MAX_CLOCK_SKEW_MS = 60_000
-/** How long a step stays open after its end for readings still in transit. */
+/** A step stays open this long after its end, to wait for readings in transit. */
 const GRACE_MS = 5_000
 const HOUR_MS = 3_600_000
 /** Number of steps kept per device. */
@@ -87,7 +87,7 @@ export class RowBuilder {
     return 'taken'
   }
 
-  /** Uses a retained MQTT message only for carried-forward values, because it may already have a row. */
+  /** A retained MQTT message only supplies carried-forward values, because its row may already be stored. */
   addRetained(reading: Reading, nowMs: number, isUndated: boolean): void {
     if (!this.#carries || reading.timeMs > nowMs + MAX_CLOCK_SKEW_MS) return
     const device = this.#getOrAddDevice(reading.device, nowMs)
@@ -109,7 +109,7 @@ export class RowBuilder {
 
   /**
    * Restores the saved state. Returns the number of readings lost because stepSeconds changed. `legacySteps` (from
-   * release 0.2.0) supersede saved steps; `edited` properties lose their carried values.
+   * release 0.2.0) replace the saved steps. The properties in `edited` lose their carried values.
    */
   resume(nowMs: number, legacySteps: readonly SavedStep[] = [], edited: readonly string[] = []): number {
     for (const [key, saved] of this.#state.restore<SavedValues>('carried/')) {
@@ -175,7 +175,7 @@ export class RowBuilder {
 
   #openStep(device: Device, beginMs: number, nowMs: number): Step {
     const { steps } = device
-    // Steps dated in the future predate a correction of the node's clock.
+    // A step with a future timestamp was opened before the node's clock was corrected.
     const isFuture = (step: Step) => step.beginMs > nowMs + MAX_CLOCK_SKEW_MS
     this.#closeIf(device, (step) => (step.beginMs < beginMs && !step.hasRow) || isFuture(step))
     const newestMs = Math.max(...steps.filter((step) => !isFuture(step)).map((step) => step.beginMs))
@@ -213,7 +213,7 @@ export class RowBuilder {
       this.#state.set(`carried/${device.name}`, () => carried.save())
   }
 
-  /** Returns the carried or default value for a property missing from the row that starts at timeMs. */
+  /** Returns the carried or default value of a missing property. `timeMs` is the start of the row. */
   #fill({ carried }: Device, index: number, timeMs: number): number | null {
     const value = carried?.valueFor(index, timeMs, timeMs + Math.max(0, this.#stepMs - 1))
     if (value !== undefined) this.#carriedValues += 1

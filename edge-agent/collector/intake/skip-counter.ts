@@ -19,7 +19,7 @@ const COUNTER_BY_REASON = new Map<string, keyof SkipTotals | undefined>([
   ['ownCommand', undefined],
   ['invalidValue', undefined],
 ])
-/** Reasons that are normal in any number, on a healthy sensor or after a restart. */
+/** Skip reasons that never indicate a problem. They occur on healthy sensors or after a restart. */
 const HARMLESS = new Set([
   'duplicate',
   'ownCommand',
@@ -31,7 +31,7 @@ const HARMLESS = new Set([
 
 const HIGH_SHARE = 0.1
 const MIN_SKIPS = 5
-/** The drop share covers two periods. A period ends once it reaches both minimums, or after MAX_PERIOD_MS. */
+/** The drop rate is measured over two periods. A period ends when it reaches both minimums or MAX_PERIOD_MS. */
 const [PERIOD_MS, PERIOD_READINGS] = [150_000, 20]
 const MAX_PERIOD_MS = 3_600_000
 

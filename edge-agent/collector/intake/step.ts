@@ -19,7 +19,7 @@ export interface SavedStep {
   readonly closed?: Readonly<Record<string, ClosedValue | undefined>> | undefined
 }
 
-/** A property's value and covered time range when the step was last closed. */
+/** A property's value and the time range it covered, as of the step's last close. */
 interface ClosedValue {
   readonly value: number | null
   readonly covered?: Range | undefined
@@ -68,7 +68,7 @@ export class Step {
     return this.#closed !== undefined
   }
 
-  /** Whether the step's row already covers the reading's time, in which case the reading may be a duplicate. */
+  /** Whether the step's row already covers the reading's time. If so, the reading may be a duplicate. */
   covers({ timeMs, values }: Reading): boolean {
     return (
       this.#closed?.some((closed, index) => {
@@ -112,8 +112,8 @@ export class Step {
 }
 
 /**
- * Picks the least recently used of two or more steps. Spares the newest step (live readings) and the step after
- * `beginMs`, the start of the step being opened (where a backlog ends).
+ * Picks the least recently used of two or more steps. `beginMs` is the start of the step being opened. Avoids the next
+ * step after it, where a backlog ends, and the newest step, which receives live readings.
  */
 export function pickStepToEvict(steps: readonly Step[], beginMs: number, newestMs: number): Step {
   const nextMs = Math.min(...steps.map((step) => step.beginMs).filter((otherMs) => otherMs > beginMs))

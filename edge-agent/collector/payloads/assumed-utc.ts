@@ -1,4 +1,4 @@
-// Counts timestamps without an offset that are read as UTC, and detects when arrival times suggest another time zone.
+// Timestamps without an offset are read as UTC. Counts them and detects if arrival times suggest another zone.
 import { LruMap } from '#lib/lru-map.ts'
 
 const MINUTE_MS = 60_000

@@ -24,7 +24,7 @@ export class ColumnConflictDetector {
     this.#hasEntityTopic = topic.endsWith(ENTITY_TOPIC)
   }
 
-  /** Call for each accepted value. Returns a warning that quotes nothing from the message. */
+  /** Call for each accepted value. The returned warning never quotes the message. */
   check(property: Property, device: string, entry: Entry): string | undefined {
     const conflict = this.#checkEntity(property, device) ?? this.#checkOrigin(property, device, entry)
     return conflict && `property ${property.name} receives values from ${conflict}`
@@ -50,7 +50,7 @@ export class ColumnConflictDetector {
   }
 }
 
-/** Returns the name of the list entry that a field selects by index. */
+/** If a field selects a list entry by index, returns that entry's name. */
 function getListOrigin(field: string, content: unknown): Origin | undefined {
   const [, path] = INDEXED.exec(field) ?? []
   const item = path === undefined ? undefined : getField(content, path)

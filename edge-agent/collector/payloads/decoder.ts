@@ -12,7 +12,7 @@ export interface Message {
 
 /** A part of a message that yields at most one reading. */
 export interface Entry {
-  /** An object or list in which the sensor's fields are looked up, or a single value. */
+  /** Either a single value, or an object or list that contains the sensor's fields. */
   readonly content: unknown
   /** The enclosing batch message. It supplies the device and timestamp if the entry has none. */
   readonly envelope?: unknown

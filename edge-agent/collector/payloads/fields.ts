@@ -1,4 +1,4 @@
-// Looks up fields in a decoded message and converts them to numbers. Errors are reported, so they quote no values.
+// Looks up fields in a decoded message and converts them to numbers. Error messages must not quote values.
 import type { Property } from '../configuration.ts'
 
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
@@ -8,7 +8,7 @@ export const SWITCH_WORDS: ReadonlyMap<string, number> = new Map(
 /** LIST[KEY=VALUE].REST, where LIST and REST may be absent. */
 const SELECTOR = /^([^[]*)\[([^=\]]+)=([^\]]*)\](?:\.(.+))?$/
 
-/** A message, or part of one, yields no reading or no value. */
+/** Thrown when a message, or part of a message, yields no reading or no value. */
 export class PayloadError extends Error {
   override readonly name = 'PayloadError'
   /** The skip reason under which the error is counted; see SensorSink.skip. */
@@ -29,8 +29,8 @@ export function hasFields(content: unknown): content is object {
 }
 
 /**
- * `path` has dot-separated names, which may contain dots; [KEY=VALUE] selects a list entry or tests an object. Throws
- * PayloadError if a selector matches several entries.
+ * `path` is a dot-separated list of names. A name may itself contain dots. [KEY=VALUE] selects a list entry or tests an
+ * object. Throws PayloadError if a selector matches several entries.
  */
 export function getField(content: unknown, path: string): unknown {
   const found = findFields(content, path)

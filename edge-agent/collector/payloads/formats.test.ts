@@ -375,7 +375,7 @@ describe('timestamps without an offset', () => {
     expect([timeMs, warning()]).toEqual([ARRIVED, undefined])
   })
 
-  it.each([0, 1])('resolves the repeated daylight saving hour from an arrival at %i:30 UTC', (hour) => {
+  it.each([0, 1])('uses the arrival time (%i:30 UTC) to resolve the repeated daylight saving hour', (hour) => {
     const timeMs = Date.UTC(2026, 9, 25, hour, 30)
     expect(readTime('2026-10-25T02:30:00', 'Europe/Berlin', timeMs + 2000).timeMs).toBe(timeMs)
   })
@@ -387,7 +387,7 @@ describe('timestamps without an offset', () => {
     expect(warning(ARRIVED + 3_600_000)).toBeUndefined()
   })
 
-  it('counts assumed UTC without warning for a device in UTC, even in a backlog', () => {
+  it('assumes UTC without a warning for a UTC device, even when it sends a backlog', () => {
     const intake = new Intake(makeSensor({ ...one, timestamp: 'Time' }), 'edge-a', () => {})
     for (const Time of ['2026-12-22T11:59:30', '2026-12-22T11:00:00'])
       intake.take({ topic: 'traffic/a/minute', payload: toPayloadBytes({ Time, t: 1 }), arrivedMs: ARRIVED })

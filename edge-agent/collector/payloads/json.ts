@@ -3,7 +3,7 @@ import type { Sensor } from '../configuration.ts'
 import { PayloadError, getField, findFields, hasFields, hasPath } from './fields.ts'
 import type { Entry } from './decoder.ts'
 
-/** Matches strings too, to leave words inside them alone. The closing quote is optional to keep the scan linear. */
+/** Also matches strings, so that their contents stay unchanged. An optional closing quote keeps the scan linear. */
 const STRING_OR_NON_FINITE = /"[^"\\]*(?:\\.[^"\\]*)*"?|[+-]?\b(?:nan|inf(?:inity)?)\b/gis
 /** The field in which Telegraf sends a batch. */
 const DEFAULT_BATCH = 'metrics'
@@ -24,9 +24,9 @@ function parseStrictly(text: string): unknown {
   }
 }
 
-/** Whether the properties address the whole message as one reading, for example a list by index. */
+/** Whether the properties' fields treat the whole message as one reading, for example by indexing into a list. */
 export function isOneReading(content: unknown, sensor: Sensor): boolean {
-  // Every array has a `length`. The field means the array's length only if no entry has a "length" value.
+  // Every array has a `length`. That field means the array's length only if no entry has a value named "length".
   const isEntryField = (field: string) =>
     field === 'length' && Array.isArray(content) && content.some(hasLength)
   const fields = sensor.properties
@@ -34,7 +34,7 @@ export function isOneReading(content: unknown, sensor: Sensor): boolean {
     .filter((field) => !isEntryField(field))
   if (sensor.batch !== undefined || !fields.some((field) => hasPath(content, field))) return false
   if (!Array.isArray(content) || !fields.every((field) => field.startsWith('['))) return true
-  // Selectors match both a list and its entries. It is a batch if names repeat or the entries contain device or time.
+  // A selector also matches entries. The list is a batch if names repeat or entries have their own device or time.
   const hasShared = [sensor.device, sensor.timestamp].every(
     (path) => path === undefined || hasPath(content, path),
   )

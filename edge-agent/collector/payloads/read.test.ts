@@ -191,7 +191,7 @@ describe('invalid messages', () => {
       payload: '1',
       want: '{device} in the topic is not a valid device name: use 1 to 128 characters without /, + and #',
     },
-  ])('rejects $name with a reason that does not quote the payload', ({ want, ...message }) => {
+  ])('rejects $name, and does not quote the payload in the reason', ({ want, ...message }) => {
     expect(readAll(message)).toEqual({ readings: [], details: [want] })
   })
 })

@@ -18,7 +18,7 @@ export interface Reading {
   readonly values: readonly (number | undefined)[]
   /** The timestamp is relative to the arrival time, so it does not reveal the age of a queued message. */
   readonly isRelative?: true
-  /** The source has delivered all data before this Unix time, so steps that end by then can close immediately. */
+  /** The source has delivered all data up to this Unix time. Steps that end by then can close immediately. */
   readonly completeUntilMs?: number
 }
 
@@ -33,7 +33,7 @@ export interface Withdrawal {
 
 /** Device names become topic levels, and a broker disconnects a client that sends an invalid topic. */
 const DEVICE = /^[^/+#\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]{1,128}$/u
-/** Long enough that a warning does not flap between the messages of a slow device. */
+/** How long a warning stays active. A shorter time would make it flap between a slow device's messages. */
 const WARNING_MS = 3_600_000
 const MAX_LISTED_FIELDS = 3
 
@@ -54,7 +54,7 @@ export class MessageReader {
   readonly #conflicts: ColumnConflictDetector
   readonly #assumedUtc = new AssumedUtcTracker()
   readonly #warnedMs = new Map<string, number>()
-  /** Skip detail for unrelated messages. It lists the expected fields to make typos visible. */
+  /** The text reported for an unrelated message. It lists the expected fields, which makes typos visible. */
   readonly #unrelatedDetail: string
 
   constructor(sensor: Sensor, node: string, skip: DecoderContext['skip']) {
@@ -75,7 +75,7 @@ export class MessageReader {
     return this.#assumedUtc.count
   }
 
-  /** Returns the message's readings, oldest first. Everything else is reported to `skip`. */
+  /** Returns the message's readings, oldest first. Reports unusable content to `skip`. */
   readAll(message: Message, onWithdrawal: AddressedMessage['onWithdrawal'] = () => {}): Reading[] {
     const levels = message.topic.split('/')
     const { device, property } = this.#topic
@@ -101,7 +101,7 @@ export class MessageReader {
           .join('; ')
   }
 
-  /** Counts a PayloadError as a skip and returns undefined. */
+  /** Runs `action`. If it throws a PayloadError, reports a skip and returns undefined. */
   #catchAsSkip<Result>(action: () => Result, reason?: string): Result | undefined {
     try {
       return action()
@@ -121,7 +121,7 @@ export class MessageReader {
     return entries
   }
 
-  /** Returns undefined if all values are invalid; they have already been counted. */
+  /** Returns undefined if all values are invalid. Each invalid value has already been counted as skipped. */
   #read(entry: Entry, message: AddressedMessage): Reading | undefined {
     const { properties } = this.#sensor
     const { content } = entry

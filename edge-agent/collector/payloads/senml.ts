@@ -1,4 +1,4 @@
-// SenML packs in JSON (RFC 8428). A property selects a record by its name, with or without the base name.
+// Decodes JSON SenML packs (RFC 8428). A property names its record, with or without the base name.
 import { z } from 'zod'
 
 import { PayloadError, getField } from './fields.ts'

@@ -125,7 +125,7 @@ const TEMPLATE: Fields<{ members: Metric[]; isDefinition?: boolean }> = {
 function readMembers(bytes: Uint8Array, depth: number): Metric[] {
   if (depth > MAX_TEMPLATE_DEPTH) throw new RangeError('templates are nested too deeply')
   const { members, isDefinition } = readFields(bytes, TEMPLATE, { members: [] }, depth)
-  // A definition holds defaults, not measurements.
+  // A template definition contains default values, not measurements.
   return isDefinition ? [] : members
 }
 

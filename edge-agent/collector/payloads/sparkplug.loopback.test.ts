@@ -14,7 +14,7 @@ afterEach(async () => {
   await stage.dispose()
 })
 
-it('requests a rebirth after missing the birth, then stores aliased data', async () => {
+it('requests a rebirth if it missed the birth message, and then stores metrics sent by alias', async () => {
   const { device: edgeNode, broker, folder } = stage
   const publish = (topic: string, payload: Uint8Array) => {
     edgeNode.publish(`spBv1.0/plant/${topic}`, Buffer.from(payload))

@@ -25,7 +25,7 @@ function host(fields: object = {}, filter = 'spBv1.0/plant/#') {
   return { ...reader, send, values, requests }
 }
 
-/** A host that has received the births of edge node gw and its device press. */
+/** A host that has received birth messages from the edge node "gw" and from its device "press". */
 function onlineHost(fields: object = {}, filter?: string) {
   const online = host(fields, filter)
   online.send(topic('NBIRTH', 'gw'), encode([bdSeq(7)], { seq: 0 }))
@@ -120,7 +120,7 @@ describe('timestamps', () => {
     ])
   })
 
-  it("dates a birth's values by the birth timestamp, not by their last change", () => {
+  it('gives the values in a birth message the timestamp of that message, not the time of their last change', () => {
     const birth = encode([{ ...TEMPERATURE, timestamp: SENT - 1e9 }, SPEED], { timestamp: SENT })
     expect(host().send(topic('NBIRTH', 'gw'), birth)).toEqual([
       { device: 'plant:gw', timeMs: SENT, values: [20, 1.5] },
@@ -131,7 +131,7 @@ describe('timestamps', () => {
 describe('sessions', () => {
   const data = raw([{ alias: 2, doubleValue: 5 }])
 
-  it('counts data without a birth, and requests a rebirth at most every 30 seconds', () => {
+  it('skips data whose birth message is missing, and requests a rebirth at most every 30 seconds', () => {
     const { send, reasons, requests } = host()
     for (const delayMs of [0, 29_999, 30_000])
       expect(send(topic('DDATA'), data, ARRIVED + delayMs)).toEqual([])
@@ -148,7 +148,7 @@ describe('sessions', () => {
     expect([reasons, requests]).toEqual([['unknownAlias'], []])
   })
 
-  it('needs no birth for named metrics, unless their sign is unknown', () => {
+  it('reads named metrics without a birth message, unless their sign is unknown', () => {
     const { values, reasons } = host()
     expect(values(topic('DDATA'), raw([{ name: 'speed', doubleValue: 5 }]))).toEqual([[undefined, 5]])
     expect(values(topic('DDATA'), raw([{ name: 'speed', intValue: 255 }]))).toEqual([])
@@ -216,7 +216,7 @@ describe.each([undefined, 'SparkplugB'])('other traffic, with format %s', (forma
   })
 })
 
-it('reads or counts every corrupted message', () => {
+it('either decodes a corrupted message or counts it as skipped', () => {
   const bytes = encode([TEMPERATURE, SPEED, OTHER], { timestamp: SENT })
   const damage = fc.tuple(fc.nat(bytes.length - 1), fc.nat(255), fc.nat(bytes.length))
   const { send, reasons } = host()

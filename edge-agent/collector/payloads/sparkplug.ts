@@ -10,9 +10,9 @@ const NAMESPACE = 'spBv1.0'
 const TOPIC =
   /^spBv1\.0\/([^/]{1,256})\/(?:N(BIRTH|DATA|DEATH)\/([^/]{1,256})|D(BIRTH|DATA|DEATH)\/([^/]{1,256})\/([^/]{1,256}))$/
 const OTHER_TOPIC = /^spBv1\.0\/(?:STATE\/|[^/]+\/[ND]CMD\/)/
-/** Matches subscriptions that receive every message of an edge node. Narrower ones always see sequence gaps. */
+/** Matches filters that cover all messages of an edge node. A narrower filter always sees sequence gaps. */
 const WHOLE_NODE = /^spBv1\.0\/(?:[^/]+\/(?:\+\/(?:[^/]+\/)?)?)?#$/
-/** `device: sparkplugId` names the device GROUP:NODE or GROUP:NODE:DEVICE. */
+/** With `device: sparkplugId`, the device name is GROUP:NODE or GROUP:NODE:DEVICE. */
 const ID_FIELD = 'sparkplugId'
 const REBIRTH_INTERVAL_MS = 30_000
 /** Bit width by datatype code, Int8 to Int64. */
@@ -32,7 +32,7 @@ interface Address {
 interface Session {
   readonly bdSeq: Metric['value']
   seq: number | undefined
-  /** Selected metrics declared by the births of the edge node and its devices. */
+  /** The selected metrics that the edge node or its devices have declared in a birth message. */
   readonly declared: Set<string>
 }
 
@@ -52,7 +52,7 @@ export function isSparkplugTopic(topic: string): boolean {
 export class SparkplugDecoder {
   readonly #context: DecoderContext
   readonly #selected: ReadonlySet<string>
-  /** The selected names, and the templates that may contain them. */
+  /** The names of the selected metrics, and of the templates that may contain those metrics. */
   readonly #prefixes: ReadonlySet<string>
   readonly #sessions = new LruMap<Session>()
   readonly #births = new LruMap<Birth>()
@@ -107,7 +107,7 @@ export class SparkplugDecoder {
         'sequenceGap',
         'Sparkplug messages were lost or reordered before they reached the collector',
       )
-      // Values are sent on change only, and a birth may be among the lost messages.
+      // Request a rebirth: values are sent only when they change, and a birth message may have been lost.
       this.#requestRebirth(address, message)
     }
     session.seq = payload.seq
@@ -134,7 +134,7 @@ export class SparkplugDecoder {
     }
   }
 
-  /** Returns the metric if it is selected or, for a template, its selected members named TEMPLATE/MEMBER. */
+  /** Returns the metric if it is selected. For a template, returns the selected members as TEMPLATE/MEMBER. */
   #select(metric: Metric, name: string | undefined): NamedMetric[] {
     if (name === undefined || !this.#prefixes.has(name)) return []
     const { members, value: _value, datatype: _datatype, ...inherited } = metric
@@ -206,7 +206,7 @@ function getMetricValue(
   return typeof value === 'bigint' && bits !== undefined ? BigInt.asIntN(bits, value) : (value ?? NaN)
 }
 
-/** A birth reports current values, but their own timestamps may be old. Encoders write 0 for "no timestamp". */
+/** A birth's values are current, even if their timestamps are old. Encoders write 0 for "no timestamp". */
 function getMetricTime(metric: Metric, payload: Payload, { kind }: Address): number | undefined {
   const times = kind === 'BIRTH' && !metric.isHistorical ? [payload.timeMs] : [metric.timeMs, payload.timeMs]
   return times.find((timeMs) => timeMs !== undefined && timeMs > 0)

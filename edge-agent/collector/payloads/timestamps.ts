@@ -2,7 +2,7 @@
 import { TimeParser } from '#datasets/time/parse-time.ts'
 import { PayloadError } from './fields.ts'
 
-/** Larger numbers are read in the next finer unit. 1e11 is the year 5138 in seconds and 1973 in milliseconds. */
+/** A larger number is read as ms, µs or ns. As seconds, 1e11 is the year 5138; as milliseconds, it is 1973. */
 const MAX_SECONDS = 1e11
 const UNITS_MS = [1000, 1, 1e-3, 1e-6]
 const MAX_CHARACTERS = 256
@@ -19,7 +19,7 @@ const createTimeReader = (timeZone: string) => new TimeParser({ column: '', form
 export class TimestampReader {
   readonly #timeZone: string | undefined
   readonly #utc = createTimeReader('UTC')
-  /** A string has no offset if this reader and the UTC reader parse it differently. */
+  /** Detects strings without a UTC offset: this reader parses them differently than the UTC reader does. */
   readonly #shifted = createTimeReader('Etc/GMT-1')
   /** Undefined without a valid timeZone. */
   readonly #local: { reader: TimeParser; clock: Intl.DateTimeFormat } | undefined
@@ -31,7 +31,7 @@ export class TimestampReader {
       const clock = new Intl.DateTimeFormat('en', { timeZone, timeStyle: 'medium' })
       this.#local = { reader: createTimeReader(timeZone), clock }
     } catch (error) {
-      // `read` reports an unknown time zone later, so that the other sensors keep running.
+      // Do not throw here, so that the other sensors keep running. `read` reports the unknown time zone later.
       if (!(error instanceof RangeError)) throw error
     }
   }

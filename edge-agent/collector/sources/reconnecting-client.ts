@@ -60,7 +60,7 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     const { address, secretFolder } = this.options
     const secret = secretFolder === undefined ? {} : await readSecret(secretFolder)
     if (secret) {
-      // Libraries throw on an invalid certificate or key and may quote it. Redact the error, then retry.
+      // Libraries throw on an invalid certificate or key and may quote its contents. Redact the error, then retry.
       const cause = await this.connectOnce(secret, signal).catch(describeDataFreeError)
       return { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
     }

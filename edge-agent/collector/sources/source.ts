@@ -5,7 +5,7 @@ import type { Message, Reading } from '../payloads/read.ts'
 export interface ReceivedMessage extends Message {
   /** An MQTT retained message, published before the subscription. */
   readonly isRetained?: boolean
-  /** Set if the broker may have queued the message: it was sent between this time and its arrival. */
+  /** Set if the broker may have queued the message. The device sent the message at or after this time. */
   readonly queuedSinceMs?: number | undefined
 }
 
@@ -25,6 +25,6 @@ export interface SensorSink {
 export interface Source {
   /** Undefined while the source is healthy. */
   readonly problem: Problem | undefined
-  /** Counts of events that make the stored rows less reliable, by kind. */
+  /** How often each kind of event has made the stored rows less reliable. */
   readonly guessed?: Readonly<Record<string, number>>
 }

@@ -19,14 +19,14 @@ export interface DatabaseSettings {
   readonly maximumBytes: number
 }
 
-/** Busy timeout, for a checkpoint that waits for a reader. */
+/** SQLite busy timeout: how long a checkpoint waits for a reader. */
 const BUSY_MS = 10_000
 const PAGE_BYTES = 4096
 /** Fraction of the page limit that may be used, so that max_page_count is never reached. */
 const MAX_USED_SHARE = 0.9
-/** Largest share of the size limit written in one transaction. */
+/** One transaction writes at most this fraction of the database's size limit. */
 const MAX_BATCH_SHARE = 0.05
-/** Limits on rows deleted and pages freed at a time, so that new rows are not delayed for long. */
+/** Limits the rows deleted and the pages freed in one cleanup, so that new rows do not wait long. */
 const [MAX_DELETED_ROWS, MAX_FREED_PAGES] = [100_000, 10_000]
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
 const CORRUPT_CODES = new Set([11, 26])
@@ -174,7 +174,7 @@ function buildInsertSql({ columns, isStepped }: DatabaseSettings): string {
   return `INSERT INTO readings (${names.join(', ')}) SELECT ${values}${once}`
 }
 
-/** Updates only if the old values match. Otherwise the stored row contains readings that the revision lacks. */
+/** Updates a row only if it still has the expected values. Otherwise the update would lose stored readings. */
 function buildUpdateSql({ columns }: DatabaseSettings): string {
   const assignments = columns.map((column) => `"${column}" = ?`).join(', ')
   const unchanged = columns.map((column) => `"${column}" IS ?`).join(' AND ')

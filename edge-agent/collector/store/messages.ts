@@ -1,4 +1,4 @@
-// Messages between the collector and its writer thread: one batch at a time, answered with one result per sensor.
+// Messages between the collector and its writer thread. The thread handles one batch at a time.
 import type { DatabaseSettings, StoredRow } from './database.ts'
 import type { StateChange } from './state.ts'
 
@@ -27,11 +27,11 @@ export interface Changes {
 }
 
 export interface WriteResult {
-  /** Number of leading rows that were processed and need no retry. */
+  /** The first `taken` rows were processed and need no retry. */
   readonly taken: number
   /** How many of the processed rows were newly inserted. */
   readonly stored: number
-  /** Readings dropped because their step already has a different row. */
+  /** Number of readings that were dropped because their step already has a different row. */
   readonly late: number
   /** The database was corrupt and has been replaced with a new one. */
   readonly isReplaced: boolean

@@ -16,14 +16,14 @@ export class SensorState {
     this.#restored = new Map(restored)
   }
 
-  /** Returns the previous process's entries whose keys start with the prefix. Each entry is returned only once. */
+  /** Returns the restored entries whose keys start with the prefix. Each entry is returned only once. */
   restore<Value>(prefix: string): [key: string, value: Value][] {
     const entries = [...this.#restored].filter(([key]) => key.startsWith(prefix))
     for (const [key] of entries) this.#restored.delete(key)
     return entries as [string, Value][]
   }
 
-  /** @param value evaluated at the next commit, so frequent changes are cheap */
+  /** @param value a function that is called at the next commit, so that frequent changes are cheap */
   set(key: string, value: () => unknown): void {
     this.#changes.set(key, value)
   }

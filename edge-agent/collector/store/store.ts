@@ -1,15 +1,15 @@
-// Passes rows and state to the writer thread. A bounded buffer drops and counts the oldest rows when full.
+// Passes rows and state to the writer thread. A full buffer drops its oldest rows and counts them.
 import { redactError } from '#lib/redact-errors.ts'
 import { expectReply, RequestWorker } from '#lib/worker-requests.ts'
 import type { DatabaseSettings, StoredRow } from './database.ts'
 import type { Batch, BatchReply, StoreThreadSettings } from './messages.ts'
 import { SensorState, readState } from './state.ts'
 
-/** Buffer budget for all sensors, counted in numbers: about ten seconds at 10,000 small rows per second. */
+/** How many values may be buffered for all sensors: about ten seconds at 10,000 small rows per second. */
 const MAX_BUFFERED_VALUES = 2_000_000
-/** Object overhead per row, counted in numbers. */
+/** The memory overhead of a row object, expressed as an equivalent number of values. */
 const ROW_OVERHEAD = 10
-/** Share of a full buffer dropped at a time, to avoid shifting the array for every row. */
+/** A full buffer drops this fraction of its rows at once, to avoid shifting the array for every new row. */
 const DROPPED_SHARE = 0.1
 
 export interface StoreCounts {
@@ -37,7 +37,7 @@ export class RowBuffer {
     return rows
   }
 
-  /** Requeues rows that failed to write, ahead of the rows added since. */
+  /** Puts rows that could not be written back at the front of the buffer. */
   requeue(rows: readonly StoredRow[]): void {
     this.#rows = [...rows, ...this.#rows]
     this.#trim()

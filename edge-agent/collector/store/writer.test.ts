@@ -39,7 +39,7 @@ const row = (timeMs: number, ...values: (number | null)[]): Row => ({
   values,
 })
 
-/** Reads the database as training does, while the writer has it open. */
+/** Reads the database the way training does, while the writer still has it open. */
 function readStored(query = 'SELECT * FROM readings'): Record<string, unknown>[] {
   using database = new DatabaseSync(file, { readOnly: true })
   return database
@@ -103,7 +103,7 @@ it('stores one row per device and step, even after a restart', () => {
   expect(readStored('SELECT speed FROM readings')).toEqual([{ speed: 1 }, { speed: 3 }])
 })
 
-it('applies a revised row only to the row that it was derived from', () => {
+it('replaces a stored row only with a revision of that same row', () => {
   const writer = createWriter({ isStepped: true })
   writer.write([row(NOON, 1)], NOON)
   expect(writer.write([{ ...row(NOON, 3), replaces: [1] }], NOON)).toMatchObject({ stored: 0, late: 0 })

@@ -1,4 +1,4 @@
-// Writes one sensor's rows, replacing a corrupt database and returning SQLite failures as results.
+// Writes one sensor's rows. Replaces a corrupt database, and returns SQLite errors instead of throwing.
 import { redactError } from '#lib/redact-errors.ts'
 import { NewerReadingsError } from '#datasets/formats/sqlite/readings-version.ts'
 import { type DatabaseSettings, SensorDatabase, type StoredRow, isCorrupt, quarantine } from './database.ts'

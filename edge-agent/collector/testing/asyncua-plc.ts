@@ -20,7 +20,7 @@ export interface Variable {
 }
 
 interface Settings {
-  /** `shifted` and `slow`: see the script. */
+  /** Accepts `shifted` and `slow`, which asyncua_plc.py describes. */
   readonly options?: readonly string[]
   readonly port?: number
 }

@@ -1,4 +1,4 @@
-// A proxy in front of a real broker that imitates the restrictions of other brokers.
+// A proxy that makes a real broker appear to have the restrictions of other brokers.
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net'
 
 import { onTestFinished } from 'vitest'
@@ -10,7 +10,7 @@ interface Packet {
   readonly bytes: Buffer
 }
 
-/** Replies to a client's packet instead of the broker, or returns undefined to forward the packet. */
+/** Returns a reply to send on the broker's behalf, or undefined to forward the client's packet. */
 export type PacketRule = (packet: Packet) => { reply: number[]; closes?: boolean } | undefined
 
 /** Rejects MQTT 5. With 3.1.1, Mosquitto applies max_inflight_messages (20 by default). */

@@ -52,7 +52,7 @@ export class Plc {
       certificateFile: this.certificateFile,
       securityModes: [MessageSecurityMode.SignAndEncrypt],
       securityPolicies: [SecurityPolicy.Basic256Sha256],
-      // Fewer than the number of variables, so that a sensor needs several calls.
+      // The limit is below the number of variables, so that a sensor needs several calls.
       serverCapabilities: { operationLimits: { maxMonitoredItemsPerCall: 1 } },
       allowAnonymous: false,
       userManager: {

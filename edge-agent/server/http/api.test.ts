@@ -1,4 +1,4 @@
-// Tests the protocol's endpoints with real sessions and no socket.
+// Tests the inference endpoints with real ONNX Runtime sessions, without opening a socket.
 import { deflateSync, gzipSync } from 'node:zlib'
 
 import { Hono } from 'hono'
@@ -149,7 +149,7 @@ describe('health and metadata', () => {
     started = true
   })
 
-  it('is not ready while a desired model has no active version, and reports the reason', async () => {
+  it('explains why it is not ready while a desired model has no active version', async () => {
     const model = { namespace: 'city', name: 'parking' }
     catalog.recordRejection(
       { ...model, version: 1 },
@@ -277,7 +277,7 @@ describe('inference', () => {
   })
 })
 
-it('reports successes and model failures to the hub, but not client errors', async () => {
+it('includes successes and model failures in the hub report, but leaves out client errors', async () => {
   const model = { namespace: 'city', name: 'overflows' }
   catalog.counts.setRules(model, { slowerThanSeconds: 60, comparedPercent: 0, shadowPercent: 0 })
   const counted = () =>

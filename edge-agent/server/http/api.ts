@@ -18,7 +18,7 @@ import { discardBody, withReservation } from './reservation.ts'
 import type { CompletedInference } from '../monitoring/shadow-runner.ts'
 import { InvalidTensorError, DATATYPES } from './json-tensors.ts'
 
-/** Error messages quote names from the request, which can be arbitrarily long. */
+/** Error messages are truncated, because they may quote arbitrarily long names from the request. */
 const MAX_ERROR_LENGTH = 4096
 const FEEDBACK_PATH = /^\/v2\/models\/[^/]+\/feedback$/
 
@@ -161,7 +161,7 @@ async function handleFeedback(c: Context, context: ApiContext, memory: Reservati
   const { catalog, cache, maximumBodyBytes: maximumBytes } = context
   const model = resolveModel(c, context).manifest
   const body = await readBody(c, { maximumBytes, memory })
-  // Scoring copies the labels.
+  // Reserve room for extra copies, because scoring copies the labels.
   reserveForJson(body, memory, 3)
   const feedback = parseJson(c, body, Feedback)
   const cached = cache.find(model, feedback.id)

@@ -1,4 +1,4 @@
-// Loads bearer tokens from a mounted Secret. Fails closed: an emptied, corrupt or deleted file never opens a route.
+// Loads bearer tokens from a mounted Secret. An empty, corrupt or deleted file never turns off the check.
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -58,7 +58,7 @@ export class BearerTokens {
     try {
       text = Buffer.from(await readFileBounded(join(this.#dir, scope), MAX_FILE_BYTES)).toString()
     } catch (error) {
-      // A file is also briefly unreadable while the kubelet swaps it.
+      // This may be temporary: a file is briefly unreadable while the kubelet swaps it.
       this.#digests.set(scope, this.#digests.get(scope) ?? [])
       if (this.#hasChanged(scope, 'unreadable'))
         this.#log.error(

@@ -1,4 +1,4 @@
-// Provides the virtual output `predict`, named after scikit-learn's method: the name of each sample's top class.
+// Provides the virtual output `predict`. As in scikit-learn, it gives the name of each sample's top class.
 import type { DataDescription } from '#training/data/data-description.ts'
 
 import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
@@ -21,7 +21,7 @@ export function withClassNames(
   return names.flatMap((name) => all.filter((output) => output.name === name))
 }
 
-/** Finds the first output with one score per class, or with the positive-class probability of a binary classifier. */
+/** Finds the first output that has one score per class, or a binary classifier's positive-class probability. */
 export function findClassOutput(
   outputs: readonly TensorValue[],
   { classes = [], threshold }: DataDescription,

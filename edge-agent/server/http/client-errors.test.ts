@@ -1,4 +1,5 @@
-// Client errors get a specific status, release their memory reservation, and are never blamed on the model version.
+// A client error gets a specific HTTP status and is never blamed on the model version. The request's memory reservation
+// is released.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,7 +29,7 @@ beforeAll(async () => {
     traffic: publish().model,
     digits: await readFile(new URL('../../../examples/digits/model.onnx', import.meta.url)),
     sum: modelBytes({ nodes: [node('Add', ['x', 'z'], 'y')], inputs: [x('n'), { ...x('n'), name: 'z' }] }),
-    // Declares a dynamic batch size but only runs with 32.
+    // This model declares a dynamic batch size, but runs only with a batch size of 32.
     fixed: modelBytes({
       nodes: [node('Reshape', ['x', 's'], 'y')],
       initializers: { s: int64Tensor([32]) },

@@ -1,5 +1,5 @@
-// Limits the number of client connections. At the limit, the one that has been idle or half-sent the longest gets a 503
-// and is closed. Rejecting the newest instead would let stalled clients lock out everyone, even kubelet probes.
+// Limits client connections. At the limit, the connection that has been idle or stalled the longest gets a 503 and is
+// closed. Rejecting new connections instead would let stalled clients lock out everyone, even kubelet probes.
 import type { IncomingMessage, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { Server as TlsServer } from 'node:tls'
@@ -19,7 +19,7 @@ interface Connection {
   readonly tcp: Socket
   /** Undefined during a TLS handshake. */
   http: Socket | undefined
-  /** The latest request, until its response is sent. */
+  /** The latest request. Cleared once its response is sent. */
   request?: IncomingMessage | undefined
 }
 

@@ -31,7 +31,7 @@ beforeAll(async () => {
 
 const matrix = (name: string, width: number) => ({ ...x('batch', width), name })
 
-/** A model that returns twice its input, which reveals the preprocessed values. */
+/** A model that doubles its input, so that its output reveals the preprocessed values. */
 const doubling = (width: number): ModelParts => ({
   nodes: [node('Add', ['x', 'x'], 'y')],
   inputs: [x('batch', width)],

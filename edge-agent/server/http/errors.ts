@@ -1,6 +1,6 @@
 import type { Context } from 'hono'
 
-/** A rejected request and its HTTP status. It never raises a model version's error rate. */
+/** A rejected request and its HTTP status. This error never increases a model version's error rate. */
 export class HttpError extends Error {
   readonly status: 400 | 401 | 404 | 405 | 413 | 415 | 503
   readonly headers: Record<string, string>
@@ -12,7 +12,7 @@ export class HttpError extends Error {
   }
 }
 
-/** Adds a Warning header. Input that release 0.1.0 ignored must produce a warning, not an error. */
+/** Adds a Warning header. If release 0.1.0 ignored an invalid input, that input must only cause a warning. */
 export function warn(c: Context, text: string): void {
   if (!c.res.headers.get('Warning')?.includes(text)) c.header('Warning', `299 - "${text}"`, { append: true })
 }

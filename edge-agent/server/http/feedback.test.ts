@@ -17,7 +17,7 @@ beforeAll(async () => {
 })
 afterAll(async () => await models.close())
 
-/** Two samples: the first predicts the last class, the second predicts the first class. */
+/** Two samples. The model predicts its last class for sample 1 and its first class for sample 2. */
 const TRAFFIC = { name: 'x', shape: [2, 3], datatype: 'FP32', data: [0, 1, 2, 2, 1, 0] }
 const ONE = { name: 'x', shape: [1, 1], datatype: 'FP32', data: [10] }
 const label = (datatype: string, shape: number[], data: unknown[], name = 'y') => ({
@@ -58,7 +58,7 @@ it.each([
   { truth: 'a binary class index', model: 'alarm', given: label('FP32', [1, 1], [0]), bad: 1 },
   { truth: 'a number within tolerance', model: 'level', given: label('FP64', [1, 1], [-10.4]), bad: 0 },
   { truth: 'a number outside tolerance', model: 'level', given: label('FP64', [1, 1], [10]), bad: 1 },
-])('scores feedback given as $truth for model $model: $bad wrong', async ({ model, given, bad }) => {
+])('scores feedback given as $truth for model $model, and counts $bad samples as wrong', async ({ model, given, bad }) => {
   const id = await inferAndGetId(model)
   const total = given.shape[0]
   expect(await models.post(model, { id, outputs: [given] }, 'feedback')).toEqual({

@@ -14,7 +14,7 @@ import { DATATYPES } from './json-tensors.ts'
 /** Header with the JSON's length in bytes, when binary tensors follow it. */
 export const JSON_LENGTH = 'Inference-Header-Content-Length'
 
-/** Worst case: an empty string takes 4 bytes on the wire but a slot in a growing array in memory. */
+/** The worst case is an empty string: it takes 4 bytes on the wire, but a whole slot of a growing array. */
 const MEMORY_PER_STRING_BYTE = 8
 
 const parameters = z.record(z.string(), z.unknown()).nullish()
@@ -49,7 +49,7 @@ export interface InferenceRequest {
   /** The client's request ID, or a generated one. */
   readonly id: string
   readonly inputs: readonly RequestTensor[]
-  /** Maps each requested output to whether it should be binary; empty means all outputs. */
+  /** The requested outputs, each mapped to true if it should be binary. An empty map requests all outputs. */
   readonly outputs: ReadonlyMap<string, boolean>
   /** Default encoding for outputs that are not listed: true for binary. */
   readonly binary: boolean
@@ -81,7 +81,7 @@ export function parseInferenceRequest(
   return { id: request.id ?? randomUUID(), inputs, outputs: new Map(outputs), binary }
 }
 
-/** Parses a body that holds only the raw bytes of the model's single input. The shape is inferred from the length. */
+/** Parses a body that is just the raw bytes of the model's only input. The body's length gives the shape. */
 function parseRawRequest(
   data: Uint8Array,
   [input, ...others]: readonly TensorDescription[],

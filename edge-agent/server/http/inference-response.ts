@@ -10,7 +10,7 @@ import type { Reservation } from './request-budget.ts'
 import { DATATYPES, toJsonElements } from './json-tensors.ts'
 
 const SLICE_ELEMENTS = 16_384
-/** Overhead of the two small buffers per string. */
+/** Memory overhead of each binary string, which needs two small buffers. */
 const BYTES_PER_BINARY_STRING = 256
 
 interface Result extends Pick<ActiveModel, 'manifest'> {

@@ -1,5 +1,5 @@
-// Handles one inference request. Only model failures raise the version's error rate: aborted uploads, malformed bodies,
-// non-finite inputs and shed load never do.
+// Handles one inference request. Only model failures increase the version's error rate. Aborted uploads, malformed
+// bodies, non-finite inputs and overload rejections do not.
 import type { Context } from 'hono'
 
 import type { InferenceStats } from '../monitoring/inference-stats.ts'
@@ -27,7 +27,7 @@ import { InvalidOutputError, InvalidTensorError, fromJson } from './json-tensors
 /** Heap needed to convert a table, in addition to the parsed JSON. */
 const BYTES_PER_CELL = 48
 const BYTES_PER_ROW = 64
-/** Per sample and output: the prediction cached for feedback and drift, plus a class name. */
+/** Memory per sample and output. It covers a class name and the prediction cached for feedback and drift. */
 const BYTES_PER_PREDICTION = 16
 
 export interface InferenceContext extends BodyLimits {
@@ -142,7 +142,7 @@ function toInputTensors(
   })
 }
 
-/** Caps the count at the data length, so that an inflated shape later fails with a shape error, not a memory error. */
+/** Caps the count at the data length, so that an oversized shape causes a shape error, not a memory error. */
 function countElements({ shape, data }: RequestTensor): number {
   const claimed = shape.reduce((product, size) => product * size, 1) || 0
   const [first] = data

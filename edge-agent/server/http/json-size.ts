@@ -1,4 +1,4 @@
-// Estimates the memory needed to parse JSON, without parsing it. Body size is a poor guide: `{},` becomes 64 bytes.
+// Estimates how much memory parsing a JSON text will need. Its size is a poor guide: `{},` becomes 64 bytes.
 
 export interface JsonSize {
   /** Offset just past the outermost array or object, or the input length if it is never closed. */
@@ -14,7 +14,7 @@ export interface JsonSize {
 const toCharCode = (character: string): number => character.charCodeAt(0)
 const [QUOTE, BACKSLASH] = [toCharCode('"'), toCharCode('\\')]
 
-/** Heap cost on 64-bit V8 of the value that each character introduces, such as a string for `"`. */
+/** Heap bytes (64-bit V8) for the value that each character starts. For example, `"` starts a string. */
 const HEAP_COST = buildCostTable({ ',': 8, '.': 16, e: 16, E: 16, '"': 32, '[': 56, '{': 72, ':': 160 })
 /** The parser keeps a handle for each element until its array is closed. */
 const PARSER_COST = buildCostTable({ ',': 24, ':': 48 })

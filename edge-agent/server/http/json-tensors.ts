@@ -145,7 +145,7 @@ function toArray(given: readonly unknown[], expected: TensorDescription): Tensor
   }
 }
 
-/** Converts null to NaN, which models treat as a missing value but JSON cannot represent. */
+/** Converts null to NaN. Models treat NaN as a missing value, but JSON cannot represent NaN. */
 function withMissing(
   values: readonly unknown[],
   { name, type, columns, window }: TensorDescription,

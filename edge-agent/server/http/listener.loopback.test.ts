@@ -177,7 +177,7 @@ const app = new Hono()
 app.get('/', (c) => c.text('ok'))
 const portOptions = { host, port: 0, maximumConnections: 2, onEvicted: () => {}, log }
 
-it('fails to start with an empty tokens or TLS directory', async () => {
+it('fails to start if the tokens directory or the TLS directory is empty', async () => {
   await expect(BearerTokens.open(folder, log)).rejects.toThrow(/--tokens-folder .*: expected/)
   await expect(openPort(app, { ...portOptions, tlsFolder: folder })).rejects.toThrow(
     /--tls-folder .*: expected/,
@@ -197,7 +197,7 @@ it.each<Files>([{ 'tls.crt': '', 'tls.key': '' }, { 'tls.key': null }, { 'tls.cr
 )
 
 it.each([false, true])(
-  'closes the oldest idle connection with a 503 at the limit; TLS: %s',
+  'closes the oldest idle connection with a 503 when the connection limit is reached (TLS: %s)',
   async (isTls) => {
     await write(toTlsFiles(first))
     const { number: port, close } = await openPort(app, {

@@ -39,7 +39,7 @@ export interface PortOptions {
 
 export interface Port {
   readonly number: number
-  /** Rereads the certificate for new connections. An invalid one is logged, and the previous one is kept. */
+  /** Reloads the certificate for new connections. If it is invalid, logs that and keeps the old certificate. */
   readonly reloadCertificate: () => Promise<void>
   readonly close: () => void
 }
@@ -52,7 +52,7 @@ export async function openPort(app: Hono, options: PortOptions): Promise<Port> {
       : await createHttpsServer(tlsFolder, log)
   server.setTimeout(INACTIVITY_MS)
   limitConnections(server, maximumConnections, onEvicted)
-  // Hono's cleanup would reset a rejected upload's connection after 500 ms, before the client reads the error.
+  // Hono's cleanup resets a rejected upload's connection after 500 ms, so the client would miss the error.
   const listener = getRequestListener(app.fetch, { autoCleanupIncoming: false })
   server.on('request', (request, response) => {
     listener(request, response).catch(() => response.destroy())

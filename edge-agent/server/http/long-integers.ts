@@ -1,9 +1,9 @@
 // Preserves 64-bit integers in JSON. JSON.parse keeps only 53 bits, and a reviver would make parsing 10× slower.
 
-/** Matches escapes and quotes, to track string boundaries, and integers that may exceed the safe range. */
+/** Matches integers that may be unsafe. Also matches escapes and quotes, to track where strings begin and end. */
 const TOKENS = /\\.|"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/gs
 
-/** Whether any number, in arrays nested up to `depth`, may have lost precision. */
+/** Whether any number may have lost precision. Searches nested arrays down to `depth`. */
 export function hasLongInteger(values: readonly unknown[], depth: number): boolean {
   return values.some((value) => {
     if (Array.isArray(value)) return depth > 1 && hasLongInteger(value, depth - 1)

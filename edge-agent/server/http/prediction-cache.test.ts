@@ -17,7 +17,7 @@ it('keeps the last 10,000 predictions', () => {
   expect(['0', '1', '10000'].map((id) => cache.find(manifest, id) !== undefined)).toEqual([false, true, true])
 })
 
-it('evicts by size and drops an entry that exceeds the limit on its own', () => {
+it('evicts entries to stay within the size limit, and drops an entry that is larger than the limit', () => {
   const cache = new PredictionCache()
   for (const id of ['a', 'b', 'c']) cache.add(id, prediction(400_000))
   expect(['a', 'b', 'c'].map((id) => cache.find(manifest, id) !== undefined)).toEqual([false, true, true])

@@ -1,4 +1,4 @@
-// Caches predictions (never request data) by request ID until feedback arrives, for a day and in bounded memory.
+// Caches predictions by request ID for up to a day, in bounded memory. Request data is never cached.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import { findClassOutput } from './class-names.ts'

@@ -1,4 +1,4 @@
-// Receives, decompresses and parses request bodies. Each step reserves its memory first; every failure is an HttpError.
+// Receives, decompresses and parses request bodies. Reserves memory before each stage. Throws only HttpError.
 import type { IncomingMessage } from 'node:http'
 import { createGunzip, createInflate } from 'node:zlib'
 
@@ -62,7 +62,7 @@ async function receive(c: Context, { maximumBytes, memory }: BodyLimits): Promis
   }
 }
 
-/** Reserves memory as bytes arrive, not by declared size. Copying into one buffer bounds the cost of tiny chunks. */
+/** Reserves memory as bytes arrive, ignoring the declared size. A single buffer keeps tiny chunks cheap. */
 async function readChunks(
   chunks: AsyncIterable<Uint8Array>,
   { maximumBytes, memory }: BodyLimits,
@@ -133,7 +133,7 @@ function decodeJson(c: Context, json: Uint8Array): unknown {
 /** Accepts any array without copying it, unlike z.array(). */
 export const AnyArray = z.custom<unknown[]>(Array.isArray, 'expected an array')
 
-/** Like z.array().max(), but checks the length first instead of reporting a million invalid elements. */
+/** Like z.array().max(), but checks the length first, so that a huge array cannot cause a million errors. */
 export function boundedArray<Item extends z.ZodType>(
   item: Item,
   maximum: number,

@@ -5,7 +5,7 @@ import { RequestBudget } from './request-budget.ts'
 
 const MIB = 2 ** 20
 
-/** A process with a limit of 512 MiB, of which 448 are usable. */
+/** Simulates a process with a memory limit of 512 MiB, of which 448 MiB are usable. */
 function start(usedMib = 48) {
   const process = { usedMib, garbageMib: 0 }
   const budget = new RequestBudget(512 * MIB, {
@@ -59,7 +59,7 @@ it('gives a model load priority over new large requests', async () => {
   expect(reserve(400)).toBe(200)
 })
 
-it('counts the memory of a replaced version as free once it is unloaded', async () => {
+it("counts a replaced version's memory as free once that version is unloaded", async () => {
   const { process, budget } = start()
   await budget.whileLoading(0, async () => Promise.resolve((process.usedMib = 348)))
   const assertPossible = () => budget.open().assertPossible(200 * MIB)

@@ -11,10 +11,10 @@ const KIB = 1024
 const MIB = 1024 * KIB
 /** The rest of the limit is for code, socket buffers, garbage and small requests. */
 const USABLE_SHARE = 7 / 8
-/** Small requests have their own pool, so they are served even when large requests or models use the rest. */
+/** Small requests have their own pool, so that large requests and models cannot starve them. */
 const SMALL_BYTES = 512 * KIB
 const SMALL_SHARE = 1 / 32
-/** A connection with a half-sent request takes about 64 KiB, so connections stay within an eighth of the limit. */
+/** A stalled connection takes about 64 KiB, so all connections together use at most 1/8 of the memory limit. */
 const LIMIT_PER_CONNECTION = 512 * KIB
 const MAX_CONNECTIONS = 16_384
 /** Garbage collection blocks for tens of milliseconds, so it is only forced when it can free this much. */
@@ -26,7 +26,7 @@ const DRAIN_STEPS = 300
 /** One request's share of the budget. */
 export interface Reservation {
   readonly bytes: number
-  /** `heapBytes` is the JS heap part of `bytes`. Throws 413 if the request can never fit, 503 if not now. */
+  /** `heapBytes` is the part of `bytes` on the JS heap. Throws 413 if it can never fit, or 503 if it may later. */
   readonly add: (bytes: number, heapBytes?: number) => void
   /** @throws HttpError 413 if this many additional bytes can never fit */
   readonly assertPossible: (bytes: number) => void
@@ -94,20 +94,20 @@ export class RequestBudget {
     return reservation
   }
 
-  /** Counts received and discarded bytes as garbage. */
+  /** Records bytes that were received and then discarded. They are now garbage. */
   noteDiscarded(bytes: number): void {
     this.#garbageBytes += bytes
     if (this.#garbageBytes >= GC_THRESHOLD_BYTES && this.#probe.usedBytes() > this.#usableBytes)
       this.#collect()
   }
 
-  /** Gives model loading priority over large requests, so that it does not fail because clients hold the memory. */
+  /** Gives a model load priority over large requests, so that clients cannot take the memory that it needs. */
   async whileLoading<Outcome>(bytes: number, load: () => Promise<Outcome>): Promise<Outcome> {
     this.#loadingBytes += bytes
     try {
       const mustWait = () => this.#reserved > this.#reservedBySmall && !this.#fits(0, 0)
       for (let step = 0; step < DRAIN_STEPS && mustWait(); step++) await delay(DRAIN_STEP_MS)
-      // A smoke test gets the memory that this process leaves free, so collect past requests' garbage first.
+      // A smoke test gets only the memory that this process leaves free, so collect garbage first.
       if (this.#garbageBytes >= GC_THRESHOLD_BYTES || !this.#fits(0, 0)) this.#collect()
       return await load()
     } finally {

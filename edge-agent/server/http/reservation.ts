@@ -1,4 +1,4 @@
-// Holds a request's memory reservation from its headers until the response is sent or the client disconnects.
+// Reserves a request's memory from the arrival of its headers until the response or a disconnect.
 import { finished } from 'node:stream/promises'
 
 import type { HttpBindings } from '@hono/node-server'
@@ -49,7 +49,7 @@ export async function discardBody(c: Context, budget: RequestBudget): Promise<vo
   const { incoming, outgoing } = getBindings(c) ?? {}
   if (!incoming || incoming.readableEnded || incoming.destroyed) return
   incoming.on('data', (chunk: Buffer) => budget.noteDiscarded(chunk.byteLength)).resume()
-  // Without keep-alive the response closes the connection, and a client that is still sending would see only a reset.
+  // Without keep-alive, responding closes the connection. A client that is still sending would see only a reset.
   if (outgoing?.shouldKeepAlive === false)
     await finished(incoming, { signal: AbortSignal.timeout(DISCARD_MS) }).catch(() => undefined)
 }

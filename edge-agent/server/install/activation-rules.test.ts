@@ -65,6 +65,6 @@ it.each([
   { seconds: 60, want: { opensInSeconds: 0, lastsSeconds: 600 } },
   { seconds: 659, want: { opensInSeconds: 0, lastsSeconds: 1 } },
   { seconds: 9_999, want: { opensInSeconds: 0, lastsSeconds: 0 } },
-])('advances a window that opens in a minute by $seconds s', ({ seconds, want }) => {
+])('computes the window after $seconds s, if it initially opens in a minute', ({ seconds, want }) => {
   expect(advanceWindow(CLOSED, seconds)).toEqual(want)
 })

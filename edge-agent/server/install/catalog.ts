@@ -1,4 +1,4 @@
-// Tracks the served models and why a desired version is not loaded. Version switches are atomic for lookups.
+// Tracks the served models, and why any desired version is not loaded. Lookups see a switch as atomic.
 import { qualifiedName } from '#federation/model-name.ts'
 import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
 
@@ -62,7 +62,7 @@ export class Catalog {
     return this.#sorted().every(({ serving }) => serving?.thread.alive === true)
   }
 
-  /** Registers installed or desired models before they load, so that their names resolve and clients can wait. */
+  /** Registers models before they load, so that their names resolve and clients know to wait. */
   expect(models: readonly ModelName[]): void {
     this.#expected = models
   }
@@ -124,7 +124,7 @@ export class Catalog {
     return { kind, message: `model ${path} has no version loaded: ${reason}: ${message}` }
   }
 
-  /** Namespaces contain no dots, so a path with a dot starts with a namespace and only matches within it. */
+  /** A path with a dot matches only within the namespace that it starts with. Namespaces contain no dots. */
   #matching(path: string): ModelName[] {
     const unloaded = this.#expected.filter((model) => !this.#entries.has(modelKey(model)))
     const known = [...this.names(), ...unloaded]

@@ -1,6 +1,6 @@
-// Quarantines a new version that crashes the server three times before it completes ten inferences, so that the
-// previous version serves even without the hub. Only crashes during a normal-sized inference are counted; the crash
-// journal covers crashes during loading.
+// Quarantines a new version that crashes the server three times before it completes ten inferences. The previous
+// version then serves, even without the hub. Only crashes during a normal-sized inference count here. The crash journal
+// covers crashes during loading.
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -55,7 +55,7 @@ export class CrashLoopGuard {
   /** Call before loading a version. Rejects if the version is quarantined. */
   async assertAllowed(model: ModelName, digest: string): Promise<void> {
     const record = await this.#read(model)
-    // This process is already watching the version, so an in-progress inference in the record is not a crash.
+    // If this process already watches the version, the record's unfinished inference is running, not crashed.
     if (record?.digest !== digest || this.#watched.get(this.#file(model))?.digest === digest) return
     const hasCrashed = record.isAnswering && record.boot === (await readBootId())
     const deaths = record.deaths + Number(hasCrashed)
@@ -66,7 +66,7 @@ export class CrashLoopGuard {
     throw new ModelRejectedError('ModelSetAside', `${times}; this pod will not retry it`)
   }
 
-  /** Returns the observer for the version's thread. `isNew` means that it has just replaced another version. */
+  /** Returns the observer for the version's thread. `isNew` is true if the version has just replaced another. */
   async begin(model: ModelName, digest: string, { isNew }: { isNew: boolean }): Promise<InferenceObserver> {
     const { circumstances } = this.#options
     const file = this.#file(model)
@@ -127,12 +127,12 @@ export class CrashLoopGuard {
   }
 }
 
-/** Synchronous, because it must precede the inference. No fsync: the record need only survive a process crash. */
+/** Synchronous, so that the write precedes the inference. A process crash does not call for an fsync. */
 function writeRecordSync(file: string, record: CrashRecord | undefined): void {
   try {
     if (record) writeFileSync(file, JSON.stringify(record))
     else rmSync(file, { force: true })
   } catch {
-    // Without the record, a crash is not counted.
+    // Ignore the error. The only consequence is that a crash would go uncounted.
   }
 }

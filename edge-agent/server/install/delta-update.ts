@@ -1,4 +1,4 @@
-// Builds and verifies a new version from the active one and a delta, if that is smaller than the remaining download.
+// Builds and verifies a new version by applying a delta to the active version, if that saves download bytes.
 import { rm } from 'node:fs/promises'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'

@@ -30,7 +30,7 @@ export interface InstallTarget extends ModelIdentity {
   readonly manifest: BlobReference
   /** An edge controller that also has the blobs. */
   readonly mirror?: Parent | undefined
-  /** Activation rules; without them the version is activated immediately. */
+  /** Activation rules. If they are absent, the version is activated immediately. */
   readonly rules?: SwitchRules | undefined
   /** Deltas that build the model file from a version the node may already have. */
   readonly deltas?: OfferedDelta[] | undefined
@@ -125,7 +125,7 @@ async function fetchVerifiedManifest(
   return { manifest: checkManifest(envelope, model, keys), envelope }
 }
 
-/** Returns true if this version is already active, and keeps whichever of its manifests was signed later. */
+/** Returns true if this version is already active. In that case, keeps the more recently signed manifest. */
 async function refreshManifestIfLoaded(
   { store, catalog }: LoadingContext,
   serving: ActiveModel | undefined,
@@ -143,7 +143,7 @@ async function refreshManifestIfLoaded(
   return true
 }
 
-/** Downloads the model or builds it from a delta, and smoke-tests it. Returns undefined if it is already stored. */
+/** Downloads or rebuilds the model file, then smoke-tests it. Returns undefined if the version is stored. */
 async function fetchAndSmokeTest(
   context: InstallerContext,
   manifest: ModelVersionManifest,

@@ -202,7 +202,7 @@ describe('installModels', () => {
     expect(await install(offer({ key: old.privateKey }))).toBe(true)
   })
 
-  it('reloads a model without the hub after its thread dies', async () => {
+  it('reloads a model after its thread dies, without contacting the hub', async () => {
     await install(offer())
     blobs.clear()
     await stopThreads(context.catalog)
@@ -372,7 +372,7 @@ describe('rejected versions', () => {
     expect(await servedFactor(await start())).toBe(1)
   })
 
-  it('rejects a version lower than the loaded one, also after a restart', async () => {
+  it('rejects a version lower than the loaded one, even after a restart', async () => {
     await install(offer({ version: 2 }))
     context = await start()
     expect(await install(offer({ version: 1 }))).toBe(false)
@@ -493,7 +493,7 @@ describe('downgrade protection', () => {
     expect(await install(offer({ version: 2 }))).toBe(true)
   })
 
-  it('rejects a higher version of a deleted EdgeModel once it has been recreated', async () => {
+  it('rejects a higher version that belongs to a deleted predecessor of the EdgeModel', async () => {
     const gone = { uid: 'gone' }
     await install(offer({ version: 5, signed: gone }))
     const recreated = { uid: 'anew', created: LATER }
@@ -588,7 +588,7 @@ describe('restoreModels', () => {
     expect(agent.catalog.serving(TRAFFIC)).toBe(before)
   })
 
-  it('serves nothing that was signed with an untrusted key', async () => {
+  it('serves no model that was signed with an untrusted key', async () => {
     await install(offer())
     expect(await servedFactor(await start([generateKeyPairSync('ed25519').publicKey]))).toBeUndefined()
   })

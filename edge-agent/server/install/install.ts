@@ -13,7 +13,7 @@ import { prefetchUpcoming } from './prefetch.ts'
 import type { ActiveModel } from './catalog.ts'
 import type { ModelName } from '../store/verify.ts'
 
-/** Installs the desired models and removes all others. True if every desired version is active or staged. */
+/** Installs the desired models and removes the rest. Returns whether all desired versions are active or staged. */
 export async function installModels(
   context: InstallerContext,
   desired: readonly InstallTarget[],

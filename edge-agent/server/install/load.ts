@@ -36,7 +36,7 @@ export async function loadModel(
   return { manifest, manifestDigest: computeDigest(envelope), thread }
 }
 
-/** The crash journal only records OOM kills, so after an interrupted load, check for a crash in a subprocess. */
+/** Repeats the smoke test if the last load was interrupted, because the crash journal records only OOM kills. */
 export async function smokeTestIfInterrupted(
   { loader }: Pick<LoadingContext, 'loader'>,
   file: string,
@@ -46,7 +46,7 @@ export async function smokeTestIfInterrupted(
   if (loader.wasInterrupted?.(model.digest)) await mapLoadErrors(loader.smokeTest(file, model, signal))
 }
 
-/** Only a failure of the model itself maps to ModelUnusable, because the hub blames the version for it. */
+/** Reports ModelUnusable only if the model itself failed, because the hub then blames the version. */
 export async function mapLoadErrors<Outcome>(loading: Promise<Outcome>): Promise<Outcome> {
   try {
     return await loading
@@ -58,7 +58,7 @@ export async function mapLoadErrors<Outcome>(loading: Promise<Outcome>): Promise
 
 function classifyLoadError(error: unknown): RejectionReason {
   if (!(error instanceof Error)) return 'InternalError'
-  // Thrown by the smoke-test process, whose only validation is the digest check.
+  // The smoke-test process throws this error only when the digest check fails.
   if (error.name === 'ModelRefused') return 'DigestMismatch'
   const isSystemError = 'code' in error && /^(E[A-Z]+|ERR_WORKER_INIT_FAILED)$/.test(String(error.code))
   const isThreadGone = error instanceof InferenceError && error.kind === 'gone'

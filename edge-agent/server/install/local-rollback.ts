@@ -1,4 +1,4 @@
-// Rolls back a canary locally if it fails most requests while the hub, which normally decides, is unreachable.
+// Rolls back a canary that fails most requests, but only while the hub is unreachable and cannot decide.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import type { ServerContext } from './shadow-models.ts'
@@ -9,7 +9,7 @@ import { restoreVersion } from './restore.ts'
 import { readRolloutState, writeRolloutState } from '../store/rollout-record.ts'
 import { checkManifest } from '../store/verify.ts'
 
-/** Longer than a reconnect takes. */
+/** This is longer than a normal reconnect. */
 const OFFLINE_SECONDS = 30
 
 /** Call every few seconds. */
@@ -36,7 +36,7 @@ async function rollBack(
   if (!state.candidate || (await readOverride(store, canary)).heldSinceUnixMs !== undefined) return
   const { namespace, name, version } = canary
   const previous = await findPrevious(context, canary)
-  // Reset the counts, so that even a failed rollback is retried only after new failures.
+  // Reset the counts, so that a failed rollback is not retried until more requests have failed.
   catalog.counts.resetRecent(canary)
   // Unload the shadow model to free its memory.
   if (previous) await shadow.drop(canary)

@@ -1,4 +1,4 @@
-// Prefetches versions that will be rolled out here later. They are not parsed or loaded, so a bad one does no harm.
+// Prefetches upcoming versions. It does not parse or load them, so a bad version does no harm.
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -6,7 +6,7 @@ import { digestHex } from '#lib/digest.ts'
 
 import { type InstallerContext, BlobPendingError, type InstallTarget } from './install-version.ts'
 
-/** Downloads the upcoming blobs and deletes all other downloads. Resolves to true if all are present. */
+/** Downloads the upcoming blobs and deletes other downloads. Returns whether every upcoming blob is present. */
 export async function prefetchUpcoming(
   { download, downloadFolder, log }: Pick<InstallerContext, 'download' | 'downloadFolder' | 'log'>,
   desired: readonly InstallTarget[],

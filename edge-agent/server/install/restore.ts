@@ -27,7 +27,7 @@ async function restoreModel(context: LoadingContext, { namespace, name }: ModelN
   const { store, catalog } = context
   const candidates = await store.candidates(model)
   const rolledBack = await findRolledBack(context, model, candidates)
-  // Try a rolled-back version last: it is better than serving nothing.
+  // A rolled-back version is the last resort. Serving it is better than serving nothing.
   const ordered = candidates.toSorted(
     (a, b) => Number(a === rolledBack?.stored) - Number(b === rolledBack?.stored),
   )

@@ -109,7 +109,7 @@ const agreement = ({ catalog }: ServerContext) =>
   catalog.counts.report(MODEL).filter(({ metric }) => metric === 'agreement')
 const alive = () => threads.map((thread) => thread.alive)
 
-it('mirrors requests to the previous version, also after a restart', async () => {
+it('mirrors requests to the previous version, even after a restart', async () => {
   const context = start()
   await want(context, 1)
   await infer(context)
@@ -185,7 +185,7 @@ it('rejects the next version when it fails most shadow requests', async () => {
   ])
 })
 
-it('skips the shadow trial when both versions do not fit in memory', async () => {
+it('skips the shadow trial when the two versions do not fit in memory together', async () => {
   const context = start(0)
   await want(context, 1)
   await want(context, 2, { shadowPercent: 100 })
@@ -218,7 +218,10 @@ describe('local canary rollback', () => {
     failureMessage: expect.stringContaining('failed 11 of its last 20 requests') as string,
   }
 
-  /** Sets up a canary with a long healthy history that starts failing after a restart without the hub. */
+  /**
+   * Sets up a canary that is healthy for a long time. The server then restarts without the hub, and the canary starts
+   * failing.
+   */
   async function runFailingCanary({
     rules = CANARY,
     bad = 11,
@@ -239,7 +242,7 @@ describe('local canary rollback', () => {
     return context
   }
 
-  it('rolls back a canary that fails most requests while offline, and persists the rollback', async () => {
+  it('rolls back a canary that fails most requests while the hub is unreachable, and persists the rollback', async () => {
     expect((await runFailingCanary()).catalog.report()).toMatchObject([ROLLED_BACK])
     const restarted = start()
     await restoreModels(restarted)
@@ -263,7 +266,7 @@ describe('local canary rollback', () => {
   it.each([
     { name: 'a retry', rules: { candidate: true, attempt: 1 } },
     { name: 'a pin', rules: { candidate: false } },
-  ])('reactivates a rolled-back canary with reset request counts after $name', async ({ rules }) => {
+  ])('reactivates a rolled-back canary and resets its request counts after $name', async ({ rules }) => {
     const context = await runFailingCanary()
     expect(await want(context, 2, rules)).toBe(true)
     await rollBackFailingCanaries(context)

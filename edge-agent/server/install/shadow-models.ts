@@ -96,7 +96,7 @@ async function findNextVersion(
   return { manifest, percent, isNext: true, load: begin }
 }
 
-/** Uses its own crash journal key: a version that crashes as a shadow may still fit in memory on its own. */
+/** Uses a separate crash journal key: a version that crashes as a shadow may still fit in memory alone. */
 async function load(
   { loader, store }: ServerContext,
   stored: StoredDir,

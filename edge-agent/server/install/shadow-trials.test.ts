@@ -60,7 +60,7 @@ it('rejects a version that crashes the process three times', async () => {
   await expect(trials.begin(manifest, load)).resolves.toBeDefined()
 })
 
-it('does not count a graceful shutdown or an exit after the trial as a crash', async () => {
+it('records no crash for a graceful shutdown, or for an exit after the trial has ended', async () => {
   for (let restart = 0; restart < 4; restart++) {
     const trials = start()
     await trials.begin(manifest, load)

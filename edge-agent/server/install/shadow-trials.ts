@@ -1,5 +1,5 @@
-// In a shadow trial, the next version handles mirrored requests before activation, until 100 requests or one hour. A
-// version that fails most of the requests, or crashes the process three times, is rejected.
+// In a shadow trial, the next version handles mirrored requests before it is activated. The trial ends after 100
+// requests or one hour. The version is rejected if it fails most requests or crashes the process three times.
 import type { InferenceStats } from '../monitoring/inference-stats.ts'
 import type { ActiveModel } from './catalog.ts'
 import { CrashLoopGuard, type CrashLoopGuardOptions } from './crash-loop-guard.ts'
@@ -24,7 +24,7 @@ export interface ShadowTrialsOptions extends Pick<CrashLoopGuardOptions, 'store'
 export class ShadowTrials {
   readonly #counts: InferenceStats
   readonly #now: () => number
-  /** Counts crashes during a trial across restarts. */
+  /** Counts the crashes during a trial. The count survives restarts. */
   readonly #crashGuard: CrashLoopGuard
   readonly #trials = new Map<string, Trial>()
   /** Models whose next version is loaded for its trial. */

@@ -1,9 +1,9 @@
-// Tracks the time since the last hub contact. A disconnected node keeps serving, so nothing else reveals the outage.
+// Tracks the time since the last hub contact. An offline node keeps serving, so only this shows the outage.
 export class HubSilence {
   readonly #now: () => number
   #lastContactMs: number
 
-  /** Measures from construction until the first contact. `now` is a monotonic clock in milliseconds. */
+  /** Until the first contact, silence is measured from construction. `now` is a monotonic clock in milliseconds. */
   constructor(now: () => number = () => performance.now()) {
     this.#now = now
     this.#lastContactMs = now()

@@ -19,7 +19,7 @@ function createStats(now?: () => number): InferenceStats {
 }
 
 describe('InferenceStats', () => {
-  it('sums counts by version and metric, most recently loaded version first', () => {
+  it('sums the counts per version and metric, and lists the most recently loaded version first', () => {
     const counts = createStats()
     counts.add(version(1), 'errorRate', { bad: 0, total: 1 })
     counts.begin(version(2))
@@ -41,7 +41,7 @@ describe('InferenceStats', () => {
     expect(counts.report(MODEL)).toEqual([])
   })
 
-  it('reports at most eight version and metric pairs', () => {
+  it('reports at most eight combinations of version and metric', () => {
     const counts = createStats()
     for (const number of [1, 2, 3]) {
       counts.begin(version(number))
@@ -87,7 +87,7 @@ describe('latency counts', () => {
     )
   })
 
-  it('resets when the threshold changes and counts nothing without a threshold', async () => {
+  it('start over when the threshold changes, and stay empty without a threshold', async () => {
     const counts = createStats()
     counts.add(version(1), 'latencyP95Seconds', one)
     counts.setRules(MODEL, RULES)

@@ -18,7 +18,7 @@ interface VersionCounts {
   readonly version: number
   readonly digest: string
   readonly metrics: Map<Metric, BadRatio>
-  /** Error counts of the current window, which restarts whenever enough requests have mostly succeeded. */
+  /** Error counts of the current window. The window restarts once it has enough requests and most succeeded. */
   recent: BadRatio
 }
 
@@ -28,7 +28,7 @@ interface ModelCounts {
   versions: readonly VersionCounts[]
 }
 
-/** The loaded version plus its predecessors, which the hub may use as a baseline. */
+/** How many versions are tracked: the loaded one and its predecessors, which the hub may use as a baseline. */
 const MAX_VERSIONS = 4
 const MAX_REPORTED = 8
 /** Minimum sample size for evaluating the recent error rate. */
@@ -101,7 +101,7 @@ export class InferenceStats {
     this.resetRecent(version)
   }
 
-  /** Runs an inference and counts whether it was slow, including queue time. A quick failure is not counted. */
+  /** Runs an inference and records whether it was slow. Queue time is included. Quick failures are ignored. */
   async measureLatency<Outcome>(version: Version, infer: () => Promise<Outcome>): Promise<Outcome> {
     const limit = this.rules(version)?.slowerThanSeconds ?? 0
     if (limit === 0) return await infer()

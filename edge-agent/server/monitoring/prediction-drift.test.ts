@@ -43,7 +43,7 @@ const output = (kind: Prediction['kind'], values: number[], name = 'y'): Predict
   ...{ name, kind, width: 1, values: Float64Array.from(values) },
 })
 
-/** Predictions of classes 0 and 1; the first `zeros` of every ten are class 0. */
+/** Builds predictions of classes 0 and 1. In every group of ten, the first `zeros` predictions are class 0. */
 function classes(count: number, zeros: number): Prediction {
   return output(
     'class',
@@ -51,7 +51,7 @@ function classes(count: number, zeros: number): Prediction {
   )
 }
 
-/** Adds the predictions, advances the clock by a day, and adds one more to close that day. */
+/** Adds the predictions and advances the clock by a day. Then adds one more prediction, which closes that day. */
 function predictForADay(predicted: Prediction, manifest = V1): void {
   drift.add({ manifest, predictions: [predicted], classOutput: undefined })
   nowMs += DAY
@@ -71,7 +71,7 @@ it("measures how far a day's class distribution differs from the first day's", (
   expect(drift.getIndex(V1)).toBeCloseTo(0, 2)
 })
 
-it("bins numeric predictions by the first day's deciles", () => {
+it('uses the deciles of the first day as bins for numeric predictions', () => {
   const numbers = Array.from({ length: 1000 }, (_, index) => index / 10)
   predictForADay(output('number', numbers))
   predictForADay(output('number', numbers))
@@ -121,7 +121,7 @@ it('monitors only the class output when the model has one', () => {
   const predicted = (zeros: number) => [output('number', [1, 2]), { ...classes(1000, zeros), name: 'label' }]
   for (const zeros of [5, 5, 0, 0]) {
     drift.add({ manifest: V1, predictions: predicted(zeros), classOutput: 'label' })
-    // A client may request only the other output.
+    // A client may request only the output that is not the class output.
     drift.add({ manifest: V1, predictions: predicted(zeros).slice(0, 1), classOutput: undefined })
     nowMs += DAY
   }

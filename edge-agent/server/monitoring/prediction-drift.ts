@@ -1,4 +1,4 @@
-// Measures how far each loaded version's predictions drift from its first day, as one index per day. Predictions and
+// Computes a daily index of how far each loaded version's predictions have drifted since its first day. Predictions and
 // their counts never leave the node. A day is extended until it has at least 1,000 predictions.
 import { z } from 'zod'
 
@@ -113,7 +113,7 @@ export class PredictionDrift {
     return created
   }
 
-  /** Counts a prediction in its bin. On the first day, adds it to a uniform reservoir sample instead. */
+  /** Adds a prediction to its bin. The first day has no bins yet, so it fills a uniform reservoir sample instead. */
   #count(state: DriftState, answer: PredictedValue): void {
     const { groups, isOrdered, sample, counts } = state
     state.total += 1

@@ -1,4 +1,4 @@
-// Reduces model outputs to one comparable value per sample: the predicted class, or else the number or string.
+// Reduces model outputs to one comparable value per sample: a class, a number or a string.
 import type { DataDescription } from '#training/data/data-description.ts'
 
 import type { TensorValue } from '../runtime/messages.ts'

@@ -2,7 +2,7 @@
 
 export type PredictedValue = number | string
 
-/** Rarer classes share one extra bin. With more bins, sampling noise alone would inflate the index. */
+/** Classes beyond this limit share one extra bin. With more bins, sampling noise would inflate the index. */
 const MAX_CLASS_BINS = 15
 const DECILES = [1, 2, 3, 4, 5, 6, 7, 8, 9]
 
@@ -18,7 +18,7 @@ export function computeBins(sample: readonly PredictedValue[], isOrdered: boolea
   return frequent.slice(0, MAX_CLASS_BINS).map(([value]) => value)
 }
 
-/** The last bin holds values above all boundaries, and all other classes. */
+/** The last bin takes numbers above the highest boundary, and classes that have no bin of their own. */
 export function findBin(value: PredictedValue, bins: readonly PredictedValue[], isOrdered: boolean): number {
   const bin = isOrdered ? bins.findIndex((limit) => value <= limit) : bins.indexOf(value)
   return bin < 0 ? bins.length : bin

@@ -1,4 +1,4 @@
-// Applies a model delta in a child process, because it takes seconds of CPU and several times the model's memory.
+// Applies a delta in a child process. The work takes seconds of CPU and several times the model's memory.
 import { applyModelDelta } from '#federation/artifact/model-delta.ts'
 import { writeDurably } from '#lib/files/durable.ts'
 import { ownRole } from '#lib/process/role.ts'

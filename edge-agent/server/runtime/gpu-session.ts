@@ -3,10 +3,10 @@ import { gpuOptions, findGpuProblem } from '#training/runtime/gpu/provider.ts'
 import { InferenceSession } from '#training/onnx/onnx-runtime.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 
-/** Relative to the output's largest absolute value. */
+/** The allowed difference, as a fraction of the output's largest absolute value. */
 const TOLERANCE = 1e-3
 
-/** Returns the GPU or the CPU session and releases the other. */
+/** Returns either the GPU session or the CPU session, and releases the unused one. */
 export async function preferGpu(
   bytes: Uint8Array,
   onCpu: InferenceSession,

@@ -1,10 +1,10 @@
-// Inspects a request's tensors to estimate its memory and to decide whether a failure can be blamed on the model.
+// Inspects a request's tensors to estimate its memory use and to decide if a failure is the model's fault.
 import { findColumn, type ModelDescription, type TensorDescription, type TensorValue } from './messages.ts'
 
-/** Up to these sizes, a timeout or crash is blamed on the model; above them, on the request. */
+/** A timeout or crash is blamed on the model only if the request is within these sizes. */
 const ORDINARY_SAMPLES = 64
 const ORDINARY_BYTES = 1024 * 1024
-/** Squaring a larger value overflows float32, so any model may fail. Unix time in nanoseconds is below the limit. */
+/** Larger values overflow float32 when squared, so any model may fail. Unix times in nanoseconds still fit. */
 const MAX_ORDINARY_VALUE = 1e19
 /** Per-string overhead (slot and header) in JavaScript or ONNX Runtime. */
 const BYTES_PER_STRING = 32
@@ -17,18 +17,18 @@ export function estimateTensorBytes(tensors: readonly TensorValue[]): number {
   return tensors.reduce((sum, tensor) => sum + tensorBytes(tensor), 0)
 }
 
-/** Returns each input's first dimension, if dynamic. In this file, `inputs` and `expected` share one order. */
+/** Returns the dynamic first dimensions. Throughout this file, `inputs` and `expected` are in the same order. */
 function batchSizes(inputs: readonly TensorValue[], expected: readonly TensorDescription[]): number[] {
   return inputs.flatMap(({ shape }, index) => (expected[index]?.shape[0] === -1 ? shape.slice(0, 1) : []))
 }
 
-/** Estimates the input copy plus working memory. The first sample's memory was already allocated at load. */
+/** Estimates memory for a copy of the inputs and for computing. Loading has already allocated one sample's. */
 export function estimateWorkingBytes(
   inputs: readonly TensorValue[],
   { inputs: expected, bytesPerSample = 0 }: ModelDescription,
 ): number {
   const sizes = batchSizes(inputs, expected)
-  // Use the smallest, because not every first dimension is a batch dimension.
+  // Use the smallest size, because not every first dimension is a batch dimension.
   const samples = sizes.length > 0 ? Math.min(...sizes) : 1
   return estimateTensorBytes(inputs) + bytesPerSample * (samples - 1)
 }
@@ -60,7 +60,7 @@ export function findInputFlaw(
   return undefined
 }
 
-/** Only used to explain a failure, because some models accept inputs of different batch sizes. */
+/** Call this only to explain a failure. Some models accept inputs with different batch sizes. */
 export function findBatchMismatch(
   inputs: readonly TensorValue[],
   expected: readonly TensorDescription[],

@@ -1,4 +1,4 @@
-// Uses real child processes to test that models that need too much memory or time are rejected.
+// Tests that a model is rejected if it needs too much memory or time. Uses real child processes.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -107,7 +107,7 @@ it('rejects a version whose smoke test times out twice, and suggests more CPU', 
   })
 })
 
-it('retries a twice-failed smoke test after an hour', async () => {
+it('waits an hour before it retries a smoke test that has failed twice', async () => {
   const entry = pathToFileURL(join(folder, 'dies.mjs'))
   await writeFile(entry, `import { appendFileSync } from 'node:fs'; appendFileSync('${folder}/trials', 'x')`)
   let nowMs = 0
@@ -154,7 +154,7 @@ describe('a version that needs too much memory', () => {
     expect(agent.catalog.report()[0]?.failureMessage).toMatch(/more memory than the \d+ MiB limit/)
   })
 
-  it('does not load an installed version again after it crashed the server twice', async () => {
+  it('stops loading an installed version that has crashed the server twice', async () => {
     const [first, second] = [publish({ version: 1 }), publish({ version: 2 })]
     const agent = await start()
     await install(agent, first)

@@ -1,5 +1,5 @@
-// Loads models so that an oversized one cannot take down the others. A new version is first smoke-tested in a child
-// process limited to the free memory. A version that has crashed the server twice is not loaded again.
+// Loads models without letting an oversized model crash the server. A new version is first smoke-tested in a child
+// process, which may use only the free memory. A version that has crashed the server twice is not loaded again.
 import { ChildProcessError, type ChildOptions, runInChild } from '#lib/process/child.ts'
 import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
 import { memoryKills } from '#lib/process/memory.ts'
@@ -13,9 +13,9 @@ import type { RequestBudget } from '../http/request-budget.ts'
 export interface ModelLoader {
   /** Runs a task that may crash this process. Rejects with ModelRejectedError after two such crashes. */
   readonly runGuarded: <Outcome>(digest: string, work: () => Promise<Outcome>) => Promise<Outcome>
-  /** Loads the file and runs it on zeros, in a child process. */
+  /** Loads the file in a child process and runs the model on an all-zero input. */
   readonly smokeTest: (path: string, model: BlobReference, signal: AbortSignal) => Promise<void>
-  /** Builds a version's file from an older one and a delta, in a child process. */
+  /** Builds a version's file in a child process, by applying a delta to an older version's file. */
   readonly rebuild: (work: DeltaJob, signal: AbortSignal) => Promise<void>
   /** Loads the bytes into a new thread, which takes ownership of them. */
   readonly load: (bytes: Uint8Array) => Promise<ModelThread>
@@ -25,7 +25,7 @@ export interface ModelLoader {
   readonly forget?: (digest: string) => Promise<void>
 }
 
-/** Crash journal key for a shadow load. It is separate because the model may still fit in memory on its own. */
+/** Returns a separate crash journal key for shadow loads: a model that crashes as a shadow may fit alone. */
 export function shadowJournalKey(digest: string): string {
   return `beside another: ${digest}`
 }
@@ -36,7 +36,7 @@ export interface IsolatedLoaderOptions {
   readonly journal: CrashJournal
   readonly softwareVersion: string
   readonly pod?: string | undefined
-  /** If set, models use a working GPU. `onLoaded` is called after each load. */
+  /** If set, models run on the GPU when a working one is available. `onLoaded` is called after each load. */
   readonly gpu?: { readonly onLoaded: (whyNoGpu: string | undefined) => void } | undefined
   /** Memory limit, in bytes, shared by this process and its children. */
   readonly memoryBytes: number
@@ -52,7 +52,7 @@ const MAX_ATTEMPTS = 2
 /** Loading takes about three times the file size. A smoke test also needs a Node.js process. */
 export const LOAD_MEMORY_FACTOR = 3
 const PROCESS_BYTES = 128 * 1024 * 1024
-/** Failures expire, because a smoke test can also be OOM-killed or time out due to other load on the node. */
+/** Failures expire, because other load on the node can also cause an OOM kill or a timeout. */
 const FAILURE_TTL_MS = 3_600_000
 /** A failed smoke test is retried once free memory has grown by this factor. */
 const RETRY_MEMORY_FACTOR = 1.1

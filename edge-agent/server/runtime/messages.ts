@@ -51,7 +51,7 @@ export interface TensorDescription {
   readonly window?: WindowShape | undefined
 }
 
-/** Returns the column for a flat element index of a batch. */
+/** Returns the column that an element belongs to, given the element's index in the flattened batch. */
 export function findColumn(
   element: number,
   { columns = [], window }: Pick<TensorDescription, 'columns' | 'window'>,

@@ -69,7 +69,7 @@ it.each([
   },
 )
 
-it('detects a hard-coded batch size, and rejects a model that runs with no batch size', async () => {
+it('detects a hard-coded batch size, and rejects a model that fails with every batch size', async () => {
   const load = async (...shape: number[]) => {
     const initializers = { s: int64Tensor(shape) }
     const model = modelBytes({ nodes: [node('Reshape', ['x', 's'], 'y')], initializers, inputs: [x('n', 2)] })

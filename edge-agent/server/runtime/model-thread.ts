@@ -19,7 +19,7 @@ export interface ModelThreadLimits {
   readonly inferenceMs: number
   /** Maximum number of running and queued requests. */
   readonly maximumPending: number
-  /** Writable directory for profiling the model's working memory. If unset, it is not measured. */
+  /** Writable directory for profiling the model's working memory. If unset, working memory is not measured. */
   readonly profileFolder?: string | undefined
 }
 
@@ -45,7 +45,7 @@ export interface RunOptions {
   readonly onStart?: () => void
 }
 
-/** Called when a normal-sized inference starts. Returns a callback for when it ends without a crash. */
+/** Called when a normal-sized inference starts. The returned function is called if it ends without a crash. */
 export type InferenceObserver = () => (() => void) | undefined
 
 type Reply = ModelReply | Failure
@@ -89,7 +89,7 @@ export class ModelThread {
     })
   }
 
-  /** Loads the model and runs it on zeros. Takes ownership of `bytes`. `entry` must import worker.ts. */
+  /** Loads the model and runs it on an all-zero input. Takes ownership of `bytes`. `entry` must import worker.ts. */
   static async load(
     entry: URL,
     bytes: Uint8Array,
@@ -152,14 +152,14 @@ export class ModelThread {
     }
   }
 
-  /** Stops the thread after in-flight requests finish. Each of them has its own timeout. */
+  /** Stops the thread once the in-flight requests have finished or timed out. */
   async retire(): Promise<void> {
     await Promise.allSettled(this.#uses)
     await Promise.allSettled([...this.#waiting].map(async ({ promise }) => await promise))
     await this.terminate()
   }
 
-  /** Terminating a thread inside ONNX Runtime aborts the process, so a timed-out job must return first. */
+  /** Waits for a timed-out job to return, because terminating a thread inside ONNX Runtime aborts the process. */
   async terminate(): Promise<void> {
     this.#close('the model version was unloaded')
     await Promise.allSettled([this.#running?.job?.promise])
@@ -169,7 +169,7 @@ export class ModelThread {
 
   async #stopWorker(): Promise<void> {
     const stop = async (): Promise<number> => await this.#worker.terminate()
-    // Stopping frees GPU resources, so it takes the GPU lock, with a timeout in case another thread hangs.
+    // Stopping frees GPU resources, so take the GPU lock. The wait has a timeout in case another thread hangs.
     await (this.#gpu ? withGpuLock(stop, AbortSignal.timeout(this.#limits.loadMs)).catch(stop) : stop())
   }
 

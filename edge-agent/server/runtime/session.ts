@@ -1,4 +1,4 @@
-// Wraps a model's ONNX Runtime session. It blocks its thread, so use it only in a worker or child process.
+// Wraps an ONNX Runtime session. Inference blocks the thread, so use this only in a worker or child process.
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import * as ort from '#training/onnx/onnx-runtime.ts'
 
@@ -75,8 +75,9 @@ export class Session {
   }
 
   /**
-   * Some exporters declare a dynamic batch size but hard-code one in the graph. If the model runs with that size,
-   * declares it on the inputs, so that any other size is a client error, and returns true.
+   * Some exporters declare a dynamic batch size but hard-code a size in the graph. If the model runs with the
+   * hard-coded size, this method declares that size on the inputs and returns true. Any other size is then a client
+   * error.
    */
   async #fixBatchSize(): Promise<boolean> {
     const { inputs: declared, outputs } = this.description
@@ -122,7 +123,7 @@ function describeTensor(metadata: ort.InferenceSession.ValueMetadata): TensorDes
   return { name, type: type as ElementType, shape }
 }
 
-/** Attaches column metadata. With several inputs, each takes the next consecutive range of columns. */
+/** Attaches column metadata to the inputs. Each input takes the next consecutive range of columns. */
 function withColumns(
   inputs: readonly TensorDescription[],
   { columns, window }: DataDescription = {},
@@ -144,7 +145,7 @@ function zeros({ name, type, shape }: TensorDescription, batchSize = 1): TensorV
   return { name, type, shape: sizes, data }
 }
 
-/** Builds a nonzero input, because zeros would hide a wrong product. Integers stay 0, as they may be indices. */
+/** Builds a nonzero input, because zeros would hide multiplication errors. Integers may be indices and stay 0. */
 function createProbeInput(input: TensorDescription): TensorValue {
   const value = zeros(input)
   const { data } = value

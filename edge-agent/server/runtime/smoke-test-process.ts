@@ -1,4 +1,4 @@
-// Child process that smoke-tests a model before the server loads it. Importing it elsewhere has no effect.
+// Child process that smoke-tests a model before the server loads it. Elsewhere, this file does nothing.
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
 import { readFileBounded } from '#lib/files/bounded.ts'

@@ -1,4 +1,4 @@
-// The worker thread of one loaded model, and the entry of the smoke-test process. Has no effect elsewhere.
+// Entry point of a model's worker thread and of the smoke-test process. Elsewhere, importing it does nothing.
 import { type MessagePort, isMainThread, parentPort, workerData } from 'node:worker_threads'
 
 import { getErrorMessage } from '#lib/errors.ts'

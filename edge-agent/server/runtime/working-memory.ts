@@ -1,5 +1,5 @@
-// Measures a model's working memory per additional sample (a convolution can turn 16 MiB of input into gigabytes) by
-// profiling batches of one and two. The result is a lower bound, so a request that would fit is never rejected.
+// Measures a model's working memory per additional sample by profiling batch sizes 1 and 2. A convolution can turn 16
+// MiB of input into gigabytes. The result is a lower bound, so a request that would fit is never rejected.
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -7,7 +7,7 @@ import { z } from 'zod'
 
 import { memoryLimit, privateMemory } from '#lib/process/memory.ts'
 
-/** Protobuf encodings of op_type (tag, length, value). Profiling a loop emits an unbounded number of events. */
+/** Protobuf bytes of the loop op_types. A model with loops is not profiled: its events would be unbounded. */
 const LOOPS = ['\x22\x04Loop', '\x22\x04Scan']
 
 const NodeEvent = z.object({
@@ -16,7 +16,7 @@ const NodeEvent = z.object({
 })
 
 export interface Profiled {
-  /** Runs the model on zeros. */
+  /** Runs the model on an all-zero input. */
   readonly run: (batchSize: number) => Promise<unknown>
   readonly endProfiling: () => void
 }
@@ -29,7 +29,7 @@ export class Profile {
     this.#dir = dir
   }
 
-  /** Returns undefined if the model has loops or the disk is not writable; it is then served without an estimate. */
+  /** Returns undefined if the model has loops or the disk is not writable. The model then has no estimate. */
   static async create(model: Uint8Array, parent: string): Promise<Profile | undefined> {
     const bytes = Buffer.from(model.buffer, model.byteOffset, model.byteLength)
     if (LOOPS.some((loop) => bytes.includes(loop))) return undefined
@@ -41,7 +41,7 @@ export class Profile {
     return { enableProfiling: true, profileFilePrefix: join(this.#dir, 'profile') }
   }
 
-  /** Returns undefined if a batch of two fails or would not fit in memory. Throws if one sample fails. */
+  /** Returns undefined if a batch of two fails or would not fit in memory. Throws if a batch of one fails. */
   async measureBytesPerSample({ run, endProfiling }: Profiled): Promise<number | undefined> {
     // Resets the process's peak RSS. If that fails, the peak below is overestimated, which is safe.
     await writeFile('/proc/self/clear_refs', '5').catch(() => undefined)

@@ -7,7 +7,7 @@ import { ModelRejectedError } from './rejections.ts'
 /** The manifest fields used to order versions. */
 export type SignedVersion = Pick<ModelVersionManifest, 'uid' | 'version' | 'created' | 'model'>
 
-/** @param last the node's installed version, or the last one before the model was removed */
+/** @param last the installed version or, if the model was removed, the version that was last installed */
 export function assertNoDowngrade(last: SignedVersion | undefined, desired: SignedVersion): void {
   if (!last || isSignedLater(desired, last) || isHigher(desired, last)) return
   if (!isSameModel(desired, last)) {
@@ -41,7 +41,7 @@ function isHigher(desired: SignedVersion, last: SignedVersion): boolean {
   return isSameModel(desired, last) && desired.version > last.version
 }
 
-/** Manifests from release 0.1.0 have no UID, so any successor of such a version may be the same model. */
+/** Manifests from release 0.1.0 have no UID. If `last` has none, assume that `desired` is the same model. */
 function isSameModel(desired: SignedVersion, last: SignedVersion): boolean {
   return last.uid === undefined || desired.uid === last.uid
 }

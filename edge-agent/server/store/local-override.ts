@@ -1,5 +1,5 @@
-// Lets a node's owner pin the loaded version (hold) or confirm the next one. Overrides are deleted with the model's
-// directory. They cannot be set over HTTP, because the server's port may be unauthenticated.
+// Lets a node's owner pin the loaded version (a "hold") or confirm the next version. Overrides are deleted with the
+// model's directory. They cannot be set over HTTP, because the server's port may be unauthenticated.
 import { join } from 'node:path'
 
 import { z } from 'zod'
@@ -13,7 +13,7 @@ import type { ModelName } from './verify.ts'
 
 const LocalOverride = z.object({
   formatVersion,
-  /** When the hold began. No version is activated while it is set. */
+  /** When the hold began. While this field is set, no other version is activated. */
   heldSinceUnixMs: z.number().optional(),
   /** The confirmed version's name in the store. */
   confirmed: z.string().optional(),

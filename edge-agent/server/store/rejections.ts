@@ -1,4 +1,4 @@
-// All reasons the agent can report for a desired version that is not loaded. docs/reference/api.md shows the same list.
+// All reasons why the agent may not have loaded a desired version. docs/reference/api.md shows the same list.
 import { isDiskUnusable } from '#lib/files/disk-errors.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 

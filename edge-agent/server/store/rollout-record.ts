@@ -1,4 +1,4 @@
-// Persists the rollout state of a model's recent versions, so that it survives a restart without the hub.
+// Persists the rollout state of a model's recent versions, so that a restart does not need the hub.
 import { join } from 'node:path'
 
 import { z } from 'zod'

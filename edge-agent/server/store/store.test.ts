@@ -30,7 +30,7 @@ async function installVersion(root: string, { manifest, envelope, model }: Publi
   await store.activate(manifest, envelope)
 }
 
-/** Returns the version that would serve after a restart: the first that verifies. */
+/** Returns the version that would serve after a restart: the first one that passes verification. */
 async function servingVersion(root: string): Promise<number | undefined> {
   const store = new ModelStore(root)
   for (const candidate of await store.candidates(TRAFFIC)) {
@@ -61,7 +61,7 @@ async function installAndDie(
 }
 
 describe('crash safety', () => {
-  it('leaves the old or the new version intact when an install is killed at any step', async () => {
+  it('leaves either the old or the new version intact, wherever an install is killed', async () => {
     const before = join(folder, 'before')
     for (const version of [1, 2]) await installVersion(before, publish({ version }))
     const third = publish({ version: 3 })

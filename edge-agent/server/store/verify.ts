@@ -1,5 +1,5 @@
-// Verifies a model before it is loaded: a trusted key must have signed a manifest for exactly this model, and the bytes
-// must match its digest. Returns the verified buffer; callers must load that buffer and not reread the file.
+// Verifies a model before it is loaded. A trusted key must have signed a manifest for exactly this model, and the bytes
+// must match the manifest's digest. Callers must load the returned buffer and not reread the file.
 import type { KeyObject } from 'node:crypto'
 
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
@@ -13,7 +13,7 @@ export interface ModelName {
   readonly name: string
 }
 
-/** Unambiguous, because neither part can contain a slash. */
+/** The key is unambiguous, because neither the namespace nor the name can contain a slash. */
 export function modelKey({ namespace, name }: ModelName): string {
   return `${namespace}/${name}`
 }

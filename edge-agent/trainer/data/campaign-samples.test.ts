@@ -1,4 +1,5 @@
-// Tests the training and held-out split while rows and labels arrive late, old rows expire and the pod restarts.
+// Tests the split into training and held-out samples while rows and labels arrive late, old rows expire and the pod
+// restarts.
 import { copyFile, mkdtemp, readFile, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -34,7 +35,10 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** A node with a sensor whose rows carry a unique number, and a second sensor that provides their labels. */
+/**
+ * A node with two sensors. Each row of the first sensor has a unique number. The second sensor provides the labels for
+ * those rows.
+ */
 class Node {
   readonly #work: string
   readonly #configuration: DatasetConfiguration
@@ -155,7 +159,7 @@ describe('CampaignSamples', () => {
   const device = fc.nat(1)
   const event = fc.oneof(
     { weight: 6, arbitrary: fc.record({ kind: fc.constant('row'), device, late: fc.nat(3) }) },
-    // Late labels add older samples, which would move the start of a freshly computed tail split backward.
+    // Late labels add older samples. If the tail split were recomputed, its boundary would move back in time.
     { weight: 6, arbitrary: fc.record({ kind: fc.constant('label'), device, late: fc.nat(80) }) },
     fc.record({ kind: fc.constant('deletion'), device, late: fc.nat(12) }),
     fc.record({ kind: fc.constant('restart'), device, late: fc.constant(0) }),

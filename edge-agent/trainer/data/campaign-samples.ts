@@ -1,5 +1,5 @@
-// Loads a node's samples and splits them into training and held-out sets. Static data is read once, growing data once
-// per round. A restarted round sees the same samples, and a sample that was trained on is never held out.
+// Loads a node's samples and splits them into training and held-out sets. Reads static data once, and growing data once
+// per round. A restarted round sees the same samples. A sample that was trained on is never held out.
 import { type Summary, summarize } from '#federation/survey/summary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { computeDigest } from '#lib/digest.ts'
@@ -37,7 +37,7 @@ export class CampaignSamples {
   #cached: CachedSamples | undefined
   #surveyed: { readonly device: string | undefined; readonly data: Dataset } | undefined
 
-  /** The sample record is persisted in `file`, or kept only in memory if there is none. */
+  /** Persists the sample record in `file`. Without `file`, the record is kept only in memory. */
   constructor(readData: ReadData, file?: string, onRead?: (report: DataReport) => void) {
     this.#onRead = onRead
     this.#readData = readData

@@ -1,5 +1,5 @@
-// Persists how much data a round read, so that a restarted pod trains on the same samples, and where the held-out set
-// begins, so that no sample is held out after it was trained on.
+// Persists how much data a round read, so that a restarted pod trains on the same samples. Also persists where the
+// held-out set begins, so that no sample is held out after it was trained on.
 import { z } from 'zod'
 
 import { writeDurably } from '#lib/files/durable.ts'
@@ -22,14 +22,14 @@ const SampleRecord = z.strictObject({
   extent: Extent.optional(),
   /** The round for which a growing data set was read. */
   round: z.int().min(0).optional(),
-  /** Where the held-out set begins, in Unix time or the data set's own time base. */
+  /** Where the held-out set begins, as a Unix time or in the data set's own time units. */
   border: z.number().optional(),
 })
 export type SampleRecord = z.infer<typeof SampleRecord>
 
 const Versioned = z.looseObject({ formatVersion: z.int().min(1).optional() })
 
-/** A corrupt record is treated as absent. A newer format is an error: ignoring it could hold out trained samples. */
+/** Treats a corrupt record as absent. Throws on a newer format, or training samples could end up held out. */
 async function readSampleRecord(file: string): Promise<SampleRecord> {
   const { formatVersion = 1, ...record } = (await tryReadRecord(file, Versioned)) ?? {}
   if (formatVersion > 1)
@@ -52,7 +52,7 @@ export class SampleRecords {
     return await readSampleRecord(this.#file)
   }
 
-  /** Persists the record before resolving, unless it has neither a split boundary nor row numbers. */
+  /** Resolves once the record is on disk. A record with no split boundary and no row numbers is not written. */
   async save(device: string | undefined, record: SampleRecord): Promise<void> {
     const hasChanged = JSON.stringify(record) !== JSON.stringify(await this.load(device))
     const hasContent = record.border !== undefined || record.extent?.ends !== undefined

@@ -1,5 +1,5 @@
-// Chooses between CPU and GPU by running a few steps on each with the node's first batch. A GPU whose losses differ
-// from the CPU's is not used, because drivers have bugs. Only timings and operator names leave the node.
+// Chooses between CPU and GPU by running a few training steps on each, using the node's first batch. Drivers have bugs,
+// so the GPU is used only if its losses match the CPU's. Only timings and operator names leave the node.
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 import {
   type LocalTrainer,
@@ -24,7 +24,7 @@ export interface Trial {
 
 /** The first step compiles the GPU's shaders and is not timed. */
 const STEPS = 4
-/** Tolerances relative to the initial loss and to the change in loss over the steps. */
+/** `ofLoss` is relative to the initial loss. `ofChange` is relative to the change in loss during the trial. */
 const TOLERANCE = { ofLoss: 1e-3, ofChange: 0.05 }
 
 export async function runTrial(trainer: LocalTrainer, start: TrialStart): Promise<Trial> {
@@ -90,7 +90,7 @@ export function chooseDevice(
   return { device: gpu.stepMs < cpu.stepMs ? 'GPU' : 'CPU', reason: 'Faster', message }
 }
 
-/** Falls back to the CPU if `training.device` is Auto, and throws if it is GPU. */
+/** Falls back to the CPU if `training.device` is Auto. Throws if `training.device` is GPU. */
 export function fallBackToCpu(
   { gpu }: DeviceRequest,
   reason: 'NoGpu' | 'GpuFailed',
@@ -108,7 +108,7 @@ function describeGpuFailure(error: unknown): string {
   return `the GPU fails with this model: ${cause.slice(0, 300)}`
 }
 
-/** Skips comparisons that random draws invalidate: evaluation losses, and training losses with shards. */
+/** If the graphs draw random numbers, ignores the evaluation loss and, with shards, the training losses too. */
 function hasMatchingLosses({ shards, uniforms }: DeviceRequest, cpu: Trial, gpu: Trial): boolean {
   if (uniforms.length > 0) return shards > 1 || isWithinTolerance(cpu.losses, gpu.losses)
   return isWithinTolerance(cpu.losses, gpu.losses) && isWithinTolerance([cpu.evaluated], [gpu.evaluated])

@@ -1,4 +1,4 @@
-// Loads a compiled model's graphs on the CPU or GPU, whichever the campaign requests or a trial shows to be faster.
+// Loads a compiled model's graphs on the CPU or GPU. The campaign picks the device, or a speed trial does.
 import { readFile } from 'node:fs/promises'
 
 import { openFile } from '#federation/codecs/source.ts'
@@ -13,7 +13,7 @@ import type { GraphFiles, GraphJob, StepFiles, ThreadSettings } from '../jobs.ts
 import type { Trainers } from './local-training.ts'
 
 export interface LoadSettings extends Pick<ThreadSettings, 'shardEntry'> {
-  /** Directory for temporary GPU files. Absent in simulations, whose threads cannot share a GPU and use the CPU. */
+  /** Directory for temporary GPU files. Absent in simulations: their threads cannot share a GPU. */
   readonly gpuFolder?: string
 }
 
@@ -34,7 +34,7 @@ export async function loadTrainers(
     if (gpuFailure !== undefined) return fallBackToCpu(manifest, 'GpuFailed', gpuFailure)
     return await probeDevices(manifest, start.signal, async (where) => {
       const trainer = await (where === 'GPU' ? gpu : onCpu)(graphs)
-      // Close each trial's trainer before loading the next, so that both are never in memory at once.
+      // Close each trial's trainer before loading the next, so that only one trainer is in memory at a time.
       return await runTrial(trainer, start).finally(async () => await trainer.close())
     })
   }

@@ -14,7 +14,7 @@ import {
 export interface Trainers {
   /** Trains the shared model. */
   readonly shared: LocalTrainer
-  /** Trains the node's personal model, with Ditto. */
+  /** Trains the node's personal model. Set only for Ditto. */
   readonly personal?: LocalTrainer | undefined
 }
 
@@ -102,10 +102,10 @@ function computeStrategyOutput(
   return { sections: [], state: {} }
 }
 
-/** Computes `after - before` in place in `after`. Throws if a result is not finite. */
+/** Overwrites `after` with `after - before`. Throws if a result is not finite. */
 function subtractInPlace(after: Float32Array<ArrayBuffer>, before: Float32Array): Float32Array<ArrayBuffer> {
   const values = after
-  // Stays 0 unless a value is NaN or infinite, which avoids a branch per element.
+  // `nanCheck` stays 0 unless a value is NaN or infinite. This avoids a branch for each element.
   let nanCheck = 0
   for (let i = 0; i < values.length; i++) {
     const value = Math.fround((after[i] as number) - (before[i] as number))

@@ -33,7 +33,7 @@ interface JobInputs {
 
 export interface OnnxTrainerSettings extends LoadSettings {
   readonly readData: ReadData
-  /** Where the sample record is persisted. Kept only in memory if absent. */
+  /** Where the sample record is persisted. Without this file, the record is kept only in memory. */
   readonly samplesFile?: string
   readonly onRead?: (report: DataReport) => void
 }

@@ -1,4 +1,4 @@
-// Caches the most recently read parameters, because a round usually trains from those that were just evaluated.
+// Caches the last parameters read, because a round usually trains from the parameters just evaluated.
 import { type FileHandle, open } from 'node:fs/promises'
 import { basename } from 'node:path'
 
@@ -10,7 +10,7 @@ export class ParameterFile {
   #values = new Float32Array(0)
   #verified = new VerifiedFiles()
 
-  /** Returns the file's values in a buffer that the next call reuses. Throws unless there are exactly `length`. */
+  /** Returns the file's values. The next call reuses the buffer. Throws unless there are `length` values. */
   async read(path: string, length: number): Promise<Float32Array> {
     if (path === this.#path && this.#values.length === length && (await this.#verified.has(path))) {
       return this.#values

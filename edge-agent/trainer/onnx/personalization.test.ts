@@ -1,4 +1,4 @@
-// Checks that personalized parameters never appear in an update, for every objective and codec.
+// Checks, for every objective and codec, that personalized parameters never appear in an update.
 import { readFileSync } from 'node:fs'
 
 import { afterAll, describe, expect, it } from 'vitest'
@@ -128,7 +128,7 @@ describe('local parameters', () => {
     async (type) => {
       const fraction = type === 'TopK' || type === 'SparseTernary' ? { fraction: 0.5 } : {}
       const codec = UploadCodec.parse({ type, ...fraction })
-      // Make most parameters local, so that fewer values are non-zero than a sparse codec keeps.
+      // Make most parameters local. A sparse codec then keeps more values than the update has nonzero values.
       const most: Personalization = { type: 'LocalParameters', names: ['0.*'] }
       const { trainers, initial } = await trainersFor(most, { type: 'Scaffold' })
       const { manifest } = trainers.shared

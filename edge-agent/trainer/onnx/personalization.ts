@@ -1,5 +1,5 @@
-// Personalization: parameters that stay on the node (LocalParameters) or a whole personal model (Ditto). Both start
-// from the global model and are part of the client state, so they advance only with accepted updates.
+// A node can keep some parameters to itself (LocalParameters) or train a whole personal model (Ditto). Both start from
+// the global model. Both are part of the client state, so they change only when an update is accepted.
 import type { LocalTrainer, TrainRequest, TrainingManifest } from '#training/index.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 
@@ -43,7 +43,7 @@ export function extractLocalParameters(manifest: TrainingManifest, trained: Floa
   return { [LOCAL_PARAMETERS]: local }
 }
 
-/** The parameters to evaluate: the personal model if there is one, otherwise the global model with local values. */
+/** Returns the personal model's parameters, if any, or else the global parameters merged with the local ones. */
 export function getPersonalParameters(
   manifest: TrainingManifest,
   global: Float32Array,

@@ -61,7 +61,7 @@ describe('ClientState', () => {
     expect(await readdir(state.folder)).toEqual([])
   })
 
-  it("keeps the next update's pending vectors when a second parent accepts the same update", async () => {
+  it("keeps the next update's pending vectors when a second parent accepts the previous update", async () => {
     const first = await vector('clientControl', 'after round 1')
     await state.commit('update 1', 1, [first])
     const second = await vector('clientControl', 'after round 2')

@@ -1,5 +1,5 @@
-// Persists the vectors that stateful strategies keep on a node between rounds. They are replaced atomically, and only
-// when their update is accepted, so training after a crash starts from the same state.
+// Persists the vectors that stateful strategies keep on a node between rounds. The vectors are replaced atomically, and
+// only when an update is accepted. After a crash, training therefore starts from the same state.
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -45,7 +45,7 @@ export class ClientState {
     await mkdir(this.folder, { recursive: true })
   }
 
-  /** Paths of the vectors by name. Empty before the first accepted update, or if any vector is corrupt. */
+  /** Maps vector names to paths. Empty until an update has been accepted, and empty if any vector is corrupt. */
   async vectors(): Promise<Record<string, string>> {
     const record = await this.#read()
     const paths: Record<string, string> = {}

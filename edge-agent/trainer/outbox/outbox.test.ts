@@ -35,7 +35,7 @@ async function writeUpdate(round: number): Promise<FinishedUpdate> {
 }
 
 describe('Outbox', () => {
-  it('finds a finished update after a restart, but only for its own assignment', async () => {
+  it('finds a finished update after a restart, but only for the assignment that produced the update', async () => {
     const update = await writeUpdate(1)
     await outbox.put(update)
     const restarted = new Outbox(outbox.folder)

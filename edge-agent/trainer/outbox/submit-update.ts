@@ -1,5 +1,5 @@
-// Uploads a finished update and commits its client state exactly once if it is accepted. A pod that crashed between the
-// two steps asks for the update's status before it trains again.
+// Uploads a finished update. If the update is accepted, commits its client state exactly once. A pod that crashed
+// between the upload and the commit asks for the update's status before it trains again.
 import type { Logger } from 'pino'
 
 import type { Sender } from '#federation/wire/transfer/http.ts'
@@ -59,7 +59,7 @@ export async function submitUpdate(
   if (outcome.kind === 'accepted') await commitAccepted(context, update)
 }
 
-/** Commits the last update's state if it was accepted but the pod stopped before handling the response. */
+/** Commits the last update's state if the update was accepted but the pod stopped before it found out. */
 export async function recoverLastUpdate(context: SendContext, signal: AbortSignal): Promise<void> {
   const { campaign, node, http, random, outbox, state, log } = context
   const last = await outbox.newest()

@@ -44,7 +44,7 @@ const rounds = async () =>
   (await readdir(join(folder, 'kept'))).filter((name) => name.endsWith('.json')).sort()
 
 describe('UnsettledUpdates', () => {
-  it('finds an update by round and base parameters after a restart, without the original file', async () => {
+  it('finds an update by its round and base parameters after a restart, even if the original file is gone', async () => {
     const stored = await writeUpdate(3)
     await unsettled.store(stored)
     await unsettled.store(stored)

@@ -40,7 +40,7 @@ export class UnsettledUpdates {
     return this.#rounds
   }
 
-  /** Returns this round's update if it is stored, matches its digest and, if given, was trained from `parameters`. */
+  /** Returns the round's stored update if it is intact. If `parameters` is given, the update's base must match. */
   async find(round: number, parameters?: string): Promise<StoredUpdate | undefined> {
     const update = await this.#read(round)
     if (!update) return undefined
@@ -60,12 +60,12 @@ export class UnsettledUpdates {
     await this.#change(async () => {
       const { round } = update
       if (!this.isUnsettled(round)) return
-      // An existing copy may be the only one left, so replace it atomically.
+      // The existing copy may be the last copy of the update, so replace it atomically.
       const copy = `${this.#path(round)}.new`
       await rm(copy, { force: true })
       await link(path, copy)
       await rename(copy, this.#path(round))
-      // rename() does nothing if both names link to the same file, which leaves the temporary name behind.
+      // If both names link to the same file, rename() does nothing and leaves the temporary name behind.
       await rm(copy, { force: true })
       await writeDurably(join(this.#dir, `${round}.json`), JSON.stringify(update))
       const kept = await this.#listRounds()

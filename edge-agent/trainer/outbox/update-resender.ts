@@ -1,5 +1,5 @@
-// Resends updates that were lost with an edge controller when the hub requests them. Uses its own hub connection in the
-// background, because the pod usually talks to another controller by then.
+// When an edge controller is lost, the hub requests its updates again, and this class resends them. It opens its own
+// hub connection in the background, because the pod usually talks to another controller by then.
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ControllerReference, KeptUpdates } from '#federation/wire/generated/tributary.ts'
 import type { HubHttp } from '#federation/wire/transfer/http.ts'
@@ -24,7 +24,7 @@ export class UpdateResender {
   readonly #context: UpdateResenderContext
   /** The controller that accepted each round's update. */
   readonly #acceptedBy: Map<number, ControllerReference>
-  /** Rounds already queued. The hub repeats its request until it has the update. */
+  /** The rounds that are already queued for resending. The hub repeats its request until it has the update. */
   readonly #requested = new Set<number>()
   #inFlight: { readonly round: number; readonly over: AbortController } | undefined
   readonly #queue = new SerialQueue()
@@ -100,7 +100,7 @@ export class UpdateResender {
     }
   }
 
-  /** The newest update may be replaced in the outbox at any time, so it is first linked into `unsettled`. */
+  /** The outbox may replace its update at any time, so first link that update into `unsettled`. */
   async #find(round: number): Promise<StoredUpdate | undefined> {
     const { outbox, unsettled, log } = this.#context
     const newest = await outbox.newest()

@@ -1,4 +1,4 @@
-// Decides how a participant reacts to an assignment. The newest one wins, and repeats after a reconnect are harmless.
+// Decides how a participant reacts to an assignment. The newest assignment wins, and repeats are harmless.
 import type {
   Assignment,
   EvaluateAssignment,
@@ -18,7 +18,7 @@ export type GraphWork =
 export interface WorkOutcome {
   readonly key: string
   readonly deadlineUnixMs: number
-  /** The reply sent on the stream. Absent after successful training, whose reply is the upload. */
+  /** The reply to send on the stream. Absent after successful training, because the upload is the reply. */
   readonly message?: ParticipantMessage
 }
 
@@ -68,7 +68,7 @@ function reactToWork({ running, answered }: ParticipantState, work: Work): React
   return answered.message ? { kind: 'repeatAnswer', message: answered.message } : { kind: 'carryOn' }
 }
 
-/** Two assignments have the same key exactly if one result satisfies both. The deadline is ignored. */
+/** Two assignments have the same key if and only if the same result satisfies both. The deadline is ignored. */
 export function workKey(work: Work): string {
   if (work.kind === 'survey') return JSON.stringify([work.kind, work.value.round, work.value.minimumSamples])
   const { round, graphs, parameters, training } = work.value
@@ -76,7 +76,7 @@ export function workKey(work: Work): string {
     work.kind,
     round,
     [graphs?.manifest?.digest, graphs?.trainingStep?.digest, graphs?.evaluation?.digest],
-    // Omitted without adapters, so that keys stored by older releases still match.
+    // The base digest is omitted if there are no adapters, so that keys stored by older releases still match.
     ...(graphs?.base ? [graphs.base.digest] : []),
     [graphs?.personalManifest?.digest, graphs?.personalTrainingStep?.digest],
     parameters?.digest,

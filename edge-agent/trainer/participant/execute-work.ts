@@ -33,7 +33,7 @@ export interface WorkContext extends SendContext {
   readonly blobFolder: string
   readonly verified: VerifiedFiles
   readonly unsettled: UnsettledUpdates
-  /** Whether updates may have gone to an edge controller, and could therefore be lost with it. */
+  /** Whether updates may have gone to an edge controller. Such updates are lost if the controller is lost. */
   readonly hasSeenController: () => boolean
   /** Reports the stored updates to the current parent. */
   readonly reportKept: () => void
@@ -65,7 +65,7 @@ export async function executeWork(
   return undefined
 }
 
-/** Finds a finished update for this assignment, even if the hub or another controller first assigned it. */
+/** Finds a finished update for this assignment, even if a different parent originally assigned the work. */
 async function findFinished(
   { outbox, unsettled }: WorkContext,
   { round, parameters }: TrainAssignment,
@@ -76,7 +76,7 @@ async function findFinished(
   return await unsettled.find(round, parameters?.digest ?? '')
 }
 
-/** Copies the outbox's update before it is replaced, because the hub or a controller may still request it. */
+/** Copies the outbox's update before the next replaces it. The hub or a controller may still request it. */
 async function retainLastUpdate(
   { outbox, unsettled, hasSeenController }: WorkContext,
   round: number,

@@ -1,4 +1,4 @@
-// Extracts the assignment settings that, with the parameters, samples and state, fully determine a job's result.
+// Extracts an assignment's settings. Settings, parameters, samples and state fully determine a job's result.
 import type { LocalTraining, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 
 import type { EvaluateJob, TrainJob } from '../jobs.ts'

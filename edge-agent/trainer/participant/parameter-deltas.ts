@@ -1,4 +1,4 @@
-// Rebuilds and verifies the global parameters from older ones on disk and the hub's deltas, to avoid a full download.
+// Avoids a full download: applies the hub's deltas to older parameters on disk, and verifies the result.
 import { readFile } from 'node:fs/promises'
 
 import { applyDelta } from '#federation/codecs/deltas/apply-delta.ts'
@@ -52,7 +52,7 @@ export async function reconstructParameters(
   }
 }
 
-/** Deltas are optional, so one that is corrupt or no longer available just causes a full download. */
+/** Deltas are optional. A corrupt or unavailable delta only causes a full download. */
 function isUnusableDelta(error: unknown): boolean {
   if (error instanceof TrainingFailure) return error.reason === 'BlobRefused'
   return error instanceof EncodingError || error instanceof RangeError

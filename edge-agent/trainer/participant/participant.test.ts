@@ -130,7 +130,7 @@ describe('Participant', () => {
     expect(order).toEqual(['begin 1', 'end 1', 'begin 2', 'end 2'])
   })
 
-  it('cancels the running job on an idle assignment', async () => {
+  it('cancels the running job when it receives an idle assignment', async () => {
     await assign(train(1))
     await assign(idle)
     expect(jobs[0]?.signal.aborted).toBe(true)

@@ -1,5 +1,5 @@
-// Runs a node's assignments: starts the newest, cancels the job that it supersedes, and repeats a reply whenever the
-// assignment is repeated. A job that is waiting for the network has no timeout; only a new assignment stops it.
+// Runs a node's assignments. A new assignment cancels the running job, and a repeated assignment gets the same reply
+// again. A job that is waiting for the network has no timeout; only a new assignment stops it.
 import type { Logger } from 'pino'
 
 import { SerialQueue } from '#lib/serial-queue.ts'
@@ -47,7 +47,7 @@ export class Participant {
     return work?.kind === 'train' ? work.value.round : undefined
   }
 
-  /** The new peer may not know that the update was accepted, so a repeated assignment will offer it again. */
+  /** The new peer may not know that the update was accepted. If it repeats the assignment, resend the update. */
   attachStream(send: (message: ParticipantMessage) => void): void {
     this.#send = send
     if (this.#lastOutcome && !this.#lastOutcome.message) this.#lastOutcome = undefined

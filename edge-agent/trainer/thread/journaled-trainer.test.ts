@@ -65,7 +65,7 @@ async function crashInRound(round: number, job = createJob(round)): Promise<void
 const succeed = async () => Promise.resolve(answer)
 
 describe('training that crashes the process', () => {
-  it('rejects training after two crashes in any rounds, and names the remedy', async () => {
+  it('is rejected after two crashes, even in different rounds, with an error that names the remedy', async () => {
     await crashInRound(1)
     await crashInRound(2)
     const trainer = await start(succeed)
@@ -77,7 +77,7 @@ describe('training that crashes the process', () => {
     })
   })
 
-  it('still runs evaluations and training with other graphs', async () => {
+  it('does not block evaluations, or training that uses other graphs', async () => {
     await crashInRound(1)
     await crashInRound(2)
     const trainer = await start(succeed)
@@ -91,7 +91,7 @@ describe('training that crashes the process', () => {
     { dataset: '{"path":"/data/fewer.csv"}' },
     { softwareVersion: '1.2.4' },
     { pod: 'b' },
-  ])('retries after a change to %j', async (changes) => {
+  ])('is retried after a change to %j', async (changes) => {
     await crashInRound(1)
     await crashInRound(2)
     const trainer = await start(succeed, changes)

@@ -1,5 +1,5 @@
-// Detects jobs that crash the process, typically by exceeding the memory limit. After two crashes, a job that may use
-// the GPU is retried on the CPU; any other job is abandoned, and the remedy is reported to the hub.
+// Detects jobs that crash the process, typically by exceeding the memory limit. After two crashes, a GPU job is retried
+// on the CPU. Any other job is abandoned, and the hub is told how to fix the problem.
 import { basename } from 'node:path'
 
 import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
@@ -17,7 +17,7 @@ import type {
   TrainerProgress,
 } from '../jobs.ts'
 
-/** A quarantined job is retried when any of these changes. */
+/** A quarantined job is retried when any of these fields changes. */
 export interface Fingerprint {
   /** The container's memory limit. */
   readonly memoryBytes: number

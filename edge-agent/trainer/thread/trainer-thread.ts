@@ -1,4 +1,4 @@
-// Runs the Trainer in a worker thread, restarted after a crash, so that long steps never block the gRPC stream.
+// Runs the Trainer in a worker thread, so that it never blocks the gRPC stream. Restarts a crashed thread.
 import type { ResourceLimits } from 'node:worker_threads'
 
 import '#training/onnx/no-telemetry.ts'

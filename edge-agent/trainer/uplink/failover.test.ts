@@ -40,7 +40,7 @@ function replay(events: Timeline, start = createInitialState(undefined, 0), rand
   )
 }
 
-/** `hub`, or the epoch of the controller. */
+/** Returns `hub` if the parent is the hub, or else the controller's epoch. */
 function describeParent({ at, parent }: FailoverState): string | number | undefined {
   return at === 'hub' ? at : parent?.epoch
 }
@@ -238,7 +238,10 @@ describe('parent selection', () => {
 })
 
 describe('backoff before retrying a controller', () => {
-  /** Returns successive backoffs, in seconds, for a controller that is reintroduced at once and keeps failing. */
+  /**
+   * Returns successive backoff delays in seconds. The controller keeps failing, and the hub reintroduces it immediately
+   * each time.
+   */
   function measureBackoffs(count: number, random: number, whenTried: FailoverEvent[] = []): number[] {
     let state = replay([[0, introduced(controller(1))]], undefined, random)
     let nowMs = 0

@@ -1,6 +1,6 @@
-// A pure state machine that selects a training pod's parent: the hub or an edge controller. The pod switches to an
-// introduced controller at once, falls back to the hub after a timeout, and retries the controller with exponential
-// backoff. It never follows a controller whose epoch is older than the newest one seen for that zone.
+// A pure state machine that selects a training pod's parent: the hub or an edge controller. The pod switches to a
+// controller as soon as it is introduced. After a timeout, the pod falls back to the hub and retries the controller
+// with exponential backoff. It ignores controllers with an outdated epoch for their zone.
 import { backoffMs } from '#lib/backoff.ts'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 
@@ -20,7 +20,7 @@ export interface FailoverState {
   readonly silentSinceMs?: number
   /** When the current parent started responding. */
   readonly answersSinceMs?: number
-  /** Consecutive failovers away from the introduced controller. */
+  /** How many times in a row the pod has had to leave the introduced controller. */
   readonly failures: number
   /** The controller is not retried before this time. */
   readonly retryAtMs: number
@@ -67,12 +67,12 @@ export function applyEvent(state: FailoverState, event: FailoverEvent, context: 
   }
 }
 
-/** The controller that the pod failed over from, until the hub sends new instructions. */
+/** Returns the controller that the pod has just failed over from. Undefined once the hub sends instructions. */
 export function getFailedController({ at, parent, failures }: FailoverState): Parent | undefined {
   return at === 'hub' && failures > 0 ? parent : undefined
 }
 
-/** When a `timePassed` event may next change the state, if ever. */
+/** Returns the earliest time at which a `timePassed` event can change the state, or undefined if it cannot. */
 export function nextChangeMs({ at, parent, silentSinceMs, retryAtMs }: FailoverState): number | undefined {
   if (at === 'controller')
     return silentSinceMs === undefined ? undefined : silentSinceMs + FAILOVER_TIMEOUT_MS

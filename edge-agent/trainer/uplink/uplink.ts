@@ -1,5 +1,5 @@
-// A training pod's gRPC stream and HTTP client to its parent, the hub or an edge controller (see failover.ts). Training
-// continues when the parent changes. Transfers are aborted and resume once the new parent assigns work.
+// Connects a training pod to its parent (the hub or an edge controller; see failover.ts) over gRPC and HTTP. When the
+// parent changes, training continues. Transfers are aborted, and resume once the new parent assigns work.
 import type { Logger } from 'pino'
 
 import type { BackoffOptions } from '#lib/backoff.ts'
@@ -65,7 +65,7 @@ interface Connection {
 
 export class Uplink implements Sender {
   readonly #options: UplinkOptions
-  /** Open once the current parent has assigned work. Before that, it may not know the round or its blobs. */
+  /** This latch opens once the current parent assigns work. Until then, the parent may not know the round. */
   readonly #ready = new Latch()
   #state: FailoverState
   #connection: Connection
@@ -92,7 +92,7 @@ export class Uplink implements Sender {
     return at === 'controller' && parent ? { tier: parent.tier, epoch: parent.epoch } : undefined
   }
 
-  /** Waits until the current parent has assigned a job, then sends the request to it. */
+  /** Waits until the current parent has assigned a job, then sends the request to that parent. */
   async send(request: HubRequest): ReturnType<HubHttp['send']> {
     await this.#ready.wait(request.signal)
     const { http, over } = this.#connection

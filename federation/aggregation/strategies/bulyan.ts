@@ -1,6 +1,6 @@
-// Bulyan (El Mhamdi, Guerraoui and Rouault, ICML 2018): selects n − 2f updates by repeated Krum, then averages, per
-// coordinate and unweighted, the n − 4f values closest to the median. Selection is iterative, as in the paper and
-// flwr.server.strategy.Bulyan; flwr.serverapp.strategy.Bulyan takes the n − 2f best scores at once.
+// Bulyan (El Mhamdi, Guerraoui and Rouault, ICML 2018) selects n − 2f updates by repeated Krum. For each coordinate, it
+// takes the unweighted mean of the n − 4f values closest to the median. Selection is iterative, as in the paper and
+// flwr.server.strategy.Bulyan. flwr.serverapp.strategy.Bulyan selects all n − 2f at once.
 import { KrumScores } from './krum.ts'
 import { forAllParameters, ruleDefaults } from './mean.ts'
 import { squaredDistances } from './neighbors.ts'

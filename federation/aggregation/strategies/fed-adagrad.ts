@@ -1,6 +1,6 @@
-// FedAdagrad (Reddi et al., "Adaptive Federated Optimization", ICLR 2021, Algorithm 2 with β₁ = 0): v ← v + Δ² and
-// x ← x + η·Δ/(√v + τ), where Δ is the mean of the updates weighted by samples.
-// As in Flower, v starts at 0; in the paper at τ² or more.
+// FedAdagrad (Reddi et al., "Adaptive Federated Optimization", ICLR 2021, Algorithm 2 with β₁ = 0): v ← v + Δ² and x ←
+// x + η·Δ/(√v + τ), where Δ is the sample-weighted mean update. As in Flower, v starts at 0. The paper starts v at τ²
+// or more.
 import { fedAvg } from './fed-avg.ts'
 import type { MergingRule, ServerSlice } from '../strategy.ts'
 

@@ -1,6 +1,6 @@
-// FedYogi (Reddi et al., "Adaptive Federated Optimization", ICLR 2021, Algorithm 2): m ← β₁m + (1−β₁)Δ,
-// v ← v − (1−β₂)Δ²·sign(v − Δ²) and x ← x + η·m/(√v + τ), where Δ is the mean of the updates weighted by samples.
-// As in Flower, v starts at 0 (in the paper at τ² or more) and no bias is corrected.
+// FedYogi (Reddi et al., "Adaptive Federated Optimization", ICLR 2021, Algorithm 2): m ← β₁m + (1−β₁)Δ, v ← v −
+// (1−β₂)Δ²·sign(v − Δ²) and x ← x + η·m/(√v + τ), where Δ is the sample-weighted mean update. As in Flower, there is no
+// bias correction and v starts at 0. The paper starts v at τ² or more.
 import { fedAvg } from './fed-avg.ts'
 import type { MergingRule, ServerSlice } from '../strategy.ts'
 

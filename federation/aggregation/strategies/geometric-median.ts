@@ -1,7 +1,7 @@
-// Geometric median (Pillutla, Kakade and Harchaoui, IEEE TSP 2022, Algorithm 2) by smoothed Weiszfeld iteration from 0,
-// until the sum of distances falls by less than `tolerance`, relatively. Every iterate is a weighted mean, so distances
-// follow from the Gram matrix and each update is read only twice. Updates have equal weight, as in ByzFL: with the
-// paper's sample weights, a participant could gain the majority by claiming many samples.
+// Geometric median (Pillutla, Kakade and Harchaoui, IEEE TSP 2022, Algorithm 2). Smoothed Weiszfeld iteration starts at
+// 0 and stops when the relative drop in the sum of distances is below `tolerance`. Every iterate is a weighted mean, so
+// the Gram matrix gives the distances and each update is read only twice. Updates have equal weight, as in ByzFL. The
+// paper weights by samples, which lets a participant win by claiming many.
 import { forAllParameters, ruleDefaults } from './mean.ts'
 import type { CombineInput, MergingRule } from '../strategy.ts'
 

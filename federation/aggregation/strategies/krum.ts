@@ -35,7 +35,7 @@ export class KrumScores {
   members: number[]
   readonly #byzantine: number
   readonly #distances: Float64Array
-  /** Per update, the sorted distances to the other members, followed by one unused slot per removed member. */
+  /** Each update's sorted distances to the other members. A removed member leaves an unused slot at the end. */
   readonly #sorted: readonly Float64Array[]
   readonly #scores: Float64Array
 

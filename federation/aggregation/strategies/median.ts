@@ -1,4 +1,4 @@
-// Coordinate-wise median (Yin et al., ICML 2018, Option I), unweighted. An even count averages the middle two.
+// Unweighted coordinate-wise median (Yin et al., ICML 2018, Option I). If n is even, averages the middle two.
 import { medianRange } from '#kernels/kernels.ts'
 import { forAllParameters, ruleDefaults } from './mean.ts'
 import type { CombineInput, MergingRule } from '../strategy.ts'

@@ -10,7 +10,7 @@ describe('squaredDistances', () => {
     expect([...squaredDistances(gramMatrix([0, 1, 3]), 3)]).toEqual([0, 1, 9, 1, 0, 4, 9, 4, 0])
   })
 
-  it('clamps negative rounding errors to 0', () => {
+  it('clamps a distance to 0 if rounding makes it negative', () => {
     expect([...squaredDistances(Float64Array.of(1, 1.1, 1.1, 1), 2)]).toEqual([0, 0, 0, 0])
   })
 })

@@ -16,7 +16,7 @@ export function squaredDistances(gram: Float64Array, n: number): Float64Array {
   return distances
 }
 
-/** For each update, the ascending indices of that update and its `count` nearest neighbors. */
+/** Returns one group per update: the indices of the update and its `count` nearest neighbors, ascending. */
 export function nearestGroups(distances: Float64Array, n: number, count: number): Int32Array[] {
   const sorted = new Float64Array(n)
   return Array.from({ length: n }, (_, own) => {

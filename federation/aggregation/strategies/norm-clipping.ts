@@ -45,7 +45,7 @@ function normOfMean(group: Int32Array, gram: Float64Array, n: number): number {
   return Math.sqrt(Math.max(0, squares + 2 * products)) / group.length
 }
 
-/** The largest norm after dropping the ⌊2f(n−f)/n⌋ largest. */
+/** Drops the ⌊2f(n−f)/n⌋ largest norms and returns the largest remaining norm. */
 function adaptiveLimit(norms: readonly number[], byzantine: number): number {
   const n = norms.length
   const clipped = Math.floor((2 * byzantine * (n - byzantine)) / n)

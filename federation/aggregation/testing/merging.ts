@@ -22,7 +22,7 @@ export interface MergeResult {
   readonly state: readonly Float32Array[]
 }
 
-/** Defaults: one sample and step per update, all values trainable, a zero base, round 1, full participation. */
+/** Defaults: round 1, a zero base, all values trainable, no absent participants, 1 sample and 1 step each. */
 export async function mergeInMemory(merge: TestMerge): Promise<MergeResult> {
   const { strategy, updates, base, state, context, ...options } = merge
   const length = options.parameterCount ?? base?.length ?? updates[0]?.values.length ?? 0

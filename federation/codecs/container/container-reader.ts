@@ -21,7 +21,7 @@ import { Magnitudes, magnitudesSize } from './magnitudes.ts'
 import type { ByteSource } from '../source.ts'
 import { decompress } from './decompress.ts'
 
-/** Native decoders that run off the event loop. TypeScript re-decodes rejected input for a precise error. */
+/** Native decoders that run off the event loop. If they reject input, TypeScript decodes it to name the error. */
 export type Decoders = Pick<Kernels, 'decodeIntegers' | 'decodeValues'>
 
 /** An open container with a validated header. Blocks are decoded on demand. */
@@ -81,7 +81,7 @@ export class Container {
     return new Container(source, layout, { fields, ...products, levels, tables, offsets })
   }
 
-  /** Decodes one block to fill `into`. Calls must not overlap. Returns the classes, valid until the next call. */
+  /** Decodes a block into `into`. Calls must not overlap. The returned classes are valid until the next call. */
   async decode(block: number, into: Int32Array, units?: Units): Promise<Uint8Array> {
     this.#classifier ??= new Classifier(this.layout, Magnitudes.from(this.levels, this.layout))
     const classes = this.#classifier.classes(block * BLOCK_LENGTH, units)
@@ -195,7 +195,7 @@ async function readFactors(
   return { lowRanks, factors }
 }
 
-/** Reads blocks [first, first + count), each with at most `integers` values, and pads them with SPARE_BYTES. */
+/** Reads blocks [first, first + count) and appends SPARE_BYTES. A block has at most `integers` values. */
 async function readBlocks(
   source: ByteSource,
   offsets: Float64Array,

@@ -15,7 +15,7 @@ export const MAX_RANK = 32
 export const MAGIC = 0x31425254 // 'TRB1'
 export const PREFIX_BYTES = 12
 const ZSTD_LEVEL = 9
-/** 8 MiB (RFC 8878): a tiny frame could otherwise request a huge zstd window. ZSTD_LEVEL needs at most 4 MiB. */
+/** 8 MiB (RFC 8878). Without a limit, a tiny frame could request a huge window. ZSTD_LEVEL uses at most 4 MiB. */
 export const MAX_WINDOW_LOG = 23
 /** The magnitude class of factor integers, whose standard deviation is 128. */
 export const FACTOR_CLASS = UNIT_CLASS + 2 * Math.log2(STEPS_PER_STDDEV)
@@ -26,12 +26,12 @@ export interface Contents {
   readonly layout: Layout
   /** Kind-specific header fields, `fieldsSize` bytes long. */
   readonly fields: Uint8Array
-  /** For each matrix of the layout. */
+  /** One entry for each matrix of the layout. */
   readonly lowRanks: readonly (LowRank | undefined)[]
   readonly magnitudes: Magnitudes
-  /** One for each value of the layout. */
+  /** One integer for each value of the layout. */
   readonly integers: Int32Array
-  /** Provides log2 of each value's integer unit; see Magnitudes.classes. */
+  /** Provides log2 of the value that one integer step represents; see Magnitudes.classes. */
   readonly units?: Units | undefined
 }
 

@@ -7,7 +7,7 @@ const MIN_ELEMENTS_PER_FACTOR = 24
 /** Estimated encoded size of a factor entry, in bits. */
 const BITS_PER_FACTOR = 10
 
-/** Returns an approximation only if it saves more bits on the residual than its factors cost. */
+/** Returns an approximation only if the bits saved on the residual exceed the bits spent on the factors. */
 export function chooseLowRank(matrix: Matrix, values: Float32Array, maxRank: number): LowRank | undefined {
   const { rows, columns, length } = matrix
   const factors = rows + columns

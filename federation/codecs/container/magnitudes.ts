@@ -44,7 +44,7 @@ export class Magnitudes {
     }
   }
 
-  /** Fills in each integer's class. `unit` is log2 of each integer's unit; omit it if the unit is 1. */
+  /** Fills in each integer's class. `unit` is log2 of each integer's scale. Omit it if all scales are 1. */
   classes(matrix: Matrix, index: number, range: Range, unit?: Int16Array): void {
     const { rows, columns } = this.#levels[index] as Levels
     const { from, into } = range

@@ -1,4 +1,4 @@
-// Applies a parameter delta on a node, detecting whether it is lossless or quantized.
+// Detects whether a parameter delta is lossless or quantized, and applies it. Runs on nodes.
 import { readKind } from '../container/container-reader.ts'
 import type { Layout } from '../layout.ts'
 import { applyParameterDelta } from './lossless-delta.ts'

@@ -18,7 +18,7 @@ const toBytes = (values: Float32Array): Buffer =>
 describe('lossless parameter deltas', () => {
   const delta = encodeParameterDelta(base, next, layout)
 
-  it('reconstructs the exact bits from fewer bytes than the parameters', async () => {
+  it('reconstructs the exact bits from a delta that is smaller than the parameters', async () => {
     const got = await applyParameterDelta(base, bytesSource(delta), layout)
     expect(toBytes(got).equals(toBytes(next))).toBe(true)
     expect(delta.length).toBeLessThan(0.7 * 4 * layout.length)
@@ -123,7 +123,7 @@ describe('quantized parameter deltas', () => {
     },
   )
 
-  it('does not quantize running state or carry its error forward', async () => {
+  it('keeps running state unquantized, with no carried error', async () => {
     const own = updateLayout([
       { shape: [3], trainable: true },
       { shape: [1], trainable: false },
@@ -144,7 +144,7 @@ describe('quantized parameter deltas', () => {
     }
   })
 
-  it('keeps the total error at one quantization over many versions', async () => {
+  it('does not accumulate quantization error over many versions', async () => {
     const quantization = getQuantization('Int4', 16)
     let target: Float32Array = base
     let published: Float32Array = base

@@ -1,6 +1,6 @@
 // Lossless deltas between parameter vectors. Each value is predicted as the base plus a low-rank approximation of the
-// change; its distance in ulps from the prediction is entropy-coded by row, column and exponent. The caller must verify
-// the digests of the base and of the result.
+// change. The prediction error, in ulps, is entropy-coded with row, column and exponent as context. The caller must
+// verify the digests of the base and of the result.
 import { BLOCK_LENGTH, containerSizeBound, splitByMatrix, writeContainer } from '../container/container.ts'
 import { Container } from '../container/container-reader.ts'
 import type { Layout } from '../layout.ts'

@@ -37,7 +37,7 @@ export async function encodeQuantizedDelta(request: QuantizedDeltaRequest): Prom
   return { published, delta, carry: zeroExact(computeResidual(published, request), layout) }
 }
 
-/** Computes next + carry − given. Uses a loop because TypedArray.from with a callback takes ten times the memory. */
+/** Computes next + carry − given. TypedArray.from with a callback would take ten times the memory of this loop. */
 function computeResidual(
   given: Float32Array,
   { next, carry }: QuantizedDeltaRequest,
@@ -48,7 +48,7 @@ function computeResidual(
   return residual
 }
 
-/** Zeroes the carry for running state. It is not quantized, and a carry could make a small variance negative. */
+/** Zeroes the carry for running state, which is never quantized. A carry could make a small variance negative. */
 function zeroExact(values: Float32Array<ArrayBuffer>, { matrices }: Layout): Float32Array<ArrayBuffer> {
   for (const { group, offset, length } of matrices) {
     if (group === EXACT) values.fill(0, offset, offset + length)

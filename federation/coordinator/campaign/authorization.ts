@@ -1,4 +1,4 @@
-// Only the pod named in the plan may act for a node or zone. Identity comes from its token, never its messages.
+// Only the pod named in the plan may act for a node or zone. A pod's identity comes only from its token.
 import { RequestError } from '../errors.ts'
 import { getZoneMap } from '../plan/zone-map.ts'
 import type { PlannedZone } from '../plan/zones.ts'

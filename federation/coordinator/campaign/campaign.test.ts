@@ -176,7 +176,7 @@ describe('referencedBlobs', () => {
     campaign.add(await Round.create(campaign.roundDirectory(2), attempt))
   })
 
-  it('keeps the parameters of all rounds and the strategy state of the newest round', async () => {
+  it('keeps the parameters of every round, but only the newest strategy state', async () => {
     expect(campaign.referencedBlobs()).toEqual([
       ...[base.digest, 'parameters 1', 'delta 1', 'parameters 1', 'moment 1'],
     ])

@@ -39,7 +39,7 @@ export class Campaign {
   readonly directory: string
   readonly strategy: Strategy
   readonly download: DownloadType
-  /** Set if a late update may be merged in a later round than the one it was trained from. */
+  /** Set if a late update may be merged in a later round instead of being dropped. */
   readonly lateRule: LateRule | undefined
   /** Accepted updates, indexed by the round that merges them. */
   readonly counted = new CountedUpdates()
@@ -109,7 +109,7 @@ export class Campaign {
     return this.#failure
   }
 
-  /** Set once the data survey begins, which is before `start` is set. */
+  /** Set when the data survey begins. The survey runs before `start` is set. */
   get survey(): Survey | undefined {
     return this.#survey
   }
@@ -145,7 +145,7 @@ export class Campaign {
     return this.#sharesBuffer ? this.locked(change) : this.#changes.runForNode(node, change)
   }
 
-  /** Subscribes to changes, optionally of one node or zone key only. Returns an unsubscribe function. */
+  /** Subscribes to changes. `name` limits the subscription to one node or zone. Returns an unsubscribe function. */
   observe(observer: () => void, name?: string): () => void {
     return this.#observers.add(observer, name)
   }
@@ -190,7 +190,7 @@ export class Campaign {
         this.#plan = plan
         this.#podByNode = indexPodsByNode(plan)
       }
-      // Also runs for an unchanged plan, because a full disk may have failed the previous write.
+      // Also runs for an unchanged plan, because the previous write may have failed on a full disk.
       await this.#pauseOrResume(nowMs)
       return isNew
     })

@@ -23,7 +23,7 @@ function createChanges(queue: ChangeQueue) {
   }
 }
 
-it('runs changes of different nodes concurrently and changes of one node in order', async () => {
+it('serializes per-node changes only when they belong to the same node', async () => {
   const { seen, ofNode, end } = createChanges(new ChangeQueue(new AbortController().signal))
   const all = [ofNode('a', 'a1'), ofNode('a', 'a2'), ofNode('b')]
   await turn()
@@ -56,7 +56,7 @@ it('continues after a change fails', async () => {
   expect(await queue.run(() => Promise.resolve('done'))).toBe('done')
 })
 
-it('delays an exclusive change by at most 32 node changes', async () => {
+it('makes an exclusive change wait for at most 32 per-node changes', async () => {
   const { seen, alone, ofNode, end } = createChanges(new ChangeQueue(new AbortController().signal))
   const nodes = Array.from({ length: 100 }, (_, i) => `node-${i}`)
   const all = nodes.map((node) => ofNode(node))
@@ -71,7 +71,7 @@ it('delays an exclusive change by at most 32 node changes', async () => {
   expect(await Promise.all(all)).toHaveLength(101)
 })
 
-it('starts no change after the abort, and drains once the last change has finished', async () => {
+it('lets running changes finish after an abort, but starts no new ones', async () => {
   const over = new AbortController()
   const queue = new ChangeQueue(over.signal)
   const { seen, ofNode, end } = createChanges(queue)

@@ -16,7 +16,7 @@ export class ChangeQueue {
   readonly #busyNodes = new Set<string>()
   readonly #nodeQueue: QueuedChange[] = []
 
-  /** @param signal after it aborts, changes that have not started reject with its reason */
+  /** @param signal once aborted, all queued changes reject with the abort reason */
   constructor(signal: AbortSignal) {
     this.#signal = signal
   }

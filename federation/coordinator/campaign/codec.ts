@@ -16,7 +16,7 @@ export class UpdateCodec {
   readonly #codec: UploadCodec
   readonly #layout: Layout
 
-  /** @param sections number of extra vectors, each of `trainableCount` values, that the strategy appends */
+  /** @param sections the number of extra vectors that the strategy appends. Each has `trainableCount` values. */
   constructor(
     codec: UploadCodec,
     { tensors, trainableCount }: Pick<StartRecord, 'tensors' | 'trainableCount'>,

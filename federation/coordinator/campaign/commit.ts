@@ -1,4 +1,4 @@
-// Builds a round's commit record, sorted by node so that the same set of updates always serializes identically.
+// Builds a round's commit record. Updates are sorted by node, so the same set always serializes identically.
 import type { CommitRecord, UpdateRecord } from '../store/records.ts'
 
 /** @param updates late updates must include `trainedFrom` */

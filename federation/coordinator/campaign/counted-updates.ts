@@ -1,4 +1,4 @@
-// In-memory index of accepted updates by the round that merges them.
+// In-memory index of accepted updates. The key is the round that merges the update.
 import type { UpdateRecord } from '../store/records.ts'
 
 export interface CountedUpdate extends UpdateRecord {

@@ -16,9 +16,9 @@ export interface RoundFacts {
   readonly deadlineMs: number
   /** The plan currently has no round. The deadline is suspended and accepted updates are kept. */
   readonly paused: boolean
-  /** Participants with an accepted update for this round's merge, including late updates. */
+  /** Participants whose update, on time or late, was accepted for this round's merge. */
   readonly accepted: ReadonlySet<string>
-  /** Participants that cannot train in this attempt, as reported by them or their edge controller. */
+  /** Participants that cannot train in this attempt. The participant or its edge controller reports this. */
   readonly failed: ReadonlySet<string>
   /** The strategy cannot merge this number of updates. */
   readonly unmergeable: boolean

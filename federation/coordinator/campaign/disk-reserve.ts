@@ -10,7 +10,7 @@ import {
 } from '../store/disk-space.ts'
 import type { Campaign } from './campaign.ts'
 
-/** Space for records, the next merge and its model. An edge controller stores its sum and the merged parameters. */
+/** Space for records, the next merge and its model. An edge controller needs space for its sum and the result. */
 export function getReserveBytes({ current, strategy, plan, hubRules }: Campaign): number {
   const merged = hubRules ? 2 : 2 + strategy.serverState.length
   const written = DELTA_OVERHEAD[parseTransfer(plan.training).download.type]
@@ -18,10 +18,10 @@ export function getReserveBytes({ current, strategy, plan, hubRules }: Campaign)
   return RECORDS_RESERVE_BYTES + (merged + offered) * (current?.attempt.base.size ?? 0)
 }
 
-/** Extra files per merge, in multiples of the parameter size: delta, quantized parameters, quantization error. */
+/** Extra disk space per merge, in multiples of the parameter size: delta, quantized parameters and their error. */
 const DELTA_OVERHEAD = { Full: 0, Delta: 1, Int8: 3, Int4: 3 } as const
 
-/** Runs an upload request. If the update does not fit, rejects and reports DiskFull until space is free. */
+/** Runs an upload. If the update does not fit, the upload fails and DiskFull is reported until space is free. */
 export async function withDiskSpace<T>(
   space: DiskSpace,
   campaign: Campaign,

@@ -28,7 +28,7 @@ describe('Observers', () => {
     expect(calls).toBe(2)
   })
 
-  it('notifies again after the cooldown when an observer reports a change', () => {
+  it('notifies again after the cooldown if an observer itself calls changed()', () => {
     stop()
     observers.add(() => {
       calls += 1
@@ -48,7 +48,7 @@ describe('Observers', () => {
     expect(calls).toBe(0)
   })
 
-  it('notifies a node observer only of changes to that node and campaign-wide changes', () => {
+  it('notifies the observer of one node about that node and the campaign, but not about other nodes', () => {
     const notified: string[] = []
     for (const node of ['a', 'b']) observers.add(() => notified.push(node), node)
     observers.changed(['a'])

@@ -1,8 +1,8 @@
-// Throttled change notifications: immediate after a quiet period, otherwise coalesced, so that notifying takes at most
-// about 10% of the time. An observer of one node or zone also receives campaign-wide changes.
+// Throttles change notifications to about 10% of the time. After a quiet period a change is reported at once; otherwise
+// changes are coalesced. An observer of one node or zone also receives campaign-wide changes.
 
 const MIN_COOLDOWN_MS = 5
-/** The cooldown lasts this many times as long as the last notification took. */
+/** The cooldown is the duration of the last notification multiplied by this factor. */
 const COOLDOWN_FACTOR = 9
 /** Caps the cooldown, because a machine suspend makes a notification appear to take very long. */
 const MAX_COOLDOWN_MS = 2_000
@@ -16,7 +16,7 @@ export class Observers {
   /** Set during the cooldown. */
   #cooldown: NodeJS.Timeout | undefined
 
-  /** Subscribes to changes, optionally of one node or zone key only. Returns an unsubscribe function. */
+  /** Subscribes to changes. `name` limits the subscription to one node or zone. Returns an unsubscribe function. */
   add(observer: () => void, name?: string): () => void {
     this.#observers.set(observer, name)
     return () => this.#observers.delete(observer)

@@ -1,5 +1,5 @@
-// Lists the blobs that a campaign still needs (pure). Earlier rounds' parameters serve lagging nodes and late updates.
-// Strategy state is large, so only the newest round's is kept. A finished campaign keeps only its final parameters.
+// Lists the blobs that a campaign still needs. Lagging nodes and late updates need earlier rounds' parameters. Only the
+// newest strategy state is kept, because it is large. A finished campaign keeps only its final parameters.
 import type { CampaignFailureRecord, StartRecord } from '../store/records.ts'
 import type { Round } from './round.ts'
 

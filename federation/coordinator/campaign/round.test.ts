@@ -29,7 +29,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-it('keeps records when dropping update files, and recycles only accepted files', async () => {
+it('deletes update files but keeps their records, recycling only the files of accepted updates', async () => {
   await round.dropUpdateBytes(spares)
   expect(await readdir(round.uploadDirectory('a'))).toEqual(['update.json'])
   expect(await readdir(round.uploadDirectory('b'))).toEqual([])

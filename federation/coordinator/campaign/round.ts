@@ -114,7 +114,7 @@ export class Round {
     return this.#chosen.has(participant)
   }
 
-  /** Whether the participant was in this or an earlier attempt. All attempts start from the same parameters. */
+  /** Whether any attempt so far selected the participant. All attempts start from the same parameters. */
   wasAsked(participant: string): boolean {
     return this.isChosen(participant) || this.#askedBefore.has(participant)
   }
@@ -169,7 +169,7 @@ export class Round {
     return uploadPath(this.directory, participant, digest)
   }
 
-  /** Directory for a zone's spooled sum and the offer that lists its members. */
+  /** The directory that stores a zone's uploaded sum and its offer (the list of the sum's members). */
   offerDirectory(key: string): string {
     return join(this.directory, 'tiers', key)
   }
@@ -185,7 +185,7 @@ export class Round {
   async dropPartials(isIdle: (directory: string) => boolean): Promise<void> {
     for (const { directory, accepted } of await this.#spools()) {
       const names = await listDirectory(directory)
-      // No await after this check, so no request can write to or accept a file that is being deleted.
+      // Do not await after this check: a request could then write to or accept a file that is being deleted.
       if (!isIdle(directory)) continue
       for (const path of listUnaccepted(directory, names, accepted()?.digest)) rmSync(path, { force: true })
     }
@@ -222,7 +222,7 @@ export class Round {
     await removeTree(this.directory)
   }
 
-  /** The participant's failure, unless it is a training failure superseded by a new attempt or an update. */
+  /** The participant's failure, if any. A new attempt or an update clears a training failure. */
   getFailure(participant: string): FailureRecord | undefined {
     const failure = this.failures.get(participant)
     if (failure?.during !== 'training') return failure

@@ -53,7 +53,7 @@ export class CampaignRunner {
     })
   }
 
-  /** Runs a reconcile pass and resolves when no step is due. */
+  /** Reconciles the campaign and resolves when no more work is due. */
   async settle(): Promise<void> {
     this.wake()
     while (this.#running) await this.#running
@@ -95,7 +95,7 @@ export class CampaignRunner {
     }
   }
 
-  /** Runs all due steps. Returns the delay in milliseconds until the next timed step, if any. */
+  /** Does all work that is due. Returns the milliseconds until more work is due, if any is scheduled. */
   async #pass(): Promise<number | undefined> {
     await this.#context.stages.prepare(this.#campaign)
     if (await this.#openPlannedRound()) this.#campaign.changed()
@@ -127,7 +127,7 @@ export class CampaignRunner {
     })
   }
 
-  /** Decides and persists under one lock, so that no update arrives in between. Deciding to wait takes no lock. */
+  /** Decides and persists under one lock, so no update arrives in between. A decision to wait needs no lock. */
   async #decideAndRecord(round: Round): Promise<RoundDecision> {
     const decide = (): RoundDecision =>
       decideRound(getRoundFacts(this.#campaign, round), this.#context.clock.now())

@@ -5,10 +5,10 @@ import type { Campaign } from './campaign.ts'
 import type { Round } from './round.ts'
 
 export interface Stages {
-  /** Called before every reconcile. Persists the start record, or the failure, when due. Retried if it rejects. */
+  /** Runs before every reconcile and persists the start record or the failure once known. Retried on error. */
   prepare(campaign: Campaign): Promise<void>
   /** The attempt to open now, if any. Called again under the campaign's lock. */
   attemptToOpen(campaign: Campaign, nowMs: number): AttemptRecord | undefined
-  /** True once the round has a result or the campaign failed. False if the result arrives later, via `changed`. */
+  /** True if the round has a result or the campaign failed. If false, `changed` announces the result later. */
   afterCommit(campaign: Campaign, round: Round): Promise<boolean>
 }

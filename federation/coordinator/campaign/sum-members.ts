@@ -1,8 +1,8 @@
-// Helpers for a zone sum's members (the nodes whose updates it contains). A member list has a canonical digest.
+// Helpers for the members of a zone sum, which are the nodes whose updates the sum contains.
 import { computeDigest } from '#lib/digest.ts'
 import type { SumRecord, MemberRecord, UpdateRecord } from '../store/records.ts'
 
-/** Identifies a zone sum within the round it was trained from. Also the name of its directory. */
+/** Identifies a zone sum within the round it was trained from. The sum's directory has the same name. */
 export function sumKey(zone: string, offer: string): string {
   return `${zone}/${offer.slice('sha256:'.length)}`
 }

@@ -1,12 +1,12 @@
-// Collects the nodes' data summaries before the first round. Held in memory only, so the hub repeats the survey after a
-// restart. The result is persisted in the campaign's start record.
+// Collects the nodes' data summaries before the first round. The summaries stay in memory, so a hub restart repeats an
+// unfinished survey. The result is persisted in the campaign's start record.
 import { SurveyAggregator, type Statistics } from '../../survey/aggregator.ts'
 import type { DataSummary, SurveyPlan } from '../../wire/generated/tributary.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import type { Round } from './round.ts'
 
 export class Survey {
-  /** The model version whose input scales the survey will set. */
+  /** The survey sets the input scales of this model version. */
   readonly model: BlobReference
   readonly plan: SurveyPlan
   readonly #total: SurveyAggregator

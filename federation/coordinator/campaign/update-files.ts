@@ -19,7 +19,7 @@ export async function dropUpdateFiles(
   digest: string | undefined,
   spares: SpareFiles,
 ): Promise<void> {
-  // A request may still be writing to an unaccepted file, so delete it instead of recycling it.
+  // Delete unaccepted files instead of recycling them, because a request may still be writing to one.
   await dropUnaccepted(directory, digest)
   if (digest !== undefined) await spares.discard(updateFilePath(directory, digest))
 }

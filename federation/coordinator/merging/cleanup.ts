@@ -32,7 +32,7 @@ export async function dropCommittedBytes(
   for (const { path } of listSums(campaign, committed)) await spares.discard(path)
 }
 
-/** Skips updates trained from rounds that have since been removed with their files. */
+/** Skips an update if the round it was trained from has been deleted, along with that round's files. */
 function withRetainedUpdates(
   { rounds }: Campaign,
   { number, commit }: Round,

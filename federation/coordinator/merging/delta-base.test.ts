@@ -8,7 +8,7 @@ const blob = (digest: string) => ({ digest, size: 1 })
 it.each([
   { learns: 'the model', graphs: {}, against: 'version' },
   { learns: 'adapters', graphs: { base: blob('weights') }, against: 'previous round' },
-])('quantizes the last round of training $learns against the $against', ({ graphs, against }) => {
+])('when training $learns, uses the $against as the base of the final quantized delta', ({ graphs, against }) => {
   const campaign = {
     plan: { round: { round: 3, rounds: 3 } },
     download: 'Int8',

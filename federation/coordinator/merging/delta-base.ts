@@ -1,5 +1,5 @@
-// Chooses the base of quantized deltas: normally the previous round. For the last round, which is published, the base
-// is the previous model version, because agents already have that version.
+// Chooses the base of a quantized delta, normally the previous round. The last round becomes a published version, so
+// its base is the previous model version, which agents already have.
 import { isQuantized } from '#federation/codecs/configuration.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
@@ -47,7 +47,7 @@ function getPreviousVersion(
   { start, rounds }: Campaign,
   published: Published,
 ): { readonly digest: string; readonly parameters: BlobReference } | undefined {
-  // Adapters are not tensors of a version. Quantizing their whole change at once would cost accuracy and save nothing.
+  // A version does not contain the adapters. One delta for all their rounds would lose accuracy and save nothing.
   if (start?.graphs.base) return undefined
   const digest = published?.digest ?? start?.baseDigest
   const parameters = published ? rounds.get(published.round)?.result?.parameters : start?.parameters

@@ -19,7 +19,7 @@ it.each([
   { bytes: 15, offered: 1 },
   { bytes: 16, offered: 0 },
 ])(
-  'offers $offered delta(s) when the delta has $bytes bytes and the parameters 16',
+  'offers $offered delta(s) when a delta of $bytes bytes replaces 16 bytes of parameters',
   async (testCase) => {
     const path = join(directory, 'made')
     const compiler = {

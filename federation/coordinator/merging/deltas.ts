@@ -63,7 +63,7 @@ export function withoutDeltas(merged: Merged, { attempt: { state } }: DeltaBase)
   return { ...merged, state: { ...merged.state, ...(carried && { [CARRY]: carried }) }, deltas: [] }
 }
 
-/** Prepends the new delta to the chain and trims the chain to be smaller than the parameters. */
+/** Prepends the new delta to the chain, then drops old deltas until the chain is smaller than the parameters. */
 async function extendChain(
   delta: CompilerOutput,
   { attempt: { base }, earlier }: DeltaBase,

@@ -1,4 +1,4 @@
-// Merging reads zeros for local parameters, whatever a node sends.
+// The merge treats local parameters as zero, whatever values a node sends for them.
 import { describe, expect, it } from 'vitest'
 import { inMemory, type OpenReader } from '#federation/aggregation/reader.ts'
 import { toUpdateRanges, maskRanges } from './local-parameters.ts'

@@ -1,11 +1,11 @@
-// Node-local parameters read as zero in every update, so the global model keeps its base version's values.
+// Masks node-local parameters with zeros in every update, so the global model keeps their initial values.
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import { clearRanges, type Range } from '#training/compiler/personalization.ts'
 
 interface Counts {
   readonly parameterCount: number
   readonly trainableCount: number
-  /** Number of extra vectors, each of `trainableCount` values, that follow the parameters in an update. */
+  /** The number of extra vectors after the parameters in an update. Each has `trainableCount` values. */
   readonly sections: number
 }
 

@@ -36,7 +36,7 @@ export async function mergeRound(campaign: Campaign, round: Round, context: Merg
   const inputs = buildMergeInputs(campaign, round, context)
   const names = campaign.strategy.serverState
   const state: Record<string, BlobReference> = {}
-  // Nest the blob writers so that one pass over the updates writes all of them.
+  // Nest the blob writers, so that a single pass over the updates writes every blob.
   const writeInto = async (sinks: readonly Sink[]): Promise<BlobReference> => {
     const name = names[sinks.length]
     if (name === undefined) {
@@ -69,7 +69,7 @@ function buildMergeInputs(campaign: Campaign, round: Round, context: MergeContex
     parameterCount,
     trainableCount,
     context: { round: round.number, participants: Math.max(population, updates.length), learningRate },
-    // Either all state vectors exist or, before the first merge, none.
+    // No state vector exists before the first merge. Afterwards, all of them exist.
     ...(vectors.length > 0 && { state: vectors.map(({ digest }) => float32File(blobs.path(digest))) }),
   }
 }
@@ -120,7 +120,7 @@ function getStaleness(
   return lateRule?.isDiscounted ? { staleness, discount: stalenessDiscount(staleness) } : { staleness }
 }
 
-/** Lists each committed sum once. Its key contains a slash, so it cannot collide with a node name. */
+/** Lists each committed sum once. A sum's key contains a slash, so it cannot collide with a node name. */
 export function listSums(campaign: Campaign, { number, commit }: Pick<Round, 'number' | 'commit'>): Sum[] {
   const rounds = new Map<string, number>()
   for (const { through, trainedFrom = number } of commit?.updates ?? []) {

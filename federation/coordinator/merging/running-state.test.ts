@@ -12,7 +12,7 @@ describe('rebaseRunningState', () => {
   it.each([
     { name: 'read in one piece', slices: [7] },
     { name: 'read in slices that split the running state', slices: [2, 2, 1, 2] },
-  ])('rebases the running state and leaves other values unchanged when $name', async ({ slices }) => {
+  ])('rebases only the running state when $name', async ({ slices }) => {
     const reader = await rebaseRunningState(inMemory(UPDATE), { from, into, running })()
     const got: number[] = []
     for (const length of slices) {
@@ -20,7 +20,7 @@ describe('rebaseRunningState', () => {
       await reader.read(got.length, values)
       got.push(...values)
     }
-    // Added to the newer parameters, these give the node's values 0.25, 1 and 1.5.
+    // Adding the rebased changes to the newer parameters gives the node's values: 0.25, 1 and 1.5.
     expect(got).toEqual([1, 2, 3, 0, 0.5, -2.5, 7])
     expect(reader.length).toBe(7)
   })

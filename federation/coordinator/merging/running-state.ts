@@ -1,6 +1,6 @@
-// Rebases the running state (such as BatchNorm statistics) of stale updates on the current parameters, so the merged
-// value lies between the current value and the nodes' values. Running state is not additive: a decrease from an older
-// variance could make the current variance negative.
+// Rebases a stale update's running state (such as BatchNorm statistics) onto the current parameters. The merged value
+// then lies between the current value and the nodes' values. Without this, a decrease measured from an older variance
+// could make the current variance negative.
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import type { Range } from '#training/compiler/personalization.ts'
 
@@ -29,7 +29,7 @@ export function rebaseRunningState(
       if (first >= end) return
       const [older, newer] = [await readRange(from, first, end), await readRange(base, first, end)]
       const changes = into.subarray(first - start, end - start)
-      // Reconstruct the node's value first for precision, because it may be close to the newer value.
+      // Reconstruct the node's value first. It may be close to the newer value, so this order keeps precision.
       for (const [i, change] of changes.entries()) {
         changes[i] = Math.fround(change + samples * (older[i] as number)) - samples * (newer[i] as number)
       }
@@ -38,7 +38,7 @@ export function rebaseRunningState(
   }
 }
 
-/** Reopens the file for each slice, because running state is small and a merge has many updates open. */
+/** Reopens the file for each slice to limit open files during a merge. Running state is small, so this is cheap. */
 async function readRange(open: OpenReader, first: number, end: number): Promise<Float32Array> {
   const reader = await open()
   try {

@@ -1,4 +1,4 @@
-// Computes a training pod's current assignment as a pure function of the campaign. It is resent whenever it changes.
+// Computes a training pod's assignment as a pure function of the campaign. A changed assignment is resent.
 import { isQuantized } from '#federation/codecs/configuration.ts'
 import type {
   Assignment,
@@ -23,7 +23,7 @@ import type { StartRecord } from '../store/records.ts'
 
 export function computeAssignment(campaign: Campaign, node: string): Assignment {
   const { kind } = assignWork(campaign, node)
-  // A training pod sends its new update first. Lost updates can wait: a round merges only one update per node.
+  // Do not ask for lost updates while the pod trains a new one: a round merges only one update per node.
   const rounds = kind?.$case === 'train' || kind?.$case === 'finished' ? [] : findLostUpdates(campaign, node)
   return { kind, settledRound: getSettledRound(campaign), ...(rounds.length > 0 && { wanted: { rounds } }) }
 }

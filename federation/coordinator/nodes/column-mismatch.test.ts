@@ -26,6 +26,6 @@ it.each([
     others: [],
   },
   { told: 'nothing yet', rounds: [], others: [] },
-])('when nodes report $told, returns $others', ({ rounds, others }) => {
+])('when nodes report $told, lists $others as mismatched', ({ rounds, others }) => {
   expect([...findColumnMismatches(rounds)]).toEqual(others)
 })

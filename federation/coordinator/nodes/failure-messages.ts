@@ -1,5 +1,5 @@
-// Keeps only a few nodes' failure messages, because a whole fleet's would not fit in one response. All nodes keep their
-// failure reason. Nodes are chosen by name so that the status does not flicker.
+// Keeps the failure messages of only a few nodes, because one response cannot hold a message for every node. All nodes
+// keep their failure reason. Nodes are chosen by name so that the status does not flicker.
 
 interface NodeState {
   readonly node: string

@@ -1,4 +1,4 @@
-// Idempotently records evaluations, survey summaries and failures from training pods, direct or forwarded.
+// Records the evaluations, survey summaries and failures that training pods report. Duplicates are harmless.
 import { isDigest } from '#lib/digest.ts'
 import type {
   AggregatorMessage,
@@ -48,7 +48,7 @@ async function recordDropped(campaign: Campaign, { node, round: number }: Member
   if (round) await recordZoneDrop(campaign, round, node)
 }
 
-/** @param refusedMs from the hub's clock, because edge controller clocks may be skewed */
+/** @param refusedMs a time on the hub's clock, because an edge controller's clock may be skewed */
 async function recordConflict(
   campaign: Campaign,
   { node: participant, round: number, acceptedDigest: accepted, refusedDigest: refused }: Conflict,
@@ -65,7 +65,7 @@ export async function recordEvaluation(
   result: EvaluationResult,
 ): Promise<void> {
   const { samples, metrics, columns } = result
-  // If a newer release sends unknown values, drop only these status details and keep the evaluation.
+  // A newer release may send unknown values. Drop the affected status details, but keep the evaluation.
   const { data: device } = AcceleratorUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
   const message = validateEvaluation(result)
@@ -90,7 +90,7 @@ export async function recordSummary(campaign: Campaign, node: string, summary: D
   campaign.changedFor(node)
 }
 
-/** @param failure includes `attempt` if it might be redelivered during a later attempt */
+/** @param failure includes `attempt` if the report might be delivered again during a later attempt */
 export async function recordFailure(
   campaign: Campaign,
   node: string,

@@ -1,4 +1,4 @@
-// Transport-independent handler of a training pod's connection: records its reports, computes its assignments.
+// Handles a training pod's connection on any transport: records its reports and computes its assignments.
 import type {
   Assignment,
   KeptUpdate,
@@ -37,7 +37,7 @@ export class ParticipantHandler {
     this.#recordLeftController(hello)
   }
 
-  /** A pod that reconnects too late never sends its update, so record it as dropped for the status. */
+  /** A pod that reconnects too late never sends its update. Record that update as dropped, so the status shows it. */
   async recordIfLate(): Promise<void> {
     const round = this.#campaign.rounds.get(this.#helloRound)
     if (round) await recordLateUpdates(this.#campaign, round, this.#node)
@@ -99,7 +99,7 @@ export class ParticipantHandler {
   }
 }
 
-/** The round that a pod trains for after this assignment, or 0 if it abandons its training. */
+/** The round that a pod is training for once it has this assignment. 0 if the pod abandons its training. */
 export function nextTrainingRound({ kind }: Assignment, before = 0): number {
   if (kind?.$case === 'train') return kind.value.round
   return kind?.$case === 'idle' && WAITING_IDLE_REASONS.has(kind.value.reason) ? before : 0
@@ -107,7 +107,7 @@ export function nextTrainingRound({ kind }: Assignment, before = 0): number {
 
 const MAX_ZONE_NAME_LENGTH = 253
 
-/** Bounds the pod-reported list of updates that it still stores. */
+/** A pod reports which updates it still stores. This limits the size of that list. */
 export function sanitizeKeptUpdates(kept: KeptUpdates | undefined): KeptUpdate[] {
   const updates = (kept?.updates ?? []).slice(0, RETAINED_ROUNDS)
   return updates.filter(({ acceptedBy }) => (acceptedBy?.tier.length ?? 0) <= MAX_ZONE_NAME_LENGTH)

@@ -93,7 +93,7 @@ class ParticipantSession implements Listener<ParticipantMessage> {
     const { context, call, identity, campaign } = this.#parts
     if (this.#closed || isCancelled(call)) return
     try {
-      // No error for a finished campaign: the pod exits when it receives that assignment.
+      // A finished campaign is not an error: the pod exits when it receives the `finished` assignment.
       if (campaign.signal.aborted && !campaign.plan.finished) {
         const detail = `the campaign or ${context.self ?? HUB} is shutting down`
         throw new RequestError('unavailable', 'CampaignGone', detail)

@@ -1,4 +1,4 @@
-// Builds each node's state in a campaign. The hub reports it to the operator, and edge controllers to the hub.
+// Builds each node's state in a campaign. Edge controllers report it to the hub, which informs the operator.
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { findTrainingRound } from '../placement.ts'

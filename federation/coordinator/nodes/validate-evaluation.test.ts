@@ -32,14 +32,14 @@ describe('validateEvaluation', () => {
 })
 
 describe('meanMetrics', () => {
-  it('stays finite for the largest values of a large fleet', () => {
+  it('stays finite when a large fleet reports the largest allowed values', () => {
     const evaluations = Array.from({ length: 20_000 }, (_, i) => {
       return { participant: String(i), samples: 1e9, metrics: { loss: 1e12 } }
     })
     expect(meanMetrics(evaluations)['loss']).toBeCloseTo(1e12, -2)
   })
 
-  it('omits a mean that overflows, which records from an older hub can cause', () => {
+  it('omits the mean if values recorded by an older hub make it overflow', () => {
     const evaluations = ['a', 'b'].map((participant) => {
       return { participant, samples: 10, metrics: { loss: 1e308, accuracy: 1 } }
     })

@@ -1,4 +1,4 @@
-// Schemas of plan fields. UIDs and node names become file names, so only Kubernetes' characters are allowed.
+// Schemas of plan fields. UIDs and node names become file names, so they must follow Kubernetes naming rules.
 import { z } from 'zod'
 
 const MAX_NAME_LENGTH = 200

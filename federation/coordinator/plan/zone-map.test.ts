@@ -35,7 +35,7 @@ describe('zones in a plan', () => {
     expect(() => validateCampaignPlan(campaignPlan({ tiers }))).toThrow(says)
   })
 
-  it('rejects zones with a strategy that needs individual updates, and names the strategy', () => {
+  it('rejects zones if the strategy needs individual updates, and names that strategy', () => {
     const plan = campaignPlan({
       tiers: [east],
       round: { ...round, minimumUpdates: 2 },
@@ -52,7 +52,7 @@ describe('zones in a plan', () => {
     expect(withNewestEpochs([east], [newer])).toEqual([newer])
   })
 
-  it('looks up zones by name and by node in a map cached per plan', () => {
+  it('caches one map per plan that finds a zone by name or by node', () => {
     const plan = { tiers: [east, west] }
     const zones = getZoneMap(plan)
     expect(getZoneMap(plan)).toBe(zones)

@@ -1,5 +1,5 @@
-// Schema and validation of a plan's zones, each with one edge controller. No node is in two zones, each zone can reach
-// its quorum before the round ends, and the strategy can merge sums.
+// Validates a plan's zones, each of which has one edge controller. No node may be in two zones. Each zone must be able
+// to reach its quorum before the round ends. The strategy must be able to merge sums.
 import { z } from 'zod'
 import type { StrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { createStrategy } from '#federation/aggregation/create-strategy.ts'

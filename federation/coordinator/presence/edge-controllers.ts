@@ -7,7 +7,7 @@ import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
 import { ControllerRecord } from '../store/records.ts'
 import { FallbackNodes } from './fallback-nodes.ts'
 
-/** How long a disconnected controller stays available. Pods leave a silent controller after the same time. */
+/** How long a disconnected controller still counts as available. Pods wait equally long for a silent controller. */
 export const LOST_AFTER_MS = 30_000
 const MAX_FENCED = 100
 
@@ -80,7 +80,7 @@ export class EdgeControllers {
     return this.#states.get(zone)?.connection !== undefined
   }
 
-  /** 0 if the controller never connected. Not persisted: after a restart it defaults to the process start time. */
+  /** 0 if the controller never connected. After a restart the time is unknown, so `processStartMs` is used. */
   lastSeenMs(zone: PlannedZone, processStartMs: number): number {
     return this.#states.get(zone.name)?.lastSeenMs ?? (this.#getHello(zone) ? processStartMs : 0)
   }
@@ -89,7 +89,7 @@ export class EdgeControllers {
     return this.#states.get(zone)?.report
   }
 
-  /** Records that a node could not reach its controller. Ignored unless the hub was connected to it the whole time. */
+  /** Records that a node could not reach its controller, but only if that controller stayed connected to the hub. */
   recordUnreachable(node: string, zone: PlannedZone, nowMs: number): void {
     const sinceMs = this.#states.get(zone.name)?.connection?.sinceMs ?? nowMs
     if (nowMs - sinceMs >= LOST_AFTER_MS) this.#fallback.add(zone.name, node)
@@ -100,7 +100,7 @@ export class EdgeControllers {
     return this.#fallback.isInFallback(zone.name, node)
   }
 
-  /** Sorted nodes that failed to reach the controller and have not connected to it since. */
+  /** The nodes that failed to reach the controller and have not connected to it since, sorted by name. */
   listFallbackNodes(zone: string): string[] {
     return this.#fallback.listNodes(zone)
   }

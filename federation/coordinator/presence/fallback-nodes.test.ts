@@ -24,7 +24,7 @@ it('keeps a node in fallback until the retry delay has passed since its last rep
   expect(nodes.listNodes('east')).toEqual(['a', 'b'])
 })
 
-it('removes a node reported as connected only after its fallback has expired', () => {
+it('ignores a report that a node is connected until its fallback has expired', () => {
   nodes.markConnected('east', 'a')
   expect(nodes.listNodes('east')).toEqual(['a', 'b'])
   vi.advanceTimersByTime(RETRY_AFTER_MS)

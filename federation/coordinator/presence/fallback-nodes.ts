@@ -6,7 +6,7 @@ export const RETRY_AFTER_MS = 600_000
 
 export class FallbackNodes {
   readonly #onChange: () => void
-  /** By zone and node. The timer runs during the fallback; undefined means a retry whose outcome is not known yet. */
+  /** Fallback timers by zone and node. Undefined means that the node is retrying and the outcome is unknown. */
   readonly #zones = new Map<string, Map<string, NodeJS.Timeout | undefined>>()
 
   constructor(onChange: () => void) {

@@ -88,7 +88,7 @@ export class Presence {
     return zone !== undefined && this.controllers.getEndpoint(zone) !== undefined
   }
 
-  /** The round that the node's edge controller reports it is collecting. */
+  /** The round that the node's edge controller is collecting, according to its last report. */
   getControllerRound(node: string): number | undefined {
     const zone = this.getZone(node)
     return zone && this.controllers.getReport(zone.name)?.round
@@ -113,13 +113,13 @@ export class Presence {
     return stream === undefined ? (this.getReportedState(node) ?? progress) : progress
   }
 
-  /** Nodes that their controllers abandoned in this attempt. `startedMs` is when this process took up the campaign. */
+  /** Nodes that their controllers abandoned in this attempt. This process has run the campaign since `startedMs`. */
   listAbandoned({ round, attempt, openedMs }: AttemptRecord, startedMs: number): string[] {
     // After a restart the hub does not know which nodes it assigned directly, so any node may still be training.
     if (startedMs > openedMs) return []
     const reports = this.#getPlan().tiers.map(({ name }) => this.controllers.getReport(name))
     const attemptReports = reports.filter((report) => report?.round === round && report.attempt === attempt)
-    // A node that fell back to the hub continues that training even after it is redirected to its controller.
+    // A node that began training with the hub finishes that training even after it returns to its controller.
     const isTrainingHere = (node: string): boolean =>
       this.getRoute(node).to === 'here' || this.get(node).assignedMs >= openedMs
     return attemptReports.flatMap((report) => report?.givenUp ?? []).filter((node) => !isTrainingHere(node))

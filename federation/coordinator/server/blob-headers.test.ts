@@ -32,7 +32,7 @@ describe('blob response headers', () => {
       ...{ start: 4, status: 206, length: 6, range: 'bytes 4-9/10' },
     },
     { asks: 'GET', headers: { 'if-none-match': `"x", W/"${DIGEST}"` }, status: 304 },
-  ])('responds to $asks with $headers with status $status', ({ asks, headers, ...expected }) => {
+  ])('answers $asks (headers $headers) with status $status', ({ asks, headers, ...expected }) => {
     expect(send(asks, headers)).toEqual({
       start: undefined,
       length: undefined,

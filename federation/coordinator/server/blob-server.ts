@@ -1,4 +1,4 @@
-// Serves resumable blob downloads. Agents may read published models, and training pods their campaign's blobs.
+// Serves resumable blob downloads. Agents may read published models. Training pods may read their campaign's blobs.
 import { open, type FileHandle } from 'node:fs/promises'
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
 import { byteCountHeader } from '#federation/wire/transfer/http.ts'
@@ -93,7 +93,7 @@ export class IdleTimer {
   }
 }
 
-/** The client sets the download rate limit in a header, because only it knows its link. */
+/** The client sends the download rate limit in a header, because only the client knows its network link. */
 function createPacer(headers: IncomingHttpHeaders): Pacer | undefined {
   const given = headers[TRANSFER_LIMIT_HEADER]
   if (given === undefined) return undefined

@@ -1,4 +1,4 @@
-// Connects the connection limits to metrics, and logs rejections at most once a minute.
+// Reports open and rejected connections as metrics. Logs rejections at most once a minute.
 import type { Logger } from 'pino'
 import type { WallClock } from '#lib/clock.ts'
 import { DEFAULT_MAX_CONNECTIONS, type ConnectionLimits, type RejectionReason } from './connections.ts'

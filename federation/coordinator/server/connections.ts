@@ -1,7 +1,7 @@
-// Connection admission control. A connection claims a slot with its first request; if none is free, the client gets a
-// retry delay. Pending connections (handshaking or without a slot) are limited, because thousands of simultaneous TLS
-// handshakes would all time out. The rest queue before TLS and are served newest first, since the oldest may have timed
-// out. When the queue is also full, new connections are closed.
+// Connection admission control. A connection claims a slot with its first request. If no slot is free, the client gets
+// a retry delay. Only a limited number of connections may be pending (handshaking or without a slot), because thousands
+// of simultaneous TLS handshakes would all time out. Other connections queue before TLS. The newest is served first,
+// since the oldest may have timed out. A full queue closes new connections.
 import type { Socket } from 'node:net'
 
 export interface ConnectionLimits {
@@ -9,7 +9,7 @@ export interface ConnectionLimits {
   readonly maxConnections: number
   /** Maximum number of pending connections. Default 500. */
   readonly maxPending?: number
-  /** Called with the number of open connections when it changes. */
+  /** Called with the number of open connections whenever that number changes. */
   readonly onCount?: (open: number) => void
   readonly onRejected?: (reason: RejectionReason) => void
 }
@@ -23,14 +23,14 @@ interface Connection {
   readonly socket: Socket
   /** Begins TLS. */
   readonly begin: () => void
-  /** Timeout while queued; restarted while pending. */
+  /** Times out a queued connection. Restarted when the connection becomes pending. */
   timer: NodeJS.Timeout | undefined
   isPending: boolean
 }
 
 export const DEFAULT_MAX_CONNECTIONS = 20_000
 const MAX_PENDING = 500
-/** Timeout for a queued connection, and again for a pending one. Clients time out after about as long. */
+/** How long a connection may stay queued, and then how long it may stay pending. Client timeouts are similar. */
 const WAIT_MS = 20_000
 /** Share of slots that streams cannot take, so that connected pods can still upload their updates. */
 const REQUEST_SHARE = 1 / 8

@@ -42,7 +42,7 @@ export function unary<Request, Response>(
   return handleCall(context, (call, identity) => handler(call.request, identity))
 }
 
-/** A method with a single response, whose handler reads the call itself. */
+/** A method with a single response. The handler reads the request messages from the call itself. */
 export function handleCall<Call extends AnyCall, Response>(
   { identities, logger, self }: CallContext,
   handler: (call: Call, identity: ReviewedIdentity) => Promise<Response>,
@@ -64,12 +64,12 @@ export function logUnexpected(logger: Logger, error: unknown, path: string): voi
   if (!(error instanceof RequestError)) logger.error({ err: error, path }, 'gRPC call failed')
 }
 
-/** Whether the client has disconnected. A function, so that TypeScript does not narrow the changing flag. */
+/** Whether the client has disconnected. TypeScript would wrongly narrow the flag if callers read it directly. */
 export function isCancelled(call: { readonly cancelled: boolean }): boolean {
   return call.cancelled
 }
 
-/** Unlike a plain `for await`, leaving the loop keeps the stream open, so an error status can still be sent. */
+/** Iterates over the messages. Leaving the loop keeps the stream open, so an error status can still be sent. */
 export function readMessages<T>(call: Readable): AsyncIterable<T> {
   return call.iterator({ destroyOnReturn: false }) as AsyncIterable<T>
 }

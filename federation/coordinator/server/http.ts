@@ -77,7 +77,7 @@ export function sendProblem({ request, response }: Exchange, error: RequestError
   response.end(request.method === 'HEAD' ? undefined : body)
 }
 
-/** Discards the body so that a client still sending sees the response. Cuts off an unbounded or oversized body. */
+/** Discards the request body so that the client can read the response. Cuts off an unbounded or oversized body. */
 function drain(request: IncomingMessage, response: ServerResponse): boolean {
   const { 'content-length': length = '0', 'transfer-encoding': encoding } = request.headers
   const isBounded = encoding === undefined && Number(length) <= MAX_CHUNK_BYTES

@@ -116,7 +116,7 @@ describe('Authenticator', () => {
     { name: 'an empty token', header: 'Bearer ' },
     { name: 'a token with a line break', header: 'Bearer a\nb' },
     { name: 'a token of 20 KiB', header: `Bearer ${'x'.repeat(20 * 1024)}` },
-  ])('rejects an authorization header with $name without a review', async ({ header }) => {
+  ])('skips the token review and rejects an authorization header with $name', async ({ header }) => {
     const { identities, asked } = setUp({})
     await expect(identities.identify(header)).rejects.toMatchObject({ reason: 'TokenMissing' })
     expect(asked).toEqual([])

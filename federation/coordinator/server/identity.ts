@@ -1,5 +1,5 @@
 // Authenticates callers by TokenReview or against the cluster's public keys, and caches results for at most a minute.
-// Authorization depends only on this identity, never on a message field or path.
+// Authorization depends only on the authenticated identity, never on a message field or path.
 import { createHash } from 'node:crypto'
 import { RequestError } from '../errors.ts'
 import { ConcurrencyLimiter, type Limits } from './concurrency-limiter.ts'
@@ -15,7 +15,7 @@ export interface ReviewedIdentity {
   readonly podName: string | undefined
   readonly podUid: string | undefined
   readonly nodeName: string | undefined
-  /** Token expiry. Absent if the reviewer enforces it. */
+  /** When the token expires. Absent if the reviewer itself checks expiry. */
   readonly expiresMs?: number
 }
 

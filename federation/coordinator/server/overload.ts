@@ -1,4 +1,4 @@
-// Rejects calls and requests when no connection slot is free, with a retry delay: gRPC pushback or HTTP Retry-After.
+// Rejects requests when no connection slot is free. Sends a retry delay as gRPC pushback or HTTP Retry-After.
 import { ServerInterceptingCall, type Metadata, type ServerInterceptor } from '@grpc/grpc-js'
 import type { RequestListener } from 'node:http'
 import { PUSHBACK_TRAILER } from '#federation/wire/protocol.ts'
@@ -7,7 +7,7 @@ import { toClientKey, type Connections } from './connections.ts'
 import { toServiceError } from './grpc.ts'
 import { sendProblem } from './http.ts'
 
-/** Each retry costs a TLS handshake. Earlier retries by thousands of clients would starve the connected ones. */
+/** Each retry costs a TLS handshake. With a shorter delay, retrying clients would starve the connected ones. */
 const RETRY_AFTER_S = 60
 
 export interface OverloadOptions {

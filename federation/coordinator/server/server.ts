@@ -1,5 +1,5 @@
-// Serves gRPC and HTTP on one TLS port, selected by ALPN: `h2` goes to grpc-js and `http/1.1` to node:http. Keepalive
-// pings (gRPC) and idle timeouts (HTTP) close dead connections.
+// Serves gRPC and HTTP on one TLS port. ALPN selects the protocol: `h2` goes to grpc-js and `http/1.1` to node:http.
+// Keepalive pings (gRPC) and idle timeouts (HTTP) close dead connections.
 import {
   Server as GrpcServer,
   ServerCredentials,
@@ -16,7 +16,7 @@ import { limitCalls, limitRequests } from './overload.ts'
 export interface MuxOptions {
   readonly key: string
   readonly certificate: string
-  /** Undefined listens on all addresses, IPv4 and IPv6. */
+  /** If undefined, the server listens on all IPv4 and IPv6 addresses. */
   readonly host: string | undefined
   readonly port: number
   readonly services: readonly {
@@ -123,7 +123,7 @@ function httpServer(options: MuxOptions, onRequest: RequestListener): HttpServer
     },
     onRequest,
   )
-  // node:http enforces timeouts only after 'listening', and this server gets its connections from the TLS server.
+  // node:http enforces timeouts only after a 'listening' event. This server never listens, so emit the event here.
   server.emit('listening')
   return server
 }

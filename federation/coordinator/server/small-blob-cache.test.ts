@@ -24,7 +24,7 @@ it('reads a small blob once for all callers and never reads a large one', async 
   expect(read.mock.calls).toEqual([['small']])
 })
 
-it('does not cache misses, and expires entries after one second', async () => {
+it('caches a hit for one second and never caches a miss', async () => {
   const sizes = new Map<string, number>()
   const { blobs } = createCache(sizes)
   expect(await blobs.find('a')).toBeUndefined()

@@ -52,7 +52,7 @@ interface StreamMessage {
 type HelloPayload<Message extends StreamMessage> =
   Extract<NonNullable<Message['kind']>, { $case: 'hello' }> extends { value: infer Hello } ? Hello : never
 
-/** Requires a hello as the first message, opens a listener with it, and forwards all later messages there. */
+/** Requires a hello as the first message and opens a listener for it. The listener receives all later messages. */
 export function afterHello<Message extends StreamMessage>(
   call: Call<Message, never>,
   open: (hello: HelloPayload<Message>) => Promise<Listener<Message>>,

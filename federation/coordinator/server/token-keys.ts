@@ -50,7 +50,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** @param keys returns the latest keys, or undefined until the first arrive */
+/** @param keys returns the latest keys, or undefined if none have arrived yet */
 export function createKeyReviewer(keys: () => TokenKeys | undefined, clock: WallClock): TokenReviewer {
   return async (token) => {
     const known = keys()

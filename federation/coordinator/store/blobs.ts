@@ -1,6 +1,6 @@
-// Content-addressed file store: blobs are immutable and writes are idempotent. `sweep` garbage-collects blobs that no
-// record references. To protect a new blob, a writer calls `hold` from before its first byte until the referencing
-// record is persisted. `hold` blocks all sweeps, so slow writers `pin` their one blob instead.
+// Content-addressed file store: blobs are immutable and writes are idempotent. `sweep` deletes blobs that no record
+// references. A writer protects a new blob by running inside `hold` until the referencing record is persisted. Because
+// `hold` blocks all sweeps, slow writers use `pin` instead, which protects only one blob.
 import { createHash, type Hash } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'
 import { open, readFile, rename, rm, type FileHandle } from 'node:fs/promises'
@@ -28,7 +28,7 @@ export class BlobStore {
     this.#directory = join(root, 'blobs', 'sha256')
   }
 
-  /** Number of sweeps so far. Caches must be invalidated when it changes. */
+  /** The number of sweeps so far. Caches must be invalidated when this number changes. */
   get sweeps(): number {
     return this.#sweeps
   }

@@ -1,5 +1,5 @@
-// Reserves disk space for uploads. An update is admitted only if it leaves enough for records and for a merge, which
-// frees more than it uses, so a disk filled by updates recovers on its own. The whole update must fit, so that started
+// Reserves disk space for uploads. An update is admitted only if it leaves room for records and a merge. A merge frees
+// more than it uses, so a disk filled by updates recovers on its own. The whole update must fit, so that started
 // uploads can finish. Idle partial uploads are evicted when space is short.
 import { statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -44,7 +44,7 @@ const RESERVATION_TTL_MS = 60_000
 
 export class DiskSpace {
   readonly #context: DiskSpaceContext
-  /** Outstanding bytes by upload directory. Bytes written by a running request are not yet subtracted. */
+  /** Bytes still expected, by upload directory. A request's bytes are subtracted only when the request ends. */
   readonly #reservations = new Map<string, { readonly bytes: number; readonly untilMs: number }>()
   #dropping: Promise<void> | undefined
 
@@ -52,7 +52,7 @@ export class DiskSpace {
     this.#context = context
   }
 
-  /** Runs an upload request with space reserved for the whole update, or rejects with DiskFull before any write. */
+  /** Reserves space for the whole update and runs the request. If it cannot, throws DiskFull before any write. */
   async reserve<T>(request: SpaceRequest, work: () => Promise<T>): Promise<T> {
     const dir = dirname(request.path)
     const bytes = request.length - request.offset
@@ -104,7 +104,7 @@ export class DiskSpace {
     return (await this.#freeFor(request, isReserved)) - (request.length - request.offset) >= request.left
   }
 
-  /** Free bytes for this update. If `isReserved`, ignores other reservations: bytes in flight would count twice. */
+  /** Bytes free for this update. If `isReserved`, ignores other reservations so that no byte is counted twice. */
   async #freeFor({ directory, length, offset }: SpaceRequest, isReserved: boolean): Promise<number> {
     return isReserved ? freeBytes(directory) : (await this.free(directory)) + (length - offset)
   }

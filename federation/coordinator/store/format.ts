@@ -9,7 +9,7 @@ export const VOLUME_FORMAT = 2
 
 const FormatRecord = z.object({ format: z.number() })
 
-/** Stamps a volume without campaigns with the current format. Rejects a newer format or older campaigns. */
+/** Marks a volume that has no campaigns with the current format. Rejects newer formats and old-format campaigns. */
 export async function checkVolumeFormat(directory: string): Promise<void> {
   const path = join(directory, 'format.json')
   const found = (await readRecord(path, FormatRecord))?.format ?? 1

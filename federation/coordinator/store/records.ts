@@ -48,7 +48,7 @@ export const StartRecord = z.object({
     manifest: BlobRecord,
     trainingStep: BlobRecord,
     evaluation: BlobRecord,
-    /** Graphs of each node's personal model. Both are present or neither. */
+    /** Graphs of each node's personal model. Either both fields are present or neither is. */
     personalManifest: BlobRecord.optional(),
     personalTrainingStep: BlobRecord.optional(),
     /** The frozen weights, when training adapters. */
@@ -64,7 +64,7 @@ export const StartRecord = z.object({
   tensors: z.array(z.object({ shape: z.array(z.number()), trainable: z.boolean() })),
   /** Ranges of parameters that never leave the nodes. */
   localRanges: z.array(z.object({ start: z.number(), end: z.number() })).default([]),
-  /** The base version with the survey's scales. If absent, the base version is used as is. */
+  /** The base version with input scales from the survey. If absent, the base version is used unchanged. */
   model: BlobRecord.optional(),
   /** Aggregated data statistics. Absent if there was no survey. */
   survey: z
@@ -100,18 +100,18 @@ export const AttemptRecord = z.object({
   surveys: z.literal(true).optional(),
   /** Global parameters that the round starts from. */
   base: BlobRecord,
-  /** Edge controller only: deltas that lead to `base`, because the previous round may be unknown there. */
+  /** Edge controller only: the deltas that lead to `base`. The controller may not know the previous round. */
   deltas: Deltas.optional(),
   /** The strategy's state vectors after the previous round, by name. Empty in the first round. */
   state: ServerState,
   /** Learning rate of local training in this round. */
   learningRate: z.number(),
-  /** Number of nodes eligible for selection, Ready or not. */
+  /** The number of nodes eligible for selection, including nodes that are not Ready. */
   population: z.number(),
 })
 export type AttemptRecord = z.infer<typeof AttemptRecord>
 
-/** An accepted update, stored under the round it was trained from. Persisting this record accepts it. */
+/** An update, stored under the round it was trained from. The update is accepted once this record is persisted. */
 export const UpdateRecord = z.object({
   participant: z.string(),
   /** The round that merges the update. Defaults to the round it is stored under. */
@@ -138,7 +138,7 @@ const MemberRecord = z.object({
 })
 export type MemberRecord = z.infer<typeof MemberRecord>
 
-/** The updates that an edge controller intends to send as one sum, sorted by node. Not an acceptance. */
+/** The updates that an edge controller intends to send as one sum, sorted by node. They are not accepted yet. */
 export const OfferRecord = z.object({ tier: z.string(), members: z.array(MemberRecord) })
 export type OfferRecord = z.infer<typeof OfferRecord>
 
@@ -171,7 +171,7 @@ export type ControllerRecord = z.infer<typeof ControllerRecord>
 export const DroppedRecord = z.object({ participant: z.string() })
 export type DroppedRecord = z.infer<typeof DroppedRecord>
 
-/** The first upload rejected because a different update was already accepted for the same key. */
+/** The first upload that was rejected because a different update had been accepted for the same key. */
 export const ConflictRecord = z.object({
   participant: z.string(),
   accepted: z.string(),
@@ -260,12 +260,12 @@ export const VersionRecord = z.object({
       deltas: z.array(BlobRecord),
     })
     .optional(),
-  /** A re-signed manifest, for agents whose installed version was signed later than this one. */
+  /** A re-signed manifest. Agents need it if their installed version was signed later than this version. */
   renewed: z.object({ manifest: BlobRecord, createdMs: z.number() }).optional(),
 })
 export type VersionRecord = z.infer<typeof VersionRecord>
 
-/** The outcome of a model's admission. Written once it is decided. */
+/** Whether a model was admitted. Written when admission is decided. */
 export const AdmissionRecord = z.object({
   outcome: z.enum(['Ready', 'Refused']),
   reason: z.string(),

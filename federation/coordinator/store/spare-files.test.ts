@@ -27,7 +27,7 @@ const countSpares = async (): Promise<number> => (await readdir(join(directory, 
 const files = async (): Promise<string[]> => (await readdir(directory)).filter((name) => name !== 'spares')
 
 describe('SpareFiles', () => {
-  it('reuses a discarded file once for an update of the same size', async () => {
+  it('gives a discarded file to exactly one update of the same size', async () => {
     await discardFile('old', SIZE)
     expect([await files(), await countSpares()]).toEqual([[], 1])
     expect(await spares.take(SIZE, join(directory, 'new'))).toBe(true)

@@ -1,6 +1,6 @@
-// Recycles the files of merged updates. Their blocks are allocated and their pages cached, so overwriting one is
-// cheaper than creating a file. Spares never use more disk than those updates did: an upload that finds none of its
-// size deletes one, and a full disk deletes all. They are removed at the next startup.
+// Keeps the files of merged updates as spares. Overwriting a spare is cheaper than creating a file, because its blocks
+// are allocated and cached. Spares never add to disk usage: an upload that finds no spare of its size deletes one
+// spare. All spares are deleted when the disk is full and at startup.
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MAX_CHUNK_BYTES } from '#federation/wire/protocol.ts'
@@ -35,7 +35,7 @@ export class SpareFiles {
       await rm(path, { force: true })
       return
     }
-    // Count the bytes before awaiting, because `discard` and `take` run concurrently.
+    // Add the size before awaiting, because `discard` and `take` run concurrently.
     this.#bytes += size
     const spare = temporaryPath(join(this.#directory, 'file'))
     try {

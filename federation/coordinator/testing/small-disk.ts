@@ -32,7 +32,7 @@ export class SmallDisk {
     })
   }
 
-  /** Removes the ballast file. It may already be gone, because process-wide reclaimers can run late. */
+  /** Removes the ballast file. A process-wide disk reclaimer may already have removed it. */
   async removeBallast(): Promise<void> {
     await rm(this.#ballast, { force: true })
   }

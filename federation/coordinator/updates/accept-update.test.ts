@@ -58,12 +58,12 @@ describe('a late update at the hub', () => {
     { late: CARRY, rounds: 2, want: { round: 2 } },
     { late: DISCOUNT, rounds: 2, want: { round: 2 } },
     { late: CARRY, rounds: 1, want: { round: 2 } },
-  ])('with $late and $rounds opened rounds is placed as $want', async ({ late, rounds, want }) => {
+  ])('with lateUpdates $late and $rounds opened rounds, has the outcome $want', async ({ late, rounds, want }) => {
     const campaign = await withFirstRoundClosed(late, { rounds })
     expect(placeUpdate(campaign, getRound(campaign, 1), 'b')).toEqual(want)
   })
 
-  it("causes the node's next update to be rejected if the late update was placed in the last round", async () => {
+  it("blocks the node's next update once it is placed in the last round", async () => {
     const campaign = await withFirstRoundClosed(CARRY)
     const { round, ...plan } = campaignPlan({ lateUpdates: CARRY })
     await campaign.applyPlan(validateCampaignPlan({ ...plan, round: { ...round!, round: 2, rounds: 2 } }), 0)
@@ -121,7 +121,7 @@ describe('a late update at an edge controller', () => {
   it.each([
     { takesLate: true, want: { round: 2 } },
     { takesLate: false, want: { refusal: 'round 2 no longer accepts updates' } },
-  ])('is placed as $want after a missed quorum when takesLate is $takesLate', async ({ takesLate, want }) => {
+  ])('has outcome $want after a missed quorum (takesLate: $takesLate)', async ({ takesLate, want }) => {
     const campaign = await withFirstRoundClosed(DROP)
     campaign.setHubRules({ ...parent, takesLate })
     const second = getRound(campaign, 2)
@@ -177,7 +177,7 @@ describe('recovery of updates lost with an edge controller', () => {
   it.each([
     { late: CARRY, want: [1] },
     { late: DROP, want: [] },
-  ])('with $late, requests an update to a closed round only while it can still be merged', async ({ late, want }) => {
+  ])('requests an update for a closed round only while that update can still be merged (lateUpdates: $late)', async ({ late, want }) => {
     const campaign = await withFirstRoundClosed(late)
     campaign.presence.update('b', { kept: keeps(by(1), by(1)) })
     expect(findLostUpdates(campaign, 'b')).toEqual(want)
@@ -186,7 +186,10 @@ describe('recovery of updates lost with an edge controller', () => {
     expect(findLostUpdates(campaign, 'b')).toEqual([])
   })
 
-  /** Puts node b in zone east, whose second controller reports round `collects` or is absent. */
+  /**
+   * Puts node b in zone east. The zone's second controller reports that it is collecting round `collects`. If
+   * `collects` is undefined, that controller is absent.
+   */
   async function inZone(collects: number | undefined, lateUpdates: LateUpdates = CARRY): Promise<Campaign> {
     const campaign = await withFirstRoundClosed(lateUpdates)
     const tier = { ...tierNode('east', ['b']), epoch: 2 }
@@ -246,7 +249,7 @@ describe('recovery of updates lost with an edge controller', () => {
   })
 
   it.each([DROP, CARRY])(
-    'with %s, requests an update between attempts from a node moving to a new controller',
+    'between attempts, asks a node for its update while it moves to a new controller (lateUpdates: %s)',
     async (late) => {
       const campaign = await inZone(0, late)
       campaign.presence.update('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
@@ -256,7 +259,7 @@ describe('recovery of updates lost with an edge controller', () => {
     },
   )
 
-  it('requests an update to the current round from a node that changed zones', async () => {
+  it('asks a node that changed zones for its update to the current round', async () => {
     const campaign = await inZone(2)
     campaign.presence.update('b', { kept: [{ round: 2, acceptedBy: by(1, 'west') }] })
     expect(computeAssignment(campaign, 'b')).toMatchObject({
@@ -282,7 +285,7 @@ describe('recovery of updates lost with an edge controller', () => {
   )
 
   it.each([DROP, CARRY])(
-    'with %s, requests an update from a node that is not in the new attempt',
+    'asks a node for its update although the new attempt did not select that node (lateUpdates: %s)',
     async (late) => {
       const campaign = await withFirstRoundClosed(late)
       const second = getRound(campaign, 2)
@@ -302,7 +305,7 @@ describe('recovery of updates lost with an edge controller', () => {
     expect(findLostUpdates(campaign, 'b')).toEqual([2])
   })
 
-  it('requests an update even if the node failed to evaluate that round', async () => {
+  it("requests a round's update even if the node failed to evaluate that round", async () => {
     const campaign = await withFirstRoundClosed(CARRY)
     campaign.presence.update('b', { kept: keeps(by(1)) })
     const failure = { attempt: 1, during: 'evaluation', reason: 'EvaluationRefused', message: '' } as const
@@ -310,14 +313,14 @@ describe('recovery of updates lost with an edge controller', () => {
     expect(findLostUpdates(campaign, 'b')).toEqual([1])
   })
 
-  it('keeps the current round free for the update that the node is training with its zone', async () => {
+  it('reserves the current round for the update that the node is training in its zone', async () => {
     const campaign = await inZone(2)
     expect(placeDirectUpload(campaign, getRound(campaign, 1), 'b')).toEqual({ round: 3 })
     expect(placeUpdate(campaign, getRound(campaign, 1), 'b')).toEqual({ round: 2 })
     campaign.presence.controllers.stop()
   })
 
-  it("bounds the count and zone name length of a pod's stored updates", () => {
+  it('limits the number of stored updates that a pod reports, and the length of their zone names', () => {
     const long = { round: 1, acceptedBy: by(1, 'z'.repeat(254)) }
     const many = Array.from({ length: 30 }, (_, index) => ({ round: index + 1 }))
     expect(sanitizeKeptUpdates({ updates: [long, { round: 2 }] })).toEqual([{ round: 2 }])
@@ -365,7 +368,7 @@ describe('selectEvaluators', () => {
     { late: DROP, trains: 1, want: ['a', 'b'] },
     { late: CARRY, trains: 0, want: ['a', 'b'] },
     { late: CARRY, trains: 1, want: ['a'] },
-  ])('with $late, selects $want when b is training from round $trains', async ({ late, trains, want }) => {
+  ])('with lateUpdates $late, selects the nodes $want when node b is training from round $trains', async ({ late, trains, want }) => {
     const campaign = await withFirstRoundClosed(late, { rounds: 1 })
     campaign.presence.update('b', { trainsFrom: trains })
     expect(selectEvaluators(campaign, getRound(campaign, 1))).toEqual(want)

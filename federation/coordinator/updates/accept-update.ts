@@ -1,5 +1,5 @@
-// Accepts a node's update into the round chosen by placement.ts. A single durable write of the update's record is the
-// commit point, and happens before any acknowledgment.
+// Accepts a node's update into the round that placement.ts chooses. The commit point is one durable write of the
+// update's record. No acknowledgment is sent before that write.
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { RequestError } from '../errors.ts'
@@ -12,7 +12,7 @@ export function roundClosedError(campaign: Campaign, round: Round, detail: strin
     : new RequestError('gone', 'RoundClosed', detail)
 }
 
-/** Throws if the update is too late. Returns false if the node already has an update, such as from a zone sum. */
+/** Throws if the update is too late. Returns false if an update from the node is already accepted, as in a sum. */
 export async function acceptUpdate(
   campaign: Campaign,
   round: Round,
@@ -47,7 +47,7 @@ export async function recordLateUpdates(
   }
 }
 
-/** Records a drop at an edge controller's earlier deadline. The update may still arrive by another route. */
+/** Records that an update missed the zone's deadline. The update may still reach the hub by another route. */
 export async function recordZoneDrop(campaign: Campaign, round: Round, participant: string): Promise<void> {
   await applyNodeChange(campaign, participant, async () => {
     if (!round.wasAsked(participant) || round.updates.has(participant)) return false

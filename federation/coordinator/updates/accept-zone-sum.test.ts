@@ -132,7 +132,7 @@ describe('acceptSum', () => {
     expect(countedNodes()).toEqual(counts)
   })
 
-  it('accepts a member whose pod was removed because a later attempt did not select it', async () => {
+  it('accepts a member even if a later attempt dropped that node and its pod was removed', async () => {
     const { participants } = plan
     const others = participants.filter(({ node }) => node !== 'b')
     await campaign.applyPlan(validateCampaignPlan({ ...plan, participants: others }), 1_500)
@@ -176,7 +176,7 @@ describe('answerOffer', () => {
     expect(countedNodes()).toEqual([])
   })
 
-  it('gives the same answer after the sum was delivered', async () => {
+  it('answers a repeated offer in the same way after the sum was delivered', async () => {
     await accept('east', ['a'])
     const { counted } = await answerOffer(campaign, round, { tier: 'east', members: members('a') })
     expect(counted).toEqual([])
@@ -260,7 +260,7 @@ describe('zone sums with lateUpdates: Carry', () => {
     ])
   })
 
-  it('excludes from a late sum a member that already has an update in the last round', async () => {
+  it("excludes a late sum's member if that node already has an update in the last round", async () => {
     const last = await lastRound()
     const late = round
     round = last

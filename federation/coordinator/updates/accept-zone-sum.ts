@@ -11,10 +11,10 @@ import { getZoneMap } from '../plan/zone-map.ts'
 import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
 import { OfferRecord, type MemberRecord, type SumRecord } from '../store/records.ts'
 
-/** Per zone and round. Accepted offers are exempt, because each adds at least one new node. */
+/** The limit applies per zone and round. Accepted offers are exempt, because each adds at least one new node. */
 const MAX_OPEN_OFFERS = 256
 
-/** Error reason that tells the sender to offer again without the members already counted. */
+/** Error reason: some members are already accepted, so the sender must make a new offer without them. */
 export const MEMBERS_COUNTED = 'MembersCounted'
 
 interface Offer {
@@ -78,7 +78,7 @@ export async function acceptSum(
   campaign.changedFor(...update.members.map(({ node }) => node))
 }
 
-/** Sorted members that are already accepted, unknown, or no longer in the zone. */
+/** The members that are already accepted, unknown, or no longer in the zone, sorted by name. */
 export function findIneligibleMembers(
   campaign: Campaign,
   round: Round,

@@ -1,4 +1,4 @@
-// Upper bounds for numbers reported by participants. They keep fleet-wide sums finite and are far above any real value.
+// Upper bounds for numbers that participants report. The bounds are generous but keep fleet-wide sums finite.
 
 export const MAX_SAMPLES = 1e9
 

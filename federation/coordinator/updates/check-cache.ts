@@ -13,7 +13,7 @@ interface PartialUpload {
   readonly codec: UploadCodec['type']
 }
 
-/** No-op scan for encoded updates, whose values are checked once the file is complete (campaign/codec.ts). */
+/** A scan that does nothing. Encoded updates are checked later, when the file is complete (campaign/codec.ts). */
 const NOOP_SCAN: ValueScan = { push: () => undefined, problem: undefined, squaredNorm: 0 }
 
 export function createUpdateCheck(codec: UploadCodec['type'], kernels: Kernels): UpdateCheck {
@@ -38,7 +38,7 @@ export class UploadCheckCache {
     return check
   }
 
-  /** Caches a check for the next request. It must have processed exactly the file's content. */
+  /** Caches a check for the next request. The check must have processed exactly the bytes in the file. */
   put(path: string, check: UpdateCheck): void {
     this.#entries.set(path, check)
     const [oldest] = this.#entries.keys()

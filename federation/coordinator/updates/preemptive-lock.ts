@@ -1,4 +1,4 @@
-// Per-key lock in which the newest caller wins: it asks the current holder to stop and waits until it has.
+// A per-key lock in which the newest caller wins. It asks the current holder to stop and waits for the release.
 export class PreemptiveLock {
   readonly #holders = new Map<string, { stop: () => void; ended: Promise<unknown> }>()
 

@@ -1,5 +1,5 @@
-// An upload's file, whose length is the resume offset even after a crash. A recycled file starts at full length, so it
-// keeps a temporary name until it is complete or truncated to the bytes received.
+// The file of an upload. Its length is the resume offset, even after a crash. A recycled file starts at full length, so
+// it keeps a temporary name until it is complete or truncated to the bytes received.
 import { constants } from 'node:fs'
 import { open, rename, rm, type FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -9,7 +9,7 @@ import type { SpareFiles } from '../store/spare-files.ts'
 
 export interface SpoolOptions {
   readonly path: string
-  /** Size of the update, if this request carries all of it. */
+  /** The size of the update. Set only if this request carries the whole update. */
   readonly whole: number | undefined
   readonly spares: SpareFiles
 }

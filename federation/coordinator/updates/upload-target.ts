@@ -1,4 +1,4 @@
-// Resolves an upload's target (a node's update or a zone sum) and authorizes it by the caller's identity.
+// Resolves an upload's target (a node's update or a zone sum) and checks that the caller may write to it.
 import type { IncomingHttpHeaders } from 'node:http'
 import { RequestError } from '../errors.ts'
 import type { UpdateKey } from '../server/http.ts'

@@ -99,7 +99,7 @@ export class Uploads {
       candidate.assertAcceptable()
       return await this.#receiveAndAccept(exchange, target, candidate)
     } catch (error) {
-      // The controller will offer a new sum without the members already counted, so this file is obsolete.
+      // The controller will offer a new sum that omits the already accepted members, so this file is obsolete.
       const isOver =
         error instanceof RequestError && (error.kind === 'gone' || error.reason === MEMBERS_COUNTED)
       if (isOver) await this.#drop(target)
@@ -109,7 +109,7 @@ export class Uploads {
 
   async #drop(target: UploadTarget): Promise<void> {
     const { campaign, round, participant, offered } = target
-    // The cleanup after the merge has already run and would miss files that arrived later.
+    // The merge's cleanup has already run, so delete the files that arrived after it here.
     const drop = async (): Promise<void> => dropUnaccepted(target.directory, getAccepted(target)?.digest)
     if (round.result) await this.#lock.run(getLockKey(target), doNothing, drop)
     const nodes = offered ? offered.members.map(({ node }) => node) : [participant]

@@ -28,7 +28,7 @@ it.each([
   expect(describeLoss({ rows, samples: rows, skipped, notes: [] })).toBe(want)
 })
 
-it('truncates notes and rejects malformed reason names', () => {
+it('truncates long notes but rejects a malformed reason name', () => {
   const report = { rows: 1, samples: 1, skipped: {}, notes: Array<string>(99).fill('x'.repeat(9999)) }
   expect(DataReport.parse(report).notes).toEqual(Array(10).fill('x'.repeat(512)))
   expect(DataReport.safeParse({ ...report, skipped: { 'a cell': 1 } }).success).toBe(false)

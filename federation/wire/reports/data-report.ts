@@ -29,7 +29,7 @@ export const DataReport = z.object({
 })
 export type DataReport = z.infer<typeof DataReport>
 
-/** Sorted by reason. Keeps the most frequent reasons, so that nodes cannot make the sum grow without limit. */
+/** Sums the counts and sorts them by reason. Keeps only the most frequent reasons, to bound the result's size. */
 export function sumCounts(all: Iterable<SkipCounts>): Record<string, number> {
   const sums = new Map<string, number>()
   for (const counts of all)

@@ -5,7 +5,7 @@ const uid = z.string().min(1).max(64)
 const version = z.int().min(1).max(0x7fffffff)
 
 export const ModelHistory = z.object({
-  /** From status.history: the UID that the versions are signed for. Absent: the object has no such status yet. */
+  /** From status.history: the UID that the versions are signed for. Absent until the EdgeModel has that status. */
   uid: uid.optional(),
   revision: z.int().min(0).default(0),
   highestVersion: z.int().min(0).max(0x7fffffff).default(0),

@@ -99,7 +99,7 @@ export class Link {
     for (const socket of [from, to]) socket.resetAndDestroy()
   }
 
-  /** Number of bytes to forward next, without passing the next reset. */
+  /** The number of bytes to forward next. A chunk never extends beyond the next scheduled reset. */
   #nextChunkSize(direction: Direction): number {
     const { cutEvery } = this.#options
     if (cutEvery?.direction !== direction) return CHUNK_BYTES

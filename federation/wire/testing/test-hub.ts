@@ -1,5 +1,5 @@
-// A fake hub for client tests. It serves real TLS, ALPN, gRPC and HTTP/1.1, stores blobs and uploads in memory, and
-// injects faults: disconnects at any byte, corrupt or oversized bodies, and stalls.
+// A fake hub for client tests. It serves real TLS, ALPN, gRPC and HTTP/1.1 and keeps blobs and uploads in memory. It
+// can inject these faults: a disconnect at any byte, a corrupt or oversized body, and a stall.
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type TLSSocket, createServer as createTlsServer } from 'node:tls'

@@ -222,7 +222,7 @@ describe('downloadBlob', () => {
     { digest: `sha256:${'a'.repeat(64)}`, size: 3 * 1024 ** 3 },
     { digest: `sha256:${'a'.repeat(64)}`, size: -1 },
   ])(
-    'rejects the invalid reference $digest with $size bytes without sending a request',
+    'sends no request for an invalid blob reference (digest $digest, size $size)',
     async (announced) => {
       await expect(downloadBlob(announced, dir, options())).rejects.toThrow(/expected sha256|expected 0 to/)
       expect(hub.requests).toEqual([])

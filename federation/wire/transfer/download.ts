@@ -1,6 +1,6 @@
-// Resumable download of a content-addressed blob. Bytes go to a `.partial` file, which survives restarts and is renamed
-// only after the digest is verified and the file is fsynced. Never writes more than the declared size, and re-reads
-// only bytes left by an earlier process. Concurrent downloads of one blob into one directory are not supported.
+// Resumable download of a content-addressed blob. Bytes go to a `.partial` file that survives restarts. The file is
+// renamed once it is verified and fsynced, and never exceeds the declared size. Only bytes from an earlier process are
+// re-read. Concurrent downloads of one blob into one directory are not supported.
 import { constants } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises'
@@ -80,7 +80,7 @@ class PartialDownload {
     this.path = path
   }
 
-  /** Returns the digest of the file's current contents. The caller owns it until it calls `keep`. */
+  /** Returns the running digest of the file's contents. The caller owns the digest until it calls `keep`. */
   async take(file: FileHandle): Promise<RunningDigest> {
     const { size } = await file.stat()
     const cached = this.#digest
@@ -91,7 +91,7 @@ class PartialDownload {
     return digest
   }
 
-  /** Caches the digest for the next attempt. It must match the file's contents exactly. */
+  /** Caches the digest for the next attempt. The digest must match the file's contents exactly. */
   keep(digest: RunningDigest): void {
     this.#digest = digest
   }

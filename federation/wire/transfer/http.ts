@@ -20,10 +20,10 @@ export interface MinThroughput {
   readonly minimumBytes: number
 }
 
-/** Including the check interval, a dead connection is detected within 28 s. */
+/** With these values, a dead connection is detected within 28 s: one window plus one check interval. */
 export const DEFAULT_MIN_THROUGHPUT: MinThroughput = { windowMs: 24_000, minimumBytes: 1024 }
 export const CHECKS_PER_WINDOW = 6
-/** TCP keepalive delay for idle pooled connections, so that requests rarely start on a dead one. */
+/** Idle time before TCP keepalive probes start. The probes remove dead connections from the pool. */
 const PROBE_IDLE_MS = 15_000
 
 export interface HubRequest {
@@ -128,7 +128,7 @@ export async function exchange(
 
 export function abortOnStall(outgoing: ClientRequest, pace: MinThroughput): void {
   const transferred = () => (outgoing.socket ? outgoing.socket.bytesRead + outgoing.socket.bytesWritten : 0)
-  /** Byte counts at each check in the window, oldest first. */
+  /** The byte count recorded at each check in the window, oldest first. */
   let samples = [0]
   outgoing.once('socket', () => {
     samples = samples.map(transferred)

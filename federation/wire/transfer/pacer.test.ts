@@ -41,7 +41,7 @@ describe('Pacer at 1000 bytes per second', () => {
     expect(sent.map(([nowMs = 0, bytes = 0]) => pacer.waitMs(bytes, nowMs))).toEqual(waits)
   })
 
-  it('holds the rate over 20 seconds, within the catch-up allowance and one chunk', () => {
+  it('keeps to the rate for 20 seconds, give or take the catch-up allowance and one chunk', () => {
     const pacer = new Pacer(1000)
     let [now, total] = [0, 0]
     while (now < 20_000) {

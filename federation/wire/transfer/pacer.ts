@@ -1,5 +1,5 @@
-// Limits a sender to an even byte rate by computing a delay after each chunk. A sender that falls behind (slow disk or
-// receiver) may catch up on at most 100 ms, so the rate is barely exceeded in any one second.
+// Limits a sender to an even byte rate by computing a delay after each chunk. A slow disk or receiver can put the
+// sender behind. It may then make up at most 100 ms, so no second exceeds the rate by much.
 
 /** A lower rate would be indistinguishable from a stalled connection. */
 export const MIN_BYTES_PER_SECOND = 1024

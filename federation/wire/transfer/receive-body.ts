@@ -21,7 +21,7 @@ export interface BodyCheck {
 
 export interface BodyTarget {
   readonly file: FileHandle
-  /** Must have seen the file's existing bytes. Receives the new ones. */
+  /** The check must already have seen the file's existing bytes. It receives the new bytes as they arrive. */
   readonly check: BodyCheck
   /** Maximum number of bytes to accept. */
   readonly room: number
@@ -30,7 +30,7 @@ export interface BodyTarget {
 
 export type BodyEnd = 'whole' | 'interrupted' | 'tooLong'
 
-/** Never destroys `body`. After a disk error `check` is out of sync; a failed fsync also empties the file. */
+/** Never destroys `body`. After a disk error, `check` no longer matches the file. A failed fsync empties the file. */
 export async function receiveBody(body: Readable, target: BodyTarget): Promise<BodyEnd> {
   const batches = new BatchReader(body, target)
   const flushes = new BackgroundFlusher(target.file)
@@ -63,7 +63,7 @@ export async function replayIntoCheck(check: BodyCheck, file: FileHandle, end: n
   }
 }
 
-/** Keeps the final fsync fast. A failure empties the file, because the kernel reports a write error only once. */
+/** Fsyncs early so the final fsync is fast. Empties the file on failure, as the kernel reports an error only once. */
 class BackgroundFlusher {
   readonly #file: FileHandle
   #running: Promise<void> | undefined
@@ -175,7 +175,7 @@ class BatchReader {
   }
 }
 
-/** Frees an unshared chunk now. Otherwise chunks trigger full GCs, which cost more than the transfer itself. */
+/** Frees an unshared chunk now. Unfreed chunks trigger full GCs, which cost more than the transfer itself. */
 function release({ buffer, byteLength }: Buffer): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }

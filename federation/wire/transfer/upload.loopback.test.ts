@@ -80,7 +80,7 @@ describe('uploadUpdate', () => {
     ])
   })
 
-  it('sends the offer digest instead of training metadata for a partial sum', async () => {
+  it('sends a partial sum with its offer digest instead of training metadata', async () => {
     const { samples: _samples, steps: _steps, loss: _loss, ...file } = update
     const members = computeDigest(Buffer.from('the members'))
     expect(await uploadUpdate({ ...file, members }, options())).toEqual({ kind: 'accepted' })
@@ -132,7 +132,7 @@ describe('uploadUpdate', () => {
     expect(hub.uploads.get(PATH)?.received.equals(BYTES), `cuts after ${cuts.join(', ')}`).toBe(true)
   })
 
-  it('detects acceptance after a lost acknowledgment', async () => {
+  it('detects that the update was accepted although the acknowledgment was lost', async () => {
     hub.faults = [{}, { cutBeforeAnswer: true }]
     expect(await uploadUpdate(update, options({ chunkBytes: 1_000_000 }))).toEqual({ kind: 'accepted' })
     expect(hub.requests.map(({ method }) => method)).toEqual(['HEAD', 'PATCH', 'HEAD'])

@@ -83,7 +83,7 @@ export async function uploadUpdate(update: AnyUpdate, options: UploadOptions): P
 export type UpdateId = Pick<Update, 'campaign' | 'round' | 'participant' | 'digest'> &
   Partial<Pick<IntermediateUpdate, 'members'>>
 
-/** Whether the hub has accepted exactly this update. Retries until the hub responds; an unknown update gives false. */
+/** Whether the hub has accepted exactly this update. An unknown update gives false. Retries until the hub responds. */
 export async function isAccepted(update: UpdateId, options: UploadOptions): Promise<boolean> {
   const backoff = new Backoff(options.random, options.backoff)
   return await retryUntilAborted(
@@ -141,7 +141,7 @@ async function queryOffset(update: UpdateId & { size?: number }, options: Upload
   if (response.statusCode === 200) {
     return isComplete(response.headers) ? ACCEPTED : { offset: offsetHeader(response.headers, update) }
   }
-  // A HEAD response has no body with the error, so continue with a PATCH to get the reason.
+  // A HEAD response has no body to explain the error, so send a PATCH to get the reason.
   if (isFinalStatus(response.statusCode ?? 0)) return { offset: 0 }
   throw toRetryableError(
     `failed to query the upload offset: the hub answered ${response.statusCode ?? 0}`,

@@ -1,5 +1,5 @@
-// The hub's side of one edge controller's stream. The controller sends a hello, receives its assignment immediately and
-// on every change, and forwards its training pods' reports.
+// The hub's side of one edge controller's stream. The controller sends a hello and then forwards its training pods'
+// reports. The hub sends the controller's assignment immediately, and again on every change.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { X509Certificate } from 'node:crypto'
 import type {
@@ -54,7 +54,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   #keys: TokenKeys | undefined
   #keysTimer: NodeJS.Timeout | undefined
   #sent = ''
-  /** Fraction of the attempt's time left. Fixed once sent, because the controller runs its own timer. */
+  /** The fraction of the attempt's time that remains. Never changes once sent: the controller runs its own timer. */
   #timeLeft = { attempt: '', share: 1 }
   #closed = false
 

@@ -41,7 +41,7 @@ describe('validateOffer', () => {
     expect(IntermediateOffer.encode(whole).finish().byteLength).toBeLessThan(MAX_MESSAGE_BYTES / 2)
   })
 
-  it('yields a digest that depends on every member field and nothing else', () => {
+  it("computes the digest from all of the members' fields and nothing else", () => {
     const members = [member('a'), member('b')]
     expect(offerDigest(validateOffer(offer(members)).members)).toBe(offerDigest(members))
     for (const changed of [

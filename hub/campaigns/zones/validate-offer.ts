@@ -1,4 +1,4 @@
-// Validates an edge controller's member list against the same bounds as a node's own update.
+// Validates an edge controller's member list. Each member must meet the same limits as a direct update.
 import { isDigest } from '#lib/digest.ts'
 import type { IntermediateOffer, Member } from '#federation/wire/generated/tributary.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'

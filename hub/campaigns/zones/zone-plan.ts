@@ -80,7 +80,7 @@ function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<
   const { counted: updates, rounds } = campaign
   const { base, learningRate, population } = round.attempt
   const counted = [...updates.get(round.number).keys()].filter((node) => members.has(node)).sort()
-  // Only nodes connected to the hub; the others report failures to the controller directly.
+  // Include only nodes that are connected to the hub. Other nodes report failures directly to the controller.
   const failed = [...round.failedInTraining()]
     .filter((node) => members.has(node) && campaign.presence.getRoute(node).to === 'here')
     .sort()

@@ -28,7 +28,7 @@ interface Stored {
   readonly file: Buffer
 }
 
-/** A fake agent that installs whatever the hub sends, exposing hub mistakes. Stores two versions. */
+/** A fake agent that stores two versions. It installs whatever the hub sends, so the hub's mistakes show. */
 export class TestNode {
   /** Every version served so far, in order; 0 means none. */
   readonly served: number[] = []

@@ -1,5 +1,5 @@
-// A baseline is a node's counts for a version from before its retry. Gates subtract it, because 0.2.0 agents never
-// reset their counts, and newer agents reset them only on receiving the new attempt. Pure.
+// A baseline holds the counts that a node reported for a version before a retry. Gates subtract the baseline: 0.2.0
+// agents never reset their counts, and newer agents reset them only when the new attempt arrives. Pure.
 import { z } from 'zod'
 import type { Count } from './confidence-interval.ts'
 
@@ -9,7 +9,7 @@ export type MetricCount = z.infer<typeof MetricCount>
 export const Baselines = z.array(z.object({ node: z.string(), counts: z.array(MetricCount) }))
 export type Baselines = z.infer<typeof Baselines>
 
-/** Whether the count continues from the baseline. Counts only decrease when the agent resets them. */
+/** Whether the count continues from the baseline. A lower count means that the agent has reset its counters. */
 function isContinued(count: Count, baseline: Count): boolean {
   return count.bad >= baseline.bad && count.total - count.bad >= baseline.total - baseline.bad
 }
@@ -20,8 +20,8 @@ export function subtractBaseline(count: Count | undefined, baseline: Count | und
 }
 
 /**
- * Drops baselines whose counts were reset, and adds baselines for the `joining` nodes, which get the version next.
- * `countsOn` returns undefined for a node that has not reported to this process.
+ * Drops a node's baseline if its counts were reset. Adds baselines for the `joining` nodes, which are about to get the
+ * version. `countsOn` returns undefined for a node that has not reported to this process.
  */
 export function updateBaselines(
   before: Baselines,

@@ -36,7 +36,7 @@ export function computeInterval({ bad, total }: Count, error = ALPHA): Interval 
   return { low: findBound(0), high: findBound(1) }
 }
 
-/** Whether the whole interval is above `share`. Avoids the bisection, because it runs per node on every reconcile. */
+/** Whether the whole interval is above `share`. This runs per node on every reconcile, so it avoids bisection. */
 export function isAbove({ bad, total }: Count, share: number, error: number): boolean {
   return bad > share * total && createLogEValue({ bad, total })(share) >= Math.log(1 / error)
 }
@@ -56,7 +56,7 @@ export function poolCounts(nodes: readonly Count[]): Count {
   return { bad: bad / divisor, total: total / divisor }
 }
 
-/** The logarithm of e(p) = B(s + 1/2, n - s + 1/2) / (π pˢ (1 - p)ⁿ⁻ˢ) for s bad of n, as a function of the share p. */
+/** Returns log e(p), where e(p) = B(s + 1/2, n - s + 1/2) / (π pˢ (1 - p)ⁿ⁻ˢ) and s of n predictions are bad. */
 function createLogEValue({ bad, total }: Count): (share: number) => number {
   const good = total - bad
   const beta = logGamma(bad + 0.5) + logGamma(good + 0.5) - logGamma(total + 1) - Math.log(Math.PI)

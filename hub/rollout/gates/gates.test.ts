@@ -66,7 +66,7 @@ it('lists nodes on which the candidate exceeds the limit, unless the stable vers
 
 // `make faults T=e2e/faults/gates` runs a longer version of this test.
 it.each([false, true])(
-  'fails at most 5 % of fleets that are exactly at the limit, despite repeated evaluation (uneven: %s)',
+  'wrongly fails at most 5 % of fleets whose error rate equals the limit, even with repeated evaluation (uneven: %s)',
   (isUneven) => {
     const setting = { fleets: 100, looks: 100, nodes: 5, answers: 10, limit: 0.02, isUneven }
     const falseFailures = countFalseFailures(setting)

@@ -1,5 +1,5 @@
-// Evaluates a gate from the counts that a step's nodes report. Every gate limits the rate of bad predictions: failed,
-// too slow, wrong, or different from the stable version's. Pure.
+// Evaluates a gate from the counts that a step's nodes report. Every gate limits the rate of bad predictions. A
+// prediction is bad if it fails, is too slow, is wrong, or disagrees with the stable version. Pure.
 import {
   ALPHA,
   computeInterval,

@@ -10,7 +10,7 @@ export interface EvaluatedGate {
 /** Returns 1 - share, rounded to remove floating-point error. */
 const complement = (share: number): number => Number((1 - share).toFixed(12))
 
-/** Agents count slow requests and report no latencies, so the latency value is the fraction within the limit. */
+/** Agents only count slow requests, so a latency gate's value is the fraction of requests within the limit. */
 function toMetricUnit({ metric }: Gate, badShare: number): number {
   return metric === 'errorRate' ? badShare : complement(badShare)
 }

@@ -124,7 +124,7 @@ describe('rolling out a new version', () => {
     expect(plan({ nodes, progress: { stable: 2, refused: [] } }).reason).toBe(reason)
   })
 
-  it('reports AllAgentsUpdated only once an agent has loaded the version, even if it is now offline', () => {
+  it('reports AllAgentsUpdated only after an agent has loaded the version, even if that agent is now offline', () => {
     const offline = { isConnected: false }
     const getReason = (version: number) =>
       plan({ nodes: [node('a', { ...offline, version })], versions: [1] }).reason

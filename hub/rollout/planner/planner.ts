@@ -52,7 +52,7 @@ function planAfterRequests(input: PlannerInput, before: Progress, progress: Prog
   if (before.candidate) return { ...planIdle(input, progress), wakeAtMs: nowMs }
   const next = listQueuedVersions(versions, progress).at(-1)
   if (next === undefined || spec.paused) return planIdle(input, progress)
-  // A pin may have interrupted an earlier attempt, whose counts agents still report.
+  // A pin may have interrupted an earlier attempt, and agents may still report counts from that attempt.
   const isRetry = next <= (progress.pinnedAway ?? 0)
   return planStep(input, progress, {
     version: next,

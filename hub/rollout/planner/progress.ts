@@ -47,7 +47,7 @@ export const Progress = z.object({
   gates: z.array(GateRecord).optional(),
   /** Earlier stable versions, ascending. These are the rollback targets if the stable version is rejected. */
   previous: z.array(z.int()).optional(),
-  /** The newest version at the time of a pin. Nodes that missed the pin still roll back from any version up to this. */
+  /** The newest version when the pin was set. Nodes that missed the pin roll back from this version and below. */
   pinnedAway: z.int().optional(),
   /** Sent as `SwitchRules.attempt`; increases with each retry. */
   attempt: z.int().optional(),
@@ -62,14 +62,14 @@ export function isRejected({ refused }: Progress, version: number): boolean {
   return refused.some((rejection) => rejection.version === version)
 }
 
-/** Returns the versions queued for rollout. Versions older than a rejected version are skipped. */
+/** Returns the versions queued for rollout. Skips any version that is older than a rejected one. */
 export function listQueuedVersions(versions: readonly number[], progress: Progress): number[] {
   const { stable, candidate, refused } = progress
   const passed = Math.max(stable, candidate?.version ?? 0, ...refused.map(({ version }) => version))
   return versions.filter((version) => version > passed)
 }
 
-/** Returns the rollback target for a rejection of the stable version. */
+/** Returns the version to roll back to if the stable version is rejected. */
 export function findPreviousStable(versions: readonly number[], progress: Progress): number | undefined {
   return progress.previous?.findLast(
     (version) => versions.includes(version) && !isRejected(progress, version),
@@ -82,7 +82,7 @@ export function withStable(progress: Progress, stable: number): Progress {
   return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS) }
 }
 
-/** Rebuilds `Progress.previous` from a backup's stable versions, up to `named` (status.rollout.previousVersion). */
+/** Rebuilds `Progress.previous` from a backup. The list ends at `named` (status.rollout.previousVersion). */
 export function restorePrevious(
   backup: Progress | undefined,
   stable: number,

@@ -15,16 +15,16 @@ export interface StepEvidence {
   readonly gates: readonly EvaluatedGate[]
 }
 
-/** A disconnect within this time after the switch is attributed to the version, even if the step has no soak time. */
+/** If a node disconnects this soon after switching, the version is blamed, even if the step has no soak time. */
 const MIN_PROBATION_MS = 60_000
 const MAX_QUOTE_LENGTH = 200
 
-/** Ignores failures reported before the node was sent the version: they come from an earlier attempt. */
+/** Ignores failures that the node reported before it was sent the version. Those belong to an earlier attempt. */
 export function hasFailed(node: FleetNode, version: number): boolean {
   return node.wasNotified && node.failedVersion === version
 }
 
-/** Based on all nodes of the step, connected or not, so that a hub restart does not lower the budget. */
+/** The budget includes the step's disconnected nodes, so that a hub restart does not lower it. */
 export function getFailureBudget({ spec, members }: StepEvidence): number {
   return resolveCount(spec.maxFailedNodes, members.length, Math.floor)
 }
@@ -62,7 +62,7 @@ export function findRejection(evidence: StepEvidence): Pick<Rejection, 'reason' 
   return { reason: 'NodesFailed', message }
 }
 
-/** Returns one description per failed node. Only the first quotes the agent's message, to keep the condition short. */
+/** Describes each failed node. To keep the condition short, only the first description quotes the agent. */
 function describeFailures({ candidate, members, gates }: StepEvidence): string[] {
   const causes = new Map<string, string>()
   const failed = members.filter((node) => hasFailed(node, candidate.version))

@@ -14,7 +14,7 @@ export interface FleetNode {
   /** When the node started serving `version`. */
   readonly sinceMs: number
   readonly lastReportMs: number
-  /** The previously served version while none is served, e.g. during an agent restart. */
+  /** The version that the node served last. Set while it serves nothing, e.g. during an agent restart. */
   readonly lastVersion?: number | undefined
   /** The version that failed to load, shadow or serve on this node; 0 if none. */
   readonly failedVersion: number
@@ -57,8 +57,8 @@ export function resolveCount(portion: CountOrPercent, all: number, round: (count
 }
 
 /**
- * Returns the nodes of the last of `steps`, in the order of `nodes`. Nodes that got the version stay selected, or a
- * version that crashes nodes would spread. Prefers connected nodes not on hold: only they yield results.
+ * Selects nodes for the last entry of `steps`, in the order of `nodes`. Recipients of the version stay selected;
+ * otherwise a crashing version would spread. Only connected nodes not on hold yield results, so they are preferred.
  */
 export function selectStepNodes(
   nodes: readonly FleetNode[],

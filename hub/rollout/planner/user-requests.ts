@@ -37,7 +37,7 @@ export function applyRequests(input: Input, before: Progress): { progress: Progr
     if (outcome.problem) warnings.push(`spec.rollout.${field} names version ${version}: ${outcome.problem}`)
   }
   if (abort !== undefined) recordOutcome('abort', abort, applyAbort(input, progress, abort))
-  // Ascending, so that the fleet does not roll back to a version that is rejected next.
+  // Reject in ascending order, so that the fleet does not roll back to a version that is about to be rejected.
   for (const version of reject.toSorted((a, b) => a - b))
     recordOutcome('reject', version, applyReject(input, progress, version))
   if (retry) {
@@ -52,7 +52,7 @@ export function applyRequests(input: Input, before: Progress): { progress: Progr
   return { progress, warnings }
 }
 
-/** Call after a restore, when it is unknown which requests were handled. Repeating a request could skip a soak. */
+/** Call after a restore, when the hub cannot tell which requests it handled. A repeat could skip a soak time. */
 export function markRequestsHandled(spec: RolloutSpec, progress: Progress): Progress {
   let marked = progress
   for (const field of ['retry', 'promote'] as const) {
@@ -126,7 +126,7 @@ function applyRetry(
     return { progress, isPending: true, problem: 'waiting until spec.rollout.version is removed' }
   if (active !== undefined)
     return { progress, isPending: true, problem: `waiting until the rollout of version ${active} ends` }
-  // Derived from the clock, so that it keeps increasing even after the hub loses its volume.
+  // Derive the attempt number from the clock, so that it keeps increasing even if the hub loses its volume.
   const attempt = Math.max((progress.attempt ?? 0) + 1, Math.floor(nowMs / 1000))
   const candidate = { version, step: 0, stepSinceMs: nowMs, isRetry: true }
   return { progress: { ...withoutRejection(progress, version), candidate, attempt } }

@@ -1,4 +1,4 @@
-// Measures false gate failures by repeatedly evaluating simulated fleets whose error rate equals the gate's limit.
+// Measures how often gates fail wrongly, using simulated fleets whose error rate equals the gate's limit.
 import { Random } from '#training/random.ts'
 import { evaluateGate } from '../gates/gates.ts'
 

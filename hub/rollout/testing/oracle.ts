@@ -29,7 +29,7 @@ export interface Spec {
 export class Oracle {
   readonly qualities = new Map<number, Quality>()
   readonly violations: string[] = []
-  /** How often each checked situation occurred, to show that the checks are not vacuous. */
+  /** How often each checked situation occurred. Shows that the checks were exercised. */
   readonly seen = { heldBack: 0, rejections: 0, downgrades: 0, retries: 0 }
   readonly #nodes: readonly SimulatedNode[]
   readonly #passed = new Set<string>()

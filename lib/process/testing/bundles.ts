@@ -1,4 +1,4 @@
-// Resolves entry files to the test runner's bundles: loading a thousand source files outlasts most tests.
+// Maps entry files to prebuilt bundles, because loading a thousand source files takes longer than most tests.
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 /** Environment variable with the directory of this run's bundles, if any. */
 export const BUNDLES = 'TRIBUTARY_TEST_BUNDLES'
 
-/** Environment that enables Node's compile cache for test processes. Compilation would dominate most tests. */
+/** Enables Node's compile cache for test processes. Without it, most tests would spend their time compiling. */
 export const COMPILE_CACHE_ENV = { NODE_COMPILE_CACHE: join(tmpdir(), 'tributary-compile-cache') }
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -17,10 +17,10 @@ export function bundleName(source: string): string {
   return source.replaceAll('/', '-').replace(/\.ts$/, '.mjs')
 }
 
-/** Query parameter that marks a preload module as patching source files, which rules out using a bundle. */
+/** This query parameter marks a preload module that patches source files and so cannot work on a bundle. */
 export const CHANGES_SOURCES = 'mutant'
 
-/** Returns the entry's bundle, or the source file if there is none or a preload patches the sources. */
+/** Returns the entry's bundle. Returns the source file if no bundle exists or a preload patches the sources. */
 export function resolveEntry(source: URL, preloads: readonly URL[] = []): URL {
   const dir = process.env[BUNDLES]
   if (dir === undefined || preloads.some(({ searchParams }) => searchParams.has(CHANGES_SOURCES)))

@@ -13,7 +13,7 @@ interface Write {
   removed: string[]
   labels: Record<string, string>
   finalizers: string[] | undefined
-  /** The UID and resourceVersion that the write requires: none, the object's latest, its first, or a wrong UID. */
+  /** Which UID and resourceVersion the write requires: none, the latest ones, the original ones, or a wrong UID. */
   precondition: 'none' | 'latest' | 'first' | 'foreign'
 }
 

@@ -21,7 +21,7 @@ const buildPod = (controller: object = {}) =>
   ) as Pod
 
 describe('edge controller pod', () => {
-  it('has zone and epoch labels that the operator reads back, and an owner reference', () => {
+  it('has an owner reference, and zone and epoch labels that the operator can parse', () => {
     const view = toEdgeControllerView(buildPod())
     expect(view).toMatchObject({ name: 'digits-abc-2', node: 'a', zone: 'North_1', epoch: 2 })
     expect(view).toMatchObject(toPodView(buildPod()))

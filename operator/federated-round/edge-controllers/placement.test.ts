@@ -58,7 +58,7 @@ describe('zones', () => {
     expect(available(observed)).toBeUndefined()
   })
 
-  it('creates only zones with training nodes, but includes their other nodes as members', () => {
+  it('creates a zone only if it has training nodes, and includes its non-training nodes as members', () => {
     const gateway = aNode('gateway', { labels: { [LABEL]: 'north' } })
     const elsewhere = aNode('office', { labels: { [LABEL]: 'west' } })
     const { tiers, plan } = decideZones(observeZones({ nodes: [...nodes, gateway, elsewhere] }))
@@ -70,7 +70,7 @@ describe('zones', () => {
     expect(decideZones(observeZones({ nodes: [inZone('', 'a')] })).tiers).toEqual([])
   })
 
-  it('caps the number of zones, and keeps those that already have a controller', () => {
+  it('limits the number of zones, preferring zones that already have a controller', () => {
     const many = Array.from({ length: MAX_ZONES + 3 }, (_, k) => inZone(`z${1000 + k}`, `n${k}`))
     const kept = aZoneStatus('n102', { zone: 'z1102' })
     const observed = observeZones({ nodes: many, tiers: [kept] })
@@ -127,7 +127,9 @@ interface Row {
   want: [string, number]
   created?: string[]
   deleted?: string[]
-  /** Whether the hub's plan includes the zone; `replaced` is whether its nodes wait for a controller. */
+  /**
+   * `planned`: whether the hub's plan includes the zone. `replaced`: whether the zone's nodes wait for a controller.
+   */
   planned?: boolean
   replaced?: boolean
 }

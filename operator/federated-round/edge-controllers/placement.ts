@@ -1,5 +1,5 @@
-// Places each zone's edge controller on a node and assigns its epoch. The status is written before any pod, so epochs
-// only increase and a pod name, which serves as a fencing token, is never reused.
+// Places each zone's edge controller on a node and assigns its epoch. The status is written before any pod is created,
+// so epochs only increase. Pod names are therefore never reused and can serve as fencing tokens.
 import { createHash } from 'node:crypto'
 import { MAX_ZONES } from '#crds/federated-round/status.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
@@ -40,7 +40,7 @@ export interface Placement {
   lostReason: string | undefined
   /** The node was deleted, so the controller cannot come back. */
   isNodeDeleted: boolean
-  /** Whether nodes wait for a disconnected controller or its replacement (true) or fall back to the hub (false). */
+  /** True if nodes wait for a disconnected controller or its replacement. False if they fall back to the hub. */
   isAwaited: boolean
   /** Why the previous epoch ended. Set only in the reconcile that starts the new epoch. */
   replaceReason: string | undefined
@@ -58,7 +58,7 @@ export function placeControllers(observed: Observation, mode: PlacementMode): Pl
   return limitZones([...recorded.keys()], [...training]).map((zone): Placement => {
     const facts = { observed, zones, zone, nodes: nodes.get(zone) ?? [] }
     const before = readPlacement(facts, recorded.get(zone))
-    // Replacing a profile deletes it briefly; its zones must keep their controllers meanwhile.
+    // A profile is briefly missing while it is being replaced. Its zones must keep their controllers meanwhile.
     const mayTrain = training.has(zone) || (observed.missingProfiles.length > 0 && before.node !== '')
     if (!mayTrain) return { ...withoutEdgeController(before), hasCandidates: false }
     if (mode === 'Place') return placeZone(facts, before)
@@ -122,7 +122,7 @@ function shouldNodesWait({ observed, zones }: ZoneFacts, before: Placement): boo
   return whenLost === 'Replace' && observed.now - getLastContactMs(observed, before) < lostAfterSeconds * 1000
 }
 
-/** Time of the last contact with the hub: Infinity while connected, the epoch's start if it never connected. */
+/** When the controller last reached the hub. Infinity while connected; the epoch's start if it never connected. */
 function getLastContactMs(observed: Observation, placement: Placement): number {
   const state = findControllerState(observed, placement)
   if (state?.connected) return Infinity
@@ -151,7 +151,7 @@ function placeZone(facts: ZoneFacts, before: Placement): Placement {
   const { here = [], elsewhere = [] } = Object.groupBy(listEligibleNodes(facts), ({ name }) =>
     name === before.node ? 'here' : 'elsewhere',
   )
-  // Prefer the old node, which has the controller's state, only if the controller ever connected from there.
+  // If the controller ever connected from the old node, prefer that node, because it has the controller's state.
   const order = ended === undefined ? [elsewhere] : [elsewhere, here]
   if (hasEverConnected(facts.observed, before)) order.reverse()
   const fallback: Placement = ended === undefined ? before : { ...before, lostReason: ended }
@@ -241,8 +241,8 @@ export function findControllerState({ hub }: Observation, { zone, epoch }: Place
 }
 
 /**
- * Returns why this epoch's pod is gone for good, if it is. A force-deleted pod may still run, so its name is never
- * reused. A terminating pod is not gone yet, because its successor would share its directory.
+ * Returns the reason if this epoch's pod is permanently gone. A force-deleted pod may still run, so its name is never
+ * reused. A terminating pod does not count as gone, because a successor would share its directory.
  */
 function detectPodEnd(facts: ZoneFacts, before: Placement): string | undefined {
   const { pod, podUid } = before
@@ -259,14 +259,14 @@ export function hasEverConnected(observed: Observation, placement: Placement): b
   return connected || lastSeenUnixMs >= Date.parse(placement.placedAt ?? '')
 }
 
-/** The grace period doubles per epoch, so that a zone with no usable node does not cycle constantly. */
+/** The grace period doubles per epoch, so that a controller does not keep moving if no node can run it. */
 function isInGracePeriod({ observed, zones }: ZoneFacts, before: Placement): boolean {
   const firstMs = Math.max(zones.controller.lostAfterSeconds * 1000, MIN_GRACE_MS)
   const graceMs = Math.min(firstMs * 2 ** (before.epoch - 1), Math.max(firstMs, MAX_GRACE_MS))
   return observed.now - getLastContactMs(observed, before) < graceMs
 }
 
-/** Returns why the pod cannot run on its Ready node, once the grace period has expired. */
+/** Once the grace period has expired, returns why the pod cannot run even though its node is Ready. */
 function detectStuckPod(facts: ZoneFacts, before: Placement): string | undefined {
   const { observed, zones } = facts
   const { pod, node } = before

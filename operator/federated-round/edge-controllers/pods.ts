@@ -5,7 +5,7 @@ import { getPoolByName } from '../participants/pool.ts'
 import type { Placement } from './placement.ts'
 import { isFinished } from './pod-state.ts'
 
-/** Lists pods that match no placement, except those of a later epoch, which mean the observation is stale. */
+/** Lists pods that match no placement. Skips pods from a later epoch, which indicate a stale observation. */
 export function findSupersededPods(
   { edgeControllers }: Observation,
   placements: Placement[],
@@ -30,7 +30,7 @@ export function createEdgeControllers(observed: Observation, placements: Placeme
     }))
 }
 
-/** Uses the node's bandwidth limit or, if it does not train, the zone's lowest, as they likely share a link. */
+/** Uses the node's bandwidth limit. A non-training node gets the zone's lowest limit: the link is often shared. */
 function getControllerRateLimit(
   observed: Observation,
   node: string,

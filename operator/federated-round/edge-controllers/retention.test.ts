@@ -89,7 +89,7 @@ describe('edge controller retention after completion', () => {
         changes: { hub: { kind: 'unreachable', message: 'refused' } },
       },
     },
-  ])('keeps only the controllers running while an agent may lack the version: $name', ({ given }) => {
+  ])('keeps the controllers, but no other pods, while an agent may still need the version: $name', ({ given }) => {
     const { trainingPodsGo, controllerGoes, requeueAfterMs } = outcome(observe(given))
     expect({ trainingPodsGo, controllerGoes }).toEqual({ trainingPodsGo: true, controllerGoes: false })
     expect(requeueAfterMs).toBeGreaterThan(0)

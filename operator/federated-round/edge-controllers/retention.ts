@@ -1,5 +1,5 @@
-// Keeps edge controllers running after a campaign completes, until their zones' agents have the published version, so
-// that the version crosses each zone's uplink only once. Pure.
+// After a campaign completes, keeps each edge controller running until the agents in its zone have the published
+// version. The version then crosses each zone's uplink only once. Pure.
 import type { AgentState } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue } from '#operator/runtime/conditions.ts'
 import type { Observation } from '../types.ts'
@@ -11,7 +11,7 @@ import type { Placement } from './placement.ts'
 /** Maximum retention after the campaign ends. Slower agents fetch the version from the hub. */
 const MAX_RETENTION_MS = 10 * 60_000
 
-/** Returns until when (Unix ms) to keep the controllers, or undefined if they have nothing to distribute. */
+/** Returns when to stop the controllers (Unix ms), or undefined if they have nothing to distribute. */
 export function getRetentionDeadline(
   observed: Observation,
   situation: Situation,

@@ -55,7 +55,7 @@ it('reports NoZones if no node has the zone label', () => {
 it('reports a zone as Lost if its controller pod was deleted and all nodes are drained', () => {
   const drained = nodes.map((node) => ({ ...node, unschedulable: true }))
   const message = `pod ${anEdgeController('a').name} was deleted`
-  // The state must be the same during a round, between rounds and during backoff, so that it warns only once.
+  // The state must be the same during a round, between rounds and during backoff, so that the operator warns only once.
   for (const phase of [Phase.COLLECTING, Phase.DONE, Phase.SHORT]) {
     const hub = aHubState({ current: aRoundState({ phase, closedUnixMs: T0 + 9 * SECOND }) })
     const observed = observe({ nodes: drained, hub }, { tiers: [aZoneStatus('a')] })

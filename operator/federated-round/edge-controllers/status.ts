@@ -1,4 +1,4 @@
-// Builds status.tiers and the ControllersAvailable condition, which also counts the zones over the zone limit.
+// Builds status.tiers and the ControllersAvailable condition. The condition also reports excess zones.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import type { ConditionInput, ConditionState } from '#operator/runtime/conditions.ts'

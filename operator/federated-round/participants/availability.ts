@@ -1,5 +1,5 @@
-// Determines why a node cannot train in the next round. Pure. A node whose pod is connected to the hub can train even
-// if Kubernetes marks it not Ready, which can last for hours on a poor link.
+// Determines why a node cannot train in the next round. Pure. On a poor link, Kubernetes may mark a node as not Ready
+// for hours. Such a node can still train if its pod is connected to the hub.
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
 import { memoize } from '#lib/memoize.ts'
 import { explainUnschedulable } from '#operator/pods/taints.ts'

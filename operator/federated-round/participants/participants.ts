@@ -15,7 +15,7 @@ export interface Candidate {
   bytesPerSecond?: number
 }
 
-/** Lists the nodes that have the data set, sorted by name. The first matching profile that declares it wins. */
+/** Lists the nodes that have the data set, sorted by name. If several profiles match a node, the first wins. */
 export function findCandidates(
   campaign: FederatedRound,
   profiles: readonly DataProfile[],
@@ -43,7 +43,7 @@ export function findCandidates(
   return found.sort((a, b) => compareNames(a.node.name, b.node.name))
 }
 
-/** Whether transfer.linkFraction is set but the profile declares no link bandwidth to apply it to. */
+/** Whether transfer.linkFraction is set although the profile declares no link bandwidth. */
 export function isLinkUnknown({ spec }: FederatedRound, profile: DataProfile): boolean {
   const wanted =
     spec.transfer.linkFraction !== undefined && findDataset(profile.spec, spec.dataset) !== undefined

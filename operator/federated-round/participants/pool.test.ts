@@ -25,7 +25,7 @@ describe('candidate pool', () => {
     { name: 'a node changes', change: { nodes: [...first.nodes] }, isSame: false },
     { name: 'a profile changes', change: { profiles: [aProfile()] }, isSame: false },
     { name: 'the spec changes', change: { campaign: aCampaign() }, isSame: false },
-  ])('when $name, reuses the cached pool: $isSame', ({ change, isSame }) => {
+  ])('decides whether to reuse the cached pool when $name (reused: $isSame)', ({ change, isSame }) => {
     const before = getPool(first)
     expect(getPool({ ...first, ...change }) === before).toBe(isSame)
   })

@@ -30,7 +30,7 @@ export function findProfileError({
   return { reason: 'LinkUnknown', message }
 }
 
-/** Whether one profile has both the data set and its labels as sensor data, so that their devices match. */
+/** Whether one profile collects both the data set and its labels from sensors. Only then do the devices match. */
 export function hasLabels(
   profiles: readonly Pick<DataProfile, 'spec'>[],
   dataset: string,

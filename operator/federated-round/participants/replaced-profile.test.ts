@@ -1,4 +1,5 @@
-// `kubectl replace --force` deletes and recreates a DeviceProfile. These tests cover the gap, when no node matches.
+// `kubectl replace --force` deletes and recreates a DeviceProfile. In between, no node matches. These tests cover that
+// gap.
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import {

@@ -1,5 +1,5 @@
-// The completion record that the hub stores per namespace, name and spec: the campaign's UID and, once complete, its
-// result. It is derived from the status alone, so it can be rewritten if the hub loses it.
+// The hub stores one completion record per namespace, name and spec. The record has the campaign's UID and, after
+// completion, its result. It derives from the status alone, so the operator can rewrite a lost record.
 import { z } from 'zod'
 import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { computeDigest } from '#lib/digest.ts'

@@ -47,7 +47,7 @@ describe('completed campaign restored with a new UID', () => {
     expect(deriveEvents(status, decision.status ?? {}).map(({ reason }) => reason)).toEqual(['Restored'])
   })
 
-  it('has the same status after a second restore, and does not rewrite an up-to-date record', () => {
+  it('changes neither the status nor an up-to-date record after a second restore', () => {
     const first = decide(restored(getRecord(completed)))
     const second = decide(restored(getRecord(first), { uid: 'uid-third' }))
     expect(second.status).toEqual({ ...first.status, observedUid: 'uid-third' })
@@ -142,7 +142,7 @@ describe('identifyCampaign', () => {
     { spec: { suspend: true }, isSame: true },
     { spec: { rounds: 4 }, isSame: false },
     { spec: { training: { loss: { type: 'SoftmaxCrossEntropy' }, seed: 7 } }, isSame: false },
-  ])('keeps the same spec digest after the change $spec: $isSame', ({ spec, isSame }) => {
+  ])('compares spec digests after the change $spec (equal: $isSame)', ({ spec, isSame }) => {
     expect(digest(aCampaign(spec)) === digest(aCampaign())).toBe(isSame)
   })
 

@@ -8,7 +8,7 @@ import type { CampaignResult } from './record.ts'
 /** Allowed skew between the operator's clock and the API server's. */
 const CLOCK_SKEW_MS = 60_000
 
-/** Restarts an unfinished campaign restored with a new UID, since the hub and nodes store work by UID. */
+/** Restarts an unfinished campaign if a restore changed its UID, because the hub and nodes store work by UID. */
 export function discardRestoredProgress(observed: Observation): Observation {
   const { campaign, recorded } = observed
   const { status } = campaign

@@ -38,7 +38,7 @@ export function buildConditions(
   ]
 }
 
-/** Omitted for a restored, completed campaign, whose final status would keep a stale ModelNotFound forever. */
+/** A completed campaign that was restored gets none: its final status would keep a stale ModelNotFound forever. */
 function buildPrerequisiteConditions(
   observed: Observation,
   situation: Situation,
@@ -118,7 +118,7 @@ function toDiskFullVerdict({ round, message }: RoundState): ConditionState {
   return { status: 'False', reason: 'DiskFull', message: `round ${round}: ${message}; ${remedy}` }
 }
 
-/** Omits the running update count, which would change the message with every update. */
+/** Omits the number of updates received so far, so that the message does not change with every update. */
 function describeRound(round: RoundState, buffered: boolean): string {
   switch (round.phase) {
     case 'COLLECTING':

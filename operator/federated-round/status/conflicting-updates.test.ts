@@ -1,4 +1,4 @@
-// A node that resends an accepted update with different content is reported in the status and by one event.
+// If a node resends an accepted update with different content, the status and one event report the conflict.
 import { expect, it } from 'vitest'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Conflict } from '#federation/wire/generated/tributary.ts'

@@ -1,4 +1,4 @@
-// Derives a FederatedRound's events from two consecutive statuses. A crash may lose an event, but not its condition.
+// Derives a FederatedRound's events from two consecutive statuses. A crash may lose events, not conditions.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { StatusEvent } from '#operator/runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '#operator/runtime/status-events.ts'
@@ -37,7 +37,7 @@ function restartEvents(before: FederatedRoundStatus | undefined, after: Federate
   return [{ type: 'Warning', reason: 'CampaignRestarted', note: after.restarted }]
 }
 
-/** Emits one event per node, even though the dropped share changes as the node's data grows. */
+/** Emits only one event per node, although the fraction of dropped data changes as the node's data grows. */
 function dataDroppedEvents(
   before: FederatedRoundStatus | undefined,
   after: FederatedRoundStatus,

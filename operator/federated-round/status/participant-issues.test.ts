@@ -75,7 +75,7 @@ describe('status.participants', () => {
     expect(causes(anObservation({ hub, pods, ...rest }))).toEqual(want)
   })
 
-  it('reports counted and dropped late updates only for rounds that had any', () => {
+  it('reports how many late updates were used or dropped, but only for rounds with late updates', () => {
     const current = aRoundState({ round: 3, received: 2, late: { counted: 1, dropped: 0 } })
     const done = (roundNumber: number, changes: Partial<RoundState> = {}): RoundState =>
       aRoundState({ round: roundNumber, phase: Phase.DONE, closedUnixMs: T0, ...changes })

@@ -38,7 +38,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
   return found
 }
 
-/** Lists the nodes that might have an issue, sorted by name, to avoid checking all of a large fleet. */
+/** Lists the nodes that might have an issue, sorted by name. This avoids checking every node of a large fleet. */
 function listNodesToCheck(
   observed: Observation,
   states: ParticipantState[],
@@ -60,7 +60,7 @@ function findMatchingNode(observed: Observation, name: string): NodeView | undef
 /** Reasons that the operator can detect without the hub. */
 const OPERATOR_REASONS = ['NodeNotReady', 'NodeUnreachable', 'PodPending']
 
-/** Adds the issues that the hub last reported, for use while it is unreachable. */
+/** Adds the issues from the hub's last report. Used while the hub is unreachable. */
 export function mergePreviousIssues(
   found: ParticipantIssue[],
   previous: ParticipantIssue[],

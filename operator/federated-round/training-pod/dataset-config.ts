@@ -84,7 +84,7 @@ function toLabelConfig({ column, ahead, classes, below, later }: Output): ModelD
     ...(column !== undefined && { labelColumns: [column] }),
     ...(ahead !== undefined && { ahead }),
     ...(later && { later }),
-    // With thresholds, classes only name the numeric ranges and do not appear in the data.
+    // With thresholds, class names are just names for numeric ranges. They do not appear in the data.
     ...(below ? { labelLimits: below } : classes && { labelClasses: classes }),
   }
 }

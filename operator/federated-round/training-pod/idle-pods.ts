@@ -4,9 +4,9 @@ import type { ParticipantState, RoundPlan } from '#federation/wire/generated/tri
 import type { PodView } from '#operator/runtime/types.ts'
 import type { Observation } from '../types.ts'
 
-/** Idle rounds before a pod is deleted. Pods are kept in the last rounds, so that they clean up at the end. */
+/** A pod is deleted after this many idle rounds. In the last rounds, pods stay so that they can clean up. */
 const IDLE_ROUNDS = 5
-/** Longer limit for zones with late updates, where a node may have to resend an update that its controller lost. */
+/** A longer limit for zones with late updates. If a controller loses an update, the node must resend it. */
 const IDLE_ROUNDS_WITH_RESEND = 10
 
 export function findIdlePods({ campaign, hub, pods }: Observation, round: RoundPlan): PodView[] {
@@ -23,7 +23,7 @@ export function findIdlePods({ campaign, hub, pods }: Observation, round: RoundP
   return pods.filter(({ node }) => idle.has(node))
 }
 
-/** Not idle if disconnected (state unknown), or if its update is yet to be merged (it may have to evaluate). */
+/** A disconnected pod may be busy. A pod with an unmerged update may still have to evaluate. Neither is idle. */
 function isIdle({ connected, trainsFrom, updateAccepted, countsNext }: ParticipantState): boolean {
   return connected && trainsFrom === 0 && !updateAccepted && !countsNext
 }

@@ -21,7 +21,7 @@ export function splitDatasetPath({ hostPath, files }: DatasetLocation): {
   return { dir: hostPath.slice(0, end) || '/', name: hostPath.slice(end + 1) }
 }
 
-/** Returns the host directory that holds the data set. The pod mounts it instead of the file. */
+/** Returns the host directory that contains the data set. The pod mounts this directory, not the file itself. */
 export function getDataDir({ dataset }: Pick<TrainingPod, 'dataset'>): string {
   return splitDatasetPath(dataset).dir
 }
@@ -34,7 +34,7 @@ export function buildProfileEnv({ dataset, bytesPerSecond }: ProfileConfig): Env
 const serializeDataset = memoize((dataset: ProfileConfig['dataset']): string => {
   const { hostPath: _path, files: _files, labelColumns, ...others } = dataset
   const path = `${DATA_DIR}/${splitDatasetPath(dataset).name}`
-  // Keep the key order: this text is compared with that of pods created by older releases.
+  // Keep the key order: this text must match the text in pods that older releases created.
   return JSON.stringify({ labelColumns, path, ...others })
 })
 

@@ -84,7 +84,7 @@ describe('RejectedPods', () => {
     { status: 500, message: 'etcdserver: leader changed', counts: false },
     { status: 409, message: 'Operation cannot be fulfilled on resourcequotas', counts: false },
     { status: 0, message: 'no answer', counts: false },
-  ])('treats status $status ($message) as a rejection: $counts', async ({ status, message, counts }) => {
+  ])('classifies status $status ($message) (is a rejection: $counts)', async ({ status, message, counts }) => {
     expect(await fail(new RejectedPods(), 0, status, message)).toBe(counts ? message : undefined)
   })
 

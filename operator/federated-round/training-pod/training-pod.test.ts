@@ -91,7 +91,7 @@ describe('training pod storage', () => {
     ])
   })
 
-  it('prepares the campaign directory in a root init container that mounts nothing else', () => {
+  it('prepares the campaign directory in an init container that runs as root and mounts nothing else', () => {
     const [preparation] = initContainers ?? []
     expect(preparation?.args).toEqual(['prepare-folder', '--owner=65532'])
     expect(preparation?.volumeMounts).toEqual([{ name: 'campaigns', mountPath: '/campaigns' }])

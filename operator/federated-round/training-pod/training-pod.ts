@@ -1,5 +1,5 @@
-// Builds a training pod. It meets the `restricted` Pod Security level except for its hostPath mounts and a root init
-// container that prepares the campaign directory (see the threat model).
+// Builds a training pod. The pod meets the `restricted` Pod Security level with two exceptions: it has hostPath mounts,
+// and its init container runs as root to prepare the campaign directory (see the threat model).
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { EDGE_TOKEN_SECONDS } from '#federation/wire/protocol.ts'
 import {
@@ -100,7 +100,7 @@ function buildContainer(
   }
 }
 
-/** Prepares the campaign directory and removes those of deleted campaigns. Does not mount the data set. */
+/** Prepares this campaign's directory and removes deleted campaigns' directories. Does not mount the data set. */
 export function buildPrepareContainer(campaign: FederatedRound, settings: PodSettings): Container {
   const { deletedCampaigns: deleted = [] } = settings
   return buildInitContainer(settings, {
@@ -120,7 +120,7 @@ export function buildCampaignToken({ spec }: FederatedRound): Volume {
 function buildVolumes(campaign: FederatedRound, dataDir: string, { campaignsFolder }: PodSettings): Volume[] {
   return [
     buildCampaignToken(campaign),
-    // With DirectoryOrCreate a missing directory yields DatasetUnreadable instead of a pod stuck in ContainerCreating.
+    // With DirectoryOrCreate, a missing directory causes DatasetUnreadable, not a pod stuck in ContainerCreating.
     { name: DATA_VOLUME, hostPath: { path: dataDir, type: 'DirectoryOrCreate' } },
     { name: 'campaigns', hostPath: { path: campaignsFolder, type: 'DirectoryOrCreate' } },
     { name: 'work', hostPath: { path: `${campaignsFolder}/${campaign.uid}`, type: 'DirectoryOrCreate' } },
@@ -136,7 +136,7 @@ export const tolerateOffline = (tolerationSeconds?: number): Toleration[] =>
     ...(tolerationSeconds !== undefined && { tolerationSeconds }),
   }))
 
-/** The kubelet renews tokens at least daily, so an extra day keeps one valid for maxOfflineSeconds. */
+/** The kubelet renews tokens at least daily. With one extra day, a token always has maxOfflineSeconds left. */
 function getTokenSeconds(maxOfflineSeconds: number): number {
   return Math.max(EDGE_TOKEN_SECONDS, maxOfflineSeconds + 86_400)
 }

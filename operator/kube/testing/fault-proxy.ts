@@ -107,7 +107,7 @@ function createKubeConfig(server: string, certificate: string): KubeConfig {
 
 interface Upstream {
   server: URL
-  /** Sends the admin's client certificate. `anonymous` sends none, for requests that carry a token. */
+  /** `administrator` sends the admin's client certificate. Requests with a token use `anonymous` instead. */
   administrator: https.Agent
   anonymous: https.Agent
 }
@@ -214,7 +214,7 @@ class Proxy {
       const url = new URL(this.#options.rewrite?.(path) ?? path, server)
       const outgoing = https.request(url, { method, headers, agent }, resolve)
       outgoing.on('error', reject)
-      // Cancel only watches when the client disconnects: other requests may still commit upstream.
+      // If the client disconnects, cancel the request only if it is a watch. Other requests may still commit.
       if (isWatch(path)) response.once('close', () => outgoing.destroy())
       outgoing.end(body)
     })

@@ -1,4 +1,4 @@
-// Rules that inject faults into matching requests. The first matching rule with uses left applies.
+// Rules that inject faults into requests. A request gets the first matching rule that is not used up.
 
 export type Fault =
   /** The connection is reset before the request reaches the server. */
@@ -20,7 +20,7 @@ export type Fault =
   | { kind: 'suppressEvents'; types: string[] }
   /** A callback decides how to deliver each watch event. */
   | { kind: 'events'; fate: (event: WatchedEvent) => EventFate }
-  /** The client crashes before the server sees the request or, if `committed`, after the server has handled it. */
+  /** The client crashes before the server sees the request. With `committed`, it crashes afterward instead. */
   | { kind: 'crash'; committed: boolean; crash: () => void }
   /** The proxy responds 200 with this body, simulating a stale read from a lagging server. */
   | { kind: 'answer'; body: Buffer }

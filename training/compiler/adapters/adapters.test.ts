@@ -156,7 +156,7 @@ describe('adapter configuration', () => {
   const compile = async (settings: Settings, parts = MLP) =>
     compileTraining(readModel(modelBytes(parts)), { ...PLAIN, ...settings })
 
-  it('trains only the adapters and alsoTrain parameters, and publishes no other change', async () => {
+  it('changes only the adapters and the alsoTrain parameters during training and publishing', async () => {
     const compiled = await compile({ adapters: { ...LORA, targets: ['w1'], alsoTrain: ['b2'] } })
     expect(compiled.manifest.parameters.map(({ name, shape }) => [name, shape])).toEqual([
       ['w1.lora_A', [2, 3]],
@@ -240,7 +240,7 @@ describe.each(['Float32', 'Int8'] as const)('%s base weights', (baseWeights) => 
     expect(maxAbsoluteError(await losses(divided), await losses(await compile()))).toBeLessThan(2e-6)
   })
 
-  it('works with micro-batches and keeps the base weights out of the graphs', async () => {
+  it('keeps the base weights out of the graphs when training with micro-batches', async () => {
     const wide = {
       ...MLP,
       initializers: { w1: weight(3, 4096), b1: weight(4096), w2: weight(4096, 16), b2: weight(16) },

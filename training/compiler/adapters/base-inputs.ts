@@ -44,7 +44,7 @@ function insertDequantization(graph: Graph, weights: Weights, names: GraphBuilde
       },
     )
   }
-  // List the copies first: ONNX Runtime then schedules them last among a node's inputs, so they are short-lived.
+  // List the copies first. ONNX Runtime then computes a copy after a node's other inputs, so it is short-lived.
   const nodes = [...copies.nodes, ...others.nodes]
   return removeDeadNodes({
     ...graph,

@@ -10,7 +10,7 @@ import { type Golden, predictions, buildTrainRequest, maxAbsoluteError } from '.
 
 const read = (name: string): Buffer => readFileSync(new URL(`../../testdata/${name}`, import.meta.url))
 
-it("adapters match PEFT's losses and final predictions from the same initial values", async () => {
+it('adapters give the same losses and final predictions as PEFT when both start from the same values', async () => {
   const configuration = readConfiguration({
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: 'SGD', momentum: 0.9 },

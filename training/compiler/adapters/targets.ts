@@ -1,4 +1,4 @@
-/* Selects the weights that get an adapter and those trained in full. Every pattern must match a parameter. */
+/* Selects which weights get an adapter and which are trained in full. Every pattern must match a parameter. */
 import type { ModelParameter } from '../frontend/parameters.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
 import type { Adapters } from '../../configuration.ts'
@@ -13,7 +13,7 @@ export interface Target {
   outputs: number
   /** True if the weight is stored as [inputs, outputs], as for MatMul. */
   transposed: boolean
-  /** The nodes that multiply by the weight. Undefined if the graph also uses it in another way. */
+  /** The nodes that multiply by the weight. Undefined if the graph also uses the weight in another way. */
   products: Node[] | undefined
 }
 
@@ -87,7 +87,7 @@ function toTarget(weight: ModelParameter, nodes: readonly Node[]): Target[] {
   ]
 }
 
-/** @param isTransposed whether the value is the weight's transpose; undefined if it is neither that nor the weight */
+/** @param isTransposed true if the value is the weight's transpose, false if it is the weight, else undefined */
 function findUses(value: string, nodes: readonly Node[], isTransposed: boolean | undefined): WeightUse[] {
   return nodes
     .filter(({ inputs }) => inputs.includes(value))

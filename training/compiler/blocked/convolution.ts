@@ -1,6 +1,6 @@
 /*
- * Rewrites convolutions that run faster in the blocked channel layout (NCHWc). Data is reordered only if it is not
- * already blocked. Weights are laid out with output and input blocks innermost.
+ * Rewrites convolutions to the blocked channel layout (NCHWc) where that is faster. Data is reordered only if it is not
+ * already blocked. In weights, the blocks of output and input channels are the innermost axes.
  */
 import type { AttributeProto, GraphProto, NodeProto } from 'onnx-buf'
 
@@ -96,7 +96,7 @@ class BlockedConvolutions {
     return this.rewriting.add({ op: 'ReorderInput', domain: BLOCKED_DOMAIN, inputs: [value] })
   }
 
-  /** A Reshape that merges the batch and channel axes preserves the blocked layout, so block its source instead. */
+  /** A Reshape that merges the batch and channel axes preserves blocking, so reorder the Reshape's input instead. */
   private reshapeBlocked(value: string): string | undefined {
     const { rewriting, block } = this
     const source = rewriting.source(value)

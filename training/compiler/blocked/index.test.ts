@@ -83,7 +83,7 @@ describe('specializeForCpu', () => {
     expect(await difference(described)).toBeLessThan(2e-6)
   })
 
-  it('reorders a value once even if it has several consumers', async () => {
+  it('reorders a value only once, even if it has several consumers', async () => {
     const first = convolutionGraph({ name: '', x: [2, 16, 5, 5], w: [16, 16, 3, 3] })
     const again = first.nodes.map((node) => ({ ...node, outputs: ['again'] }))
     const graph = { ...first, nodes: [...first.nodes, ...again], outputs: [{ name: 'y' }, { name: 'again' }] }

@@ -1,7 +1,7 @@
 /*
- * Rewrites convolutions to ONNX Runtime's NCHWc kernels, which it otherwise uses only for constant weights. Runs at
- * load time, because the block size depends on the CPU. Results match up to float32 rounding and are deterministic on
- * one machine.
+ * Rewrites convolutions to use NCHWc kernels. By itself, ONNX Runtime uses these kernels only for constant weights. The
+ * rewrite runs at load time, because the block size depends on the CPU. Results match the original graph's up to
+ * float32 rounding and are deterministic on one machine.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, OperatorSetIdProtoSchema } from 'onnx-buf'

@@ -7,7 +7,7 @@ import type { Adapters } from '../../configuration.ts'
 import { type Base, elementCount } from '../../manifest.ts'
 
 export interface BaseWeight extends ModelParameter {
-  /** Set if quantized to int8: the graph inputs for the integer values (`levels`) and per-row scales (`steps`). */
+  /** Set for an int8 weight. Names the graph inputs: `levels` for integers, `steps` for row scales. */
   rounded?: { levels: string; steps: string }
 }
 

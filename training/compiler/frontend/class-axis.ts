@@ -1,6 +1,6 @@
 /*
- * Finds the class axis of a classifier's output: the Softmax axis, else the feature axis of the last convolution or
- * matrix product, tracked through later nodes, else axis 1 as in ONNX's SoftmaxCrossEntropyLoss.
+ * Finds the class axis of a classifier's output. Uses the Softmax axis if there is one. Otherwise tracks the feature
+ * axis of the last convolution or matrix product. Defaults to axis 1, like ONNX's SoftmaxCrossEntropyLoss.
  */
 import type { Shape } from '../../graph/builder.ts'
 import type { Discovered } from './discover.ts'

@@ -104,7 +104,7 @@ interface Fetches {
   values: readonly string[]
 }
 
-/** Turns weights into inputs. Their values do not affect shapes, and ONNX Runtime would keep two or three copies. */
+/** Turns weights into inputs so that ONNX Runtime keeps no extra copies. Their values do not affect shapes. */
 function withoutWeights(model: Model, parameters: PreparedModel['parameters']): Weightless {
   const weights = new Map<string, TensorValue>()
   for (const { initializer, value, uses } of parameters) if (!uses) weights.set(initializer, value)

@@ -1,6 +1,7 @@
 /*
- * A classifier may output logits, probabilities or log-probabilities, from one operator or a formula, with the classes
- * on any axis. The loss must equal that of the plain logits, or the compiler must warn.
+ * A classifier may output logits, probabilities or log-probabilities. It may compute them with one operator or with a
+ * formula, and the classes may be on any axis. In every case, the loss must equal the loss of the plain logits, or the
+ * compiler must warn.
  */
 import { describe, expect, it } from 'vitest'
 
@@ -180,13 +181,13 @@ describe('SoftmaxCrossEntropy', () => {
 describe('an activation that does not match the loss', () => {
   const nodes = [...POSITIONS.nodes, node('Sigmoid', ['z'], 'p')]
 
-  it('is an error if it is the last node', async () => {
+  it('causes an error if the activation is the last node', async () => {
     await expect(evaluate({ ...POSITIONS, nodes, output: 'p' }, 'SoftmaxCrossEntropy')).rejects.toThrow(
       /use BinaryCrossEntropy/,
     )
   })
 
-  it('is a warning if other operators follow it', async () => {
+  it('causes a warning if other operators follow the activation', async () => {
     const flat = { ...POSITIONS, nodes: [...nodes, node('Flatten', ['p'], 'y')] }
     expect((await evaluate(flat, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(/use BinaryCrossEntropy/)
   })

@@ -1,6 +1,6 @@
 /*
- * Strips a final Softmax or Sigmoid so that a classification loss gets logits, which stays exact where probabilities
- * round to 0 or 1. If a model post-processes its probabilities, its output is treated as logits, with a warning.
+ * Strips a final Softmax or Sigmoid so that a classification loss gets logits. The loss then stays exact where
+ * probabilities round to 0 or 1. Post-processed probabilities are treated as logits, with a warning.
  */
 import { findClassAxis } from './class-axis.ts'
 import { getLossActivation, type Loss, listLosses } from '../../configuration.ts'
@@ -18,8 +18,8 @@ export interface Head {
 const ACTIVATIONS = ['Softmax', 'LogSoftmax', 'Sigmoid']
 
 /**
- * An activation that does not match the loss is an error if only these operators follow it. Otherwise it is a warning,
- * for backward compatibility.
+ * If only these operators follow an activation that does not match the loss, the mismatch is an error. If other
+ * operators follow, it is only a warning, for backward compatibility.
  */
 const PASS_THROUGH = {
   Softmax: ['Identity'],
@@ -71,7 +71,7 @@ function probabilitiesProblem(endings: ActivationMatcher, output: string, loss: 
   )
 }
 
-/** Replaces the activation and the nodes after it with Identity, except for data-movement nodes. */
+/** Replaces the activation and the nodes after it with Identity. Data-movement nodes are kept. */
 function stripActivation(nodes: readonly Node[], ending: FinalActivation | undefined): Node[] {
   if (!ending) return [...nodes]
   const sources = new Map([[ending.node, ending.logits]])

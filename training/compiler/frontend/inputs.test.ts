@@ -173,7 +173,7 @@ describe('an integer input', () => {
     const request = { parameters: new Float32Array(10), samples, epochs: 1, learningRate: 3, seed: 1 }
     for (let turn = 0; turn < 10; turn++) {
       const { parameters } = await trainer.trainEpochs(request)
-      // At 0 each label element has slope -2 / label, and each use of the token gets a third of that.
+      // At 0, each label element has slope -2 / label. Each use of the token gets a third of that slope.
       const want = (request.learningRate * 2 * (count / label)) / 3
       expect((parameters[0] ?? NaN) / want).toBeCloseTo(1, 3)
     }
@@ -209,7 +209,7 @@ describe('a constant that a converter left as a graph input', () => {
   const stray: ValueInfo = { name: 'mean', type: 'float32', shape: [1, 1, 3] }
   const bytes = modelBytes({ ...MLP, inputs: [x('batch', 3), stray] })
 
-  it('is rejected with the command that removes it', () => {
+  it('is rejected, and the error names the command that removes the input', () => {
     expect(findProblems(readModel(bytes))).toEqual([
       'input "mean" is used by no operator, and has no batch; "tributary model pack" leaves it out',
     ])

@@ -71,7 +71,7 @@ function validateInput({ name, type, shape }: ValueInfo, batchAxis: number): str
   return problems
 }
 
-/** Formats the `--size` argument of `pack`, using the dimension's name if it needs no shell quoting. */
+/** Formats the `--size` argument of `pack`. Uses the dimension's name if that name needs no shell quoting. */
 function formatSizeFlag(input: string, axis: number, size: string): string {
   return `${/^[\w.-]+$/.test(size) ? size : `${input}:${axis}`}=128`
 }
@@ -83,7 +83,7 @@ function formatSize(size: Size): string {
   return typeof size === 'string' ? quote(size) : String(size)
 }
 
-/** Adds the graph's single sample input and derives each model input from it under its original name. */
+/** Adds the graph's single sample input and derives the model's inputs from it. They keep their original names. */
 export function emitInputs(
   builder: GraphBuilder,
   inputs: readonly ValueInfo[],

@@ -1,7 +1,7 @@
 /*
- * Finds the trainable parameters: float32 initializers used as weights (roles.ts), unless frozen, marked fixed by the
- * exporter, unbounded or unreached by gradients. Initializers that an exporter deduplicated are split again if ties.ts
- * distinguishes them or they are default fills. Uses by untrained nodes keep the old values.
+ * Finds the trainable parameters: float32 initializers used as weights (roles.ts). Skips those that are frozen, marked
+ * as fixed, unbounded or without a gradient. A deduplicated initializer is split again if it is a default fill or if
+ * ties.ts can tell its uses apart. Untrained nodes keep the old values.
  */
 import { ModelError } from '../../errors.ts'
 import { summarizeNames, FrameworkNames, matchesPattern, type Use } from '../../onnx/framework-names.ts'
@@ -20,12 +20,12 @@ export interface ModelParameter {
   initializer: string
   value: TensorValue
   trainable: boolean
-  /** Set if the parameter was split from a shared initializer: the uses that belong to it. */
+  /** The uses that belong to this parameter. Set only if it was split from a shared initializer. */
   uses?: Use[]
 }
 
 export interface FrozenParameter extends ModelParameter {
-  /** The `frozen` patterns that match it. */
+  /** The `frozen` patterns that match this parameter. */
   patterns: string[]
 }
 
@@ -67,7 +67,7 @@ export function getFrameworkNames(model: Model): FrameworkNames {
 }
 
 interface Candidate extends ModelParameter {
-  /** True if it is used both as a weight and as a running statistic. */
+  /** True if the initializer is used both as a weight and as a running statistic. */
   isMixed: boolean
 }
 
@@ -189,8 +189,8 @@ function isUnbounded(element: number | bigint): boolean {
 }
 
 /**
- * Whether unrelated tensors may share this initial value: all elements equal (biases, scales), or only 0 and 1 (an LSTM
- * bias with open forget gates). A scalar qualifies only if it is 0 or 1.
+ * Whether unrelated tensors may share this initial value. That is the case if all elements are equal (biases, scales)
+ * or are all 0 or 1 (an LSTM bias with open forget gates). A scalar qualifies only if it is 0 or 1.
  */
 function isDefaultFill(value: TensorValue | undefined): boolean {
   const { data = [] } = value ?? {}

@@ -30,10 +30,10 @@ export interface PreparedModel {
   output: string
   parameters: ModelParameter[]
   frozen: FrozenParameter[]
-  /** With adapters, `base` lists the frozen weights and `adapted` those that have an adapter. Otherwise empty. */
+  /** `base` lists the frozen weights, and `adapted` the weights with an adapter. Both are empty without adapters. */
   base: BaseWeight[]
   adapted: AdaptedWeight[]
-  /** The nodes to compile. Inputs that read a split initializer are renamed to their parameter. */
+  /** The nodes to compile. A node that read a split initializer now reads its own parameter. */
   nodes: Node[]
   /** Constant values read by `nodes`. The discovery run computes their contents. */
   constants: Set<string>
@@ -80,7 +80,7 @@ export function selectOutput(model: Model, name: string | undefined): Model {
   throw new ModelError(`output is ${quote(name)}; the model has ${formatList(model.outputs, 'output')}`)
 }
 
-/** Checks all outputs, not just the trained one: a published BatchNormalization has only its first output. */
+/** Rejects any use of a BatchNormalization's training-only outputs, even by an untrained model output. */
 function assertInferable({ nodes, outputs }: Model): void {
   const used = new Set([...nodes.flatMap(({ inputs }) => inputs), ...outputs.map(({ name }) => name)])
   for (const node of nodes) {
@@ -98,7 +98,7 @@ export function findProblems(given: Model, frozen: readonly string[] = []): stri
   return inspectGraph(given, frozen).problems
 }
 
-/** If the analysis fails, it is omitted and its error is added to `problems`. */
+/** If the analysis fails, the result has no `analysis`, and the error is added to `problems`. */
 function inspectGraph(
   given: Model,
   frozen: readonly string[],

@@ -96,8 +96,8 @@ export class RoleClassifier {
   }
 
   /**
-   * A single number may be a formula constant of any rank, such as the 3 in HardSwish. It is trainable if it is a
-   * module parameter or the bias of a width-1 product, which scikit-learn's converter writes with rank 2.
+   * A single-element tensor may be a formula constant, such as the 3 in HardSwish. It is trainable if it is a module
+   * parameter or the bias of a width-1 product. scikit-learn's converter writes such a bias with rank 2.
    */
   private isArithmeticWeight(
     { op, inputs }: Node,

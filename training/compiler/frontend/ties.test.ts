@@ -69,7 +69,7 @@ describe("tied parameters from PyTorch's older exporter", () => {
     expect(listConsumers(subject)).toEqual([['a*', 'b*'], ['a'], ['b']])
   })
 
-  it('keeps the tie within each copy of a block whose two layers share a weight', () => {
+  it('keeps a weight tied between two layers of a block, separately in each copy of the block', () => {
     const subject = model(
       [
         identity('0.a.bias', '1.a.bias'),
@@ -131,7 +131,7 @@ describe("tied parameters from PyTorch's newer exporter", () => {
     ])
   })
 
-  it('keeps layers tied that share parameters in the framework', () => {
+  it('keeps layers tied if they share parameters in the framework', () => {
     expect(listConsumers(model(nodes, initializers, operands(first)))).toEqual([
       ['a*', 'b*'],
       ['a', 'b'],
@@ -153,7 +153,7 @@ describe("tied parameters from PyTorch's newer exporter", () => {
     expect(listConsumers(model(nodes, initializers, {}))).toEqual([['a*', 'b*'], ['a'], ['b']])
   })
 
-  it('unties biases of only 0 and 1, like those of a fresh TensorFlow LSTM', () => {
+  it('unties biases that contain only 0 and 1, like those of an untrained TensorFlow LSTM', () => {
     const parts = { ...initializers, 'a.bias': floatTensor([0, 1, 0], [3]) }
     expect(listConsumers(model(nodes, parts, {}))).toEqual([['a*', 'b*'], ['a'], ['b']])
   })

@@ -14,8 +14,8 @@ interface LayerMark {
 }
 
 /**
- * PyTorch's older exporter renames the matrices that it transposes and deduplicates equal ones. If the enclosing layers
- * have distinct parameters with equal values, they are copies of each other, so their matrices are distinct too.
+ * PyTorch's older exporter renames transposed matrices and deduplicates equal ones. Two layers are copies if they have
+ * separate parameters with equal values. Matrices inside such layers must be separate too.
  */
 class CopyCounter {
   readonly #indices = new Map<string, Map<string, number>>()
@@ -52,7 +52,7 @@ export class TieResolver {
     for (const layer of enclosingLayers(mark.name)) if (!this.#marks.has(layer)) this.#marks.set(layer, mark)
   }
 
-  /** Keeps only the uses as a parameter, because exporters merge a learned 0.5 with a formula's 0.5. */
+  /** Keeps only the uses that read a parameter. Exporters merge a learned 0.5 with a formula's constant 0.5. */
   filterParameterUses<Each extends Use>(initializer: string, uses: readonly Each[]): readonly Each[] {
     const known = uses.filter((use) => this.#names.findOwner(initializer, use) !== undefined)
     return known.length === 0 ? uses : known
@@ -78,7 +78,7 @@ export class TieResolver {
     return [...groups.values()]
   }
 
-  /** Makes each use its own parameter, except Slices in one layer: attention slices one bias into Q, K and V. */
+  /** Gives each use its own parameter. A layer's Slices stay together: attention slices one bias into Q, K and V. */
   splitUses<Each extends Use>(uses: readonly Each[]): Each[][] {
     const isSlice = ({ node }: Use): boolean => this.#model.nodes[node]?.op === 'Slice'
     return [...Map.groupBy(uses, (use) => (isSlice(use) && this.#getLayer(use)) || use).values()]

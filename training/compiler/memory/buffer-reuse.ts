@@ -16,7 +16,7 @@ const IN_PLACE: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-/** Maps each value that reuses a buffer to its owner. `order` is execution order; the caller owns `outside`. */
+/** Maps each value that reuses a buffer to the buffer's owner. The values in `outside` belong to the caller. */
 export function planBufferReuse(
   order: readonly Node[],
   shapes: Shapes,

@@ -1,6 +1,6 @@
 /*
- * Upper bound on the memory that training adds to a process, excluding samples, ONNX Runtime's code and Node.js. Valid
- * for the pinned ONNX Runtime with one intra-op thread per shard; testing/training-process.ts measures it.
+ * Estimates an upper bound on training memory, excluding samples, ONNX Runtime's code and Node.js. The bound holds for
+ * the pinned ONNX Runtime with one intra-op thread per shard. See testing/training-process.ts.
  */
 import type { Optimizer } from '../../configuration.ts'
 import type { Graph, ValueInfo } from '../../graph/graph.ts'
@@ -43,8 +43,8 @@ export function estimateTrainingBytes({ held, base, files, arenas, shards }: Tra
 }
 
 /**
- * Counts parameters and optimizer state before and after a step. With host-side updates, counts them once, plus
- * gradients per shard. Also includes the objective's vectors and onnxruntime-node's copy of each output.
+ * Parameters and optimizer state are counted twice (before and after a step). Host updates need one copy, plus each
+ * shard's gradients. Also includes the objective's vectors and onnxruntime-node's copy of each output.
  */
 export function countHeldElements(
   optimizer: Optimizer,
@@ -65,7 +65,7 @@ export function countHeldElements(
   return vectors * elements(parameters) + stateCount + elements(constants)
 }
 
-/** Estimates one session's peak arena size. Of the data set's `samples` rows, only the batch is included. */
+/** Estimates one session's peak arena size. Includes one batch, not all `samples` rows of the data set. */
 export async function estimateArenaBytes(graph: Graph, samples: number): Promise<number> {
   const sized = (shape: ValueInfo['shape']): ValueInfo['shape'] =>
     shape.map((size) => (size === 'samples' ? samples : size))

@@ -118,7 +118,7 @@ describe('memory plans', () => {
   })
 
   it.each(SUBJECTS.filter(({ name }) => !/resnet|mobilenet|unet/.test(name)))(
-    'gives results within 2e-6 with micro-batches: $name',
+    'changes the results by at most 2e-6 when micro-batches are used: $name',
     async (subject) => {
       const want = await trainWithPlan(SINGLE, subject)
       for (const plan of [{ microBatches: 2 }, { microBatches: 4 }, { microBatches: 2, segments: 2 }]) {
@@ -163,7 +163,7 @@ describe('memory limit', () => {
     ])
   })
 
-  it('rejects a limit that no plan meets and reports the minimum', async () => {
+  it('reports the minimum memory needed if no plan meets the limit', async () => {
     await expect(
       compileTraining(wide, { ...CHAIN, batchSize: 8, memoryLimitBytes: 1_000_000 }),
     ).rejects.toThrow(

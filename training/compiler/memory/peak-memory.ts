@@ -105,7 +105,7 @@ function sortByExecutionOrder({ nodes }: Graph): Node[] {
   return order
 }
 
-/** A convolution's scratch memory: one sample's im2col buffer or, if larger, its blocked input and output. */
+/** Convolution scratch memory is the larger of one sample's im2col buffer and the blocked input plus output. */
 function scratchBytes(node: Node, shapes: Shapes): number {
   const { op, inputs, outputs } = node
   const [x = '', w = ''] = inputs

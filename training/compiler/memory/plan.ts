@@ -41,7 +41,7 @@ export function listMemoryPlans({
   return [single, ...recomputing, ...parts, ...both]
 }
 
-/** Returns divisors of the batch size above 1, each at least 1.5 times the previous, ending with the batch size. */
+/** Returns divisors of the batch size, from 2 up to the size itself. Each is at least 1.5 times the previous. */
 function listMicroBatchCounts(batchSize: number): number[] {
   const divisors = Array.from({ length: batchSize }, (_, index) => index + 1).filter(
     (each) => batchSize % each === 0,

@@ -8,7 +8,7 @@ export type ObjectiveOptions<Type extends Objective['type']> = Extract<Objective
 
 export interface ObjectiveContext {
   builder: GraphBuilder
-  /** Declares the graph input that holds this parameter's slice of the vector with the given role. */
+  /** Declares a graph input for this parameter's slice of a vector. `role` selects the vector. */
   constant: (parameter: Trainable, role: ConstantRole) => string
 }
 

@@ -24,7 +24,7 @@ export interface ScaledTerm {
   base?: string
 }
 
-/** Emits gradient + factor · value, fused into the gradient's Gemm, if any, to save two passes over memory. */
+/** Emits gradient + factor · value. If a Gemm produces the gradient, fusing saves two passes over memory. */
 export function addScaled(
   builder: GraphBuilder,
   gradient: string,
@@ -40,7 +40,7 @@ export function addScaled(
   return builder.add('Add', [scaled, gradient], {}, base)
 }
 
-/** Returns the Gemm that produces this value, provided that it has no bias input yet. */
+/** Returns the Gemm that produces this value, provided that the Gemm has no bias input yet. */
 export function findFusableGemm(builder: GraphBuilder, gradient: string): Node | undefined {
   const node = builder.producer(gradient)
   return node?.op === 'Gemm' && node.inputs.length === 2 ? node : undefined

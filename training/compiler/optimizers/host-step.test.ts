@@ -1,6 +1,6 @@
 /*
- * The host-side optimizer step must be bit-identical to the in-graph step for every optimizer, with native and
- * TypeScript kernels, including padding, Dropout, running statistics, clipping and objectives.
+ * The host-side optimizer step must be bit-identical to the in-graph step. The tests cover every optimizer, both native
+ * and TypeScript kernels, padding, Dropout, running statistics, clipping and objectives.
  */
 import { readFileSync } from 'node:fs'
 

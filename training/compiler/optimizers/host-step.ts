@@ -1,7 +1,7 @@
 /*
- * Runs the optimizer step outside the graph, in one in-place pass, by compiling the optimizer's graph nodes into an
- * elementwise program. Both paths are bit-identical, except that momentum and weight decay fused into a matrix product
- * may differ in the last bit.
+ * Runs the optimizer step outside the graph, in one in-place pass. The optimizer's graph nodes are compiled into an
+ * elementwise program. Results are bit-identical to the in-graph step, unless the graph fuses momentum or weight decay
+ * into a matrix product. Then the last bit may differ.
  */
 import type { ElementwiseProgram } from '#kernels/elementwise.ts'
 
@@ -12,11 +12,11 @@ import type { Node } from '../../graph/graph.ts'
 import { emitOptimizer, type Update } from './index.ts'
 
 export interface HostStep {
-  /** The program's vectors are the parameters, each shard's gradients, and one per entry of `state`. */
+  /** The program's vectors are the parameters, each shard's gradients, and one vector per entry of `state`. */
   program: ElementwiseProgram
   /** Initial value of each optimizer state vector. */
   state: readonly number[]
-  /** Returns the program's scalars for a 1-based step. `shares` weight the shards' gradients and sum to 1. */
+  /** Returns the program's scalars. `step` starts at 1. `shares` are the shards' gradient weights and sum to 1. */
   scalars: (learningRate: number, step: number, shares?: readonly number[]) => Float32Array
 }
 

@@ -12,7 +12,7 @@ export interface Corrections {
 }
 
 export interface StateRule {
-  /** Suffix that is appended to the parameter name to name the tensor. */
+  /** The tensor's name is the parameter's name plus this suffix. */
   kind: string
   /** Initial value of every element. Defaults to 0. */
   initial?: number
@@ -26,7 +26,7 @@ export interface OptimizerContext {
   learningRate: string
   /** Declares the bias correction inputs on first use. */
   corrections: () => Corrections
-  /** Declares a state tensor for the parameter and returns its new value. */
+  /** Declares a state tensor for the parameter and returns the tensor's new value. */
   state: (parameter: Trainable, rule: StateRule) => string
 }
 

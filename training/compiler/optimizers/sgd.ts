@@ -1,6 +1,6 @@
 /*
- * torch.optim.SGD without dampening: m' = momentum · m + g; w' = w - rate · m'. Nesterov uses g + momentum · m' for m'.
- * The momentum update, or else the parameter update, is fused into the gradient's Gemm if there is one.
+ * torch.optim.SGD without dampening: m' = momentum · m + g; w' = w - rate · m'. Nesterov steps along g + momentum · m'.
+ * A gradient's Gemm absorbs the momentum update, or the parameter update if there is no momentum.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { findFusableGemm, addScaled, type Trainable } from './gradient.ts'

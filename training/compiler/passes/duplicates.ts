@@ -1,4 +1,4 @@
-/* Common subexpression elimination, safe because compiled graphs are deterministic. Skips outputs and subgraphs. */
+/* Merges duplicate nodes, except outputs and subgraphs. This is safe, as compiled graphs are deterministic. */
 import type { Attribute, Graph, Node } from '../../graph/graph.ts'
 
 export function mergeDuplicateNodes(graph: Graph): Graph {

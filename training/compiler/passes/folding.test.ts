@@ -32,7 +32,7 @@ describe('constant folding', () => {
     expect([...initializers.keys()].sort()).toEqual(['all', 'b', 'size', 'two'])
   })
 
-  it('returns a graph without constant nodes unchanged', async () => {
+  it('leaves a graph unchanged if it has no constant nodes', async () => {
     const graph = { ...GRAPH, nodes: [node('Relu', ['x'], 'y')], outputs: [{ name: 'y' }] }
     expect(await foldConstants(graph)).toBe(graph)
   })

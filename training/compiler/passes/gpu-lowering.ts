@@ -1,6 +1,6 @@
 /*
- * Lowers operators that the WebGPU provider lacks to ones that it supports. Otherwise they would run on the CPU and
- * stall the GPU for a round-trip copy. Results match up to float32 rounding.
+ * Replaces operators that the WebGPU provider lacks with supported ones. The originals would run on the CPU, and the
+ * GPU would wait while data is copied there and back. Results match up to float32 rounding.
  */
 import { GraphBuilder, type Shape } from '../../graph/builder.ts'
 import { removeDeadNodes } from '../../graph/dead-code.ts'

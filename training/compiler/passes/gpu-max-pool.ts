@@ -1,6 +1,6 @@
 /*
- * MaxPool with its Indices output, which the backward pass needs and the WebGPU provider lacks. Each window element is
- * compared with the maximum and the first match wins, as on the CPU.
+ * Emulates MaxPool's Indices output. The backward pass needs it, but the WebGPU provider lacks it. Each window element
+ * is compared with the maximum, and the first match wins, as on the CPU.
  */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { elementCount } from '../../manifest.ts'
@@ -43,7 +43,7 @@ export function maxPoolWithIndices(
   return [maximum, builder.add('Add', [inPlane, int32Constant(planes, [...x.slice(0, 2), ...ones])])]
 }
 
-/** Returns one strided slice per kernel position, holding that position's element of every window. */
+/** Returns one strided slice per kernel position. The slice contains that position's element from every window. */
 function sliceWindows(
   builder: GraphBuilder,
   input: string,

@@ -96,7 +96,7 @@ describe('rewriteLastSteps', () => {
     { op: 'LSTM', gates: 4 },
     { op: 'GRU', gates: 3 },
     { op: 'RNN', gates: 1 },
-  ])('trains $op bit-identically to a Gather over all steps', async ({ op, gates }) => {
+  ])('trains $op to the same bits as when the Gather is not rewritten', async ({ op, gates }) => {
     const train = async (between: Node[]): Promise<unknown> => {
       const bytes = modelBytes({
         inputs: [x('batch', STEPS, 2)],

@@ -1,6 +1,6 @@
 /*
- * Replaces a Gather of the last time step of a recurrent layer with the layer's final hidden state output. This avoids
- * computing the all-zero output gradients of the other steps.
+ * If a Gather selects a recurrent layer's last time step, this pass reads the layer's final hidden state instead. That
+ * avoids computing the output gradients of the other time steps, which are all zero.
  */
 import type { Shape } from '../../graph/builder.ts'
 import { int, getInt, getInts, type Node, getString, type TensorValue, RECURRENT } from '../../graph/graph.ts'
@@ -10,7 +10,7 @@ export interface StaticInfo {
   constants: ReadonlyMap<string, TensorValue>
 }
 
-/** The recurrent layer behind a value. `axes` maps the value's axes to the layer's: time, direction, batch, hidden. */
+/** The recurrent layer that produced a value. `axes` maps the value's axes to time, direction, batch or hidden. */
 interface Origin {
   layer: Node
   axes: readonly number[]
@@ -42,7 +42,7 @@ export function rewriteLastSteps(
   return { nodes: withStates, shapes }
 }
 
-/** Returns the unidirectional layer whose last step this Gather selects, or undefined if it selects anything else. */
+/** If this Gather selects the last time step of a unidirectional layer, returns that layer. */
 function findLastStepLayer(
   gather: Node,
   producers: ReadonlyMap<string, Node>,

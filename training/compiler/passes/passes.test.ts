@@ -72,7 +72,7 @@ async function runGraph(graph: Graph, feeds: Tensors): Promise<Record<string, un
 
 describe('optimization passes', () => {
   it.each(FILES)(
-    'keeps the results of %s bit-identical, with each pass alone and with all passes',
+    'keeps the results of %s bit-identical, whether the passes run separately or together',
     async (file) => {
       const { graph, feeds } = await emitGraph(file)
       const want = await runGraph(graph, feeds)
@@ -104,7 +104,7 @@ describe('moveReluAfterPooling', () => {
     expect(order(cases.asWritten)).toEqual(cases.asWritten.map(({ op }) => op))
   })
 
-  it('trains bit-identically to Relu before pooling', async () => {
+  it('gives bit-identical training results with and without the swap', async () => {
     const [swapped, asWritten] = await Promise.all(
       [cases.swapped, cases.asWritten].map(async (given) => {
         const initializers = { w: weight(3, 1, 3, 3), v: weight(48, 2) }

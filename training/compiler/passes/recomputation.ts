@@ -1,7 +1,7 @@
 /*
- * Activation checkpointing (Chen et al., 2016): only values at segment boundaries are stored, and the backward pass
- * recomputes the rest bit-identically, except in the last segment. To stop the runtime from merging or hoisting the
- * recomputation, checkpoints are multiplied by a 1 that depends on the incoming gradient.
+ * Activation checkpointing (Chen et al., 2016). All segments but the last store only their boundary values; the
+ * backward pass recomputes the rest bit-identically. Checkpoints are multiplied by a 1 that depends on the incoming
+ * gradient, so the runtime cannot merge or hoist the recomputation.
  */
 import { GraphBuilder } from '../../graph/builder.ts'
 import {
@@ -122,7 +122,7 @@ class Checkpointer {
       this.backward,
       this.backward.flatMap((node) => (after.has(node) ? listReads(node) : [])),
     )
-    // Pick a gradient computed before any reader of the segment, so that depending on it creates no cycle.
+    // Pick a gradient that is computed before any node reads the segment. Depending on it then creates no cycle.
     const first = this.backward.findIndex((node) => flowing.has(node) && after.has(node))
     const arrived = this.backward
       .slice(0, Math.max(first, 0))
@@ -153,7 +153,7 @@ class Checkpointer {
     return one
   }
 
-  /** Returns the backward nodes that depend on the last segment, as opposed to those that only prepare operands. */
+  /** Returns the backward nodes that depend on the last segment. The other backward nodes only prepare operands. */
   private findGradientNodes(isLast: (index: number) => boolean): Set<Node> {
     const last = this.forward.flatMap(({ outputs }, index) => (isLast(index) ? outputs : []))
     return descendants(this.backward, new Set(last))

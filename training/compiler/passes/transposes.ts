@@ -91,8 +91,8 @@ class TransposeSinker {
   }
 
   /**
-   * Returns the permutation shared by all non-scalar inputs. If only some inputs are transposed, the permutation is
-   * returned only if every consumer undoes it; the remaining inputs are then transposed instead.
+   * Returns the permutation shared by all non-scalar inputs. If only some inputs are transposed, every consumer must
+   * undo the permutation. In that case, the other inputs are transposed instead.
    */
   private commonTransposition(node: Node): readonly number[] | undefined {
     const large = node.inputs.filter((name) => name !== '' && !this.single.has(name))
@@ -114,7 +114,7 @@ class TransposeSinker {
     )
   }
 
-  /** Returns the value whose transpose by `perm` is the named value. */
+  /** Returns the value that, when transposed by `perm`, equals the named value. */
   private untranspose(name: string, perm: readonly number[]): string {
     if (name === '' || this.single.has(name)) return name
     const known = this.transposed.get(name)?.source

@@ -1,6 +1,6 @@
 /*
- * Reverse-mode differentiation: emits the gradient of the loss for every trainable parameter. Gradients of several uses
- * are summed, and flow only through float32 values.
+ * Reverse-mode differentiation: emits the gradient of the loss for every trainable parameter. If a value has several
+ * uses, their gradients are summed. Gradients flow only through float32 values.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Forward } from './forward.ts'

@@ -1,6 +1,6 @@
 /*
- * Checks gradients under broadcasting, for random shapes, against central differences of a float64 reference
- * implementation.
+ * Checks gradients under broadcasting with random shapes. The expected values are central differences of a float64
+ * reference implementation.
  */
 import fc from 'fast-check'
 import { InferenceSession, Tensor } from '../../onnx/onnx-runtime.ts'
@@ -31,7 +31,9 @@ const SCALARS: Record<string, (a: number, b: number) => number> = {
   Div: (a, b) => a / b,
 }
 
-/** Two broadcastable shapes, each derived from a common shape by dropping leading axes and setting some to 1. */
+/**
+ * Two broadcastable shapes. Each is derived from a common shape by dropping leading axes and setting some sizes to 1.
+ */
 const shapePair = fc
   .array(fc.integer({ min: 1, max: 4 }), { minLength: 0, maxLength: 4 })
   .chain((full) => fc.tuple(part(full), part(full)))

@@ -14,8 +14,8 @@ const ELEMENTS_PER_MICROSECOND = 1000
 const CALL_MICROSECONDS = 250_000
 const MAX_STEPS = 64
 /**
- * From this size up, a stateful optimizer is faster on the host: one memory pass instead of one per operator outweighs
- * copying the gradients and making a call per step.
+ * From this many parameters up, a stateful optimizer is faster on the host. The host makes one memory pass instead of
+ * one per operator. That saves more than the gradient copies and per-step calls cost.
  */
 const PARAMETERS_FOR_HOST = 250_000
 /** Maximum number of random values per call. */
@@ -27,7 +27,7 @@ export function stepMicroseconds(graph: Graph, shapes: Shapes): number {
   return graph.nodes.reduce((total, node) => total + nodeMicroseconds(node, shapes), 0)
 }
 
-/** Returns 1, or as many steps as fit in about 0.1 s. The budget is larger because costs are overestimated. */
+/** Returns how many steps fit in about 0.1 s, or 1. CALL_MICROSECONDS is larger, as costs are overestimated. */
 export function stepsPerCall(microseconds: number, elementsPerStep: number): number {
   const byTime = Math.floor(CALL_MICROSECONDS / microseconds)
   const bySize = Math.floor(PER_STEP_ELEMENTS / elementsPerStep)

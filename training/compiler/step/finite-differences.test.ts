@@ -21,7 +21,7 @@ describe.each(FAMILIES)('gradients of $name', ({ cases }) => {
 })
 
 describe('operator family generators', () => {
-  /** Covered only by golden cases or, for random operators, by distribution tests. */
+  /** These operators have no generator. Golden cases cover them, or distribution tests if the operator is random. */
   const ELSEWHERE =
     'Dropout GlobalAveragePool GlobalMaxPool Identity RandomUniform RandomUniformLike RandomNormal RandomNormalLike Bernoulli'
 

@@ -1,6 +1,6 @@
 /*
- * Checks every operator's float32 outputs and gradients, across its attributes, against float64 results from PyTorch
- * (testdata/make_operators.py).
+ * Checks every operator's float32 outputs and gradients with a range of attribute values. The expected values are
+ * float64 results from PyTorch (testdata/make_operators.py).
  */
 import { readFileSync } from 'node:fs'
 
@@ -58,7 +58,9 @@ const cases = FILES.flatMap((file) =>
     .map((line) => Case.parse(JSON.parse(line))),
 )
 
-/** Relative to the largest element, because float32 sums are no more accurate for small elements. */
+/**
+ * Relative to the largest element, because small elements of a float32 sum have the same absolute error as large ones.
+ */
 const TOLERANCE = 2e-6
 
 describe('operator gradients', () => {
@@ -98,7 +100,7 @@ async function measureError(given: Case, device: 'CPU' | 'GPU'): Promise<number>
   )
 }
 
-/** Runs the case as a single-node graph whose inputs are all parameters, so that each gets a gradient. */
+/** Runs the case as a single-node graph. All inputs are parameters, so that each input gets a gradient. */
 function runCase(given: Case, device: 'CPU' | 'GPU'): Promise<GraphRun> {
   const inputs: string[] = []
   const constants: Record<string, TensorValue> = {}

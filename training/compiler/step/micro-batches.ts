@@ -102,7 +102,7 @@ function addSums(
 interface Body {
   graph: Graph
   sums: readonly NamedShape[]
-  /** Pairs of a micro-batch input and the value that holds it for all micro-batches. */
+  /** Pairs each micro-batch input with the value that contains its data for all micro-batches. */
   parts: readonly (readonly [string, string])[]
 }
 

@@ -1,6 +1,6 @@
 /*
- * An operator may declare several usable outputs. Its backward function then receives one gradient per output, which is
- * undefined if no gradient reaches that output.
+ * An operator may declare several usable outputs. Its backward function then receives one gradient per output. An entry
+ * is undefined if no gradient reaches that output.
  */
 import { describe, expect, it } from 'vitest'
 

@@ -1,6 +1,6 @@
 /*
- * Several steps per call must be bit-identical to one step per call, for any step count and with partial calls,
- * padding, Dropout, running statistics and all kinds of optimizer state.
+ * Running several steps per call must give bit-identical results to running one step per call. The tests cover various
+ * step counts, partial calls, padding, Dropout, running statistics and all kinds of optimizer state.
  */
 import { readFileSync } from 'node:fs'
 

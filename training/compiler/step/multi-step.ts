@@ -1,13 +1,13 @@
 /*
- * Wraps a single step into the final graph, which takes the data set and row indices and runs several steps per call in
- * a Loop. Results are bit-identical to separate calls, without their overhead (about 6 µs per tensor).
+ * Builds the final graph, which takes the data set and row indices and runs several steps per call in a Loop. This
+ * avoids the overhead of separate calls (about 6 µs per tensor), and the results are bit-identical.
  */
 import { GraphBuilder } from '../../graph/builder.ts'
 import { type Graph, type Node, renameValues, type ValueInfo, listAllValueNames } from '../../graph/graph.ts'
 
 /** Classifies the inputs and outputs of a single-step graph. */
 export interface StepRoles {
-  /** Inputs with one row per sample: one batch in the single step, the whole data set in the final graph. */
+  /** Inputs with one row per sample. The single step takes one batch; the final graph takes the whole data set. */
   samples: readonly string[]
   /** Inputs that differ between steps. They get a leading step axis in the final graph. */
   perStep: readonly string[]

@@ -69,7 +69,7 @@ describe('supported ONNX node tests', () => {
 })
 
 describe('unsupported ONNX node tests', () => {
-  it('rejects only known operators, for outputs or attributes without a gradient', () => {
+  it('rejects cases of only the listed operators, which have outputs or attributes without a gradient', () => {
     const ops = new Set(rejected.map(({ op }) => op))
     const known =
       'Attention BatchNormalization Dropout Einsum GRU LSTM MaxPool RNN Resize ScatterElements ScatterND'

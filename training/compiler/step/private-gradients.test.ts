@@ -1,4 +1,7 @@
-/* DP-SGD properties that the golden runs in training.test.ts (a per-example loop in PyTorch) do not cover. */
+/*
+ * Tests the DP-SGD properties that training.test.ts does not cover. That file compares with golden runs of a
+ * per-example loop in PyTorch.
+ */
 import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
@@ -40,7 +43,7 @@ async function train(changes: Partial<TrainingConfigurationInput>, noiseSeed?: n
 }
 
 describe('DP-SGD', () => {
-  it('equals plain training, including Dropout, without clipping or noise', async () => {
+  it('equals plain training when clipping and noise are off, even with Dropout', async () => {
     const want = await train({})
     const got = await train({ privacy: { clippingNorm: 1e6, noiseMultiplier: 0 } })
     expect(got.loss).toBeCloseTo(want.loss, 5)
@@ -58,7 +61,7 @@ describe('DP-SGD', () => {
     expect(distance).toBeGreaterThan(0.0001)
   })
 
-  it('depends on the noise seed but not on the steps per call', async () => {
+  it('gives results that depend on the noise seed but not on stepsPerCall', async () => {
     const privacy = { clippingNorm: 0.5, noiseMultiplier: 1 }
     const one = await train({ privacy }, 7)
     expect(await train({ privacy, stepsPerCall: 2 }, 7)).toEqual(one)
@@ -88,7 +91,7 @@ describe('DP-SGD', () => {
 })
 
 describe('Random.fillNormal', () => {
-  it('fills an odd-length array with values that have standard normal moments', () => {
+  it('fills an odd-length array with values whose moments match the standard normal distribution', () => {
     const numbers = new Float32Array(100_001)
     new Random(5, 2).fillNormal(numbers)
     const moment = (power: number): number =>

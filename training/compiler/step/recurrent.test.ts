@@ -138,7 +138,7 @@ describe('recurrent layers', () => {
 
 describe('a recurrent layer exported with a fixed batch size', () => {
   const states = (rows: number, value: number): TensorValue => filled(value, 1, rows, 3)
-  /** Includes a Reshape of all time steps, as PyTorch's exporter emits it. */
+  /** Includes a Reshape of all time steps, like the one that PyTorch's exporter emits. */
   const parts = (shape: (number | string)[], rows: number): ModelParts => {
     const { nodes, initializers, ...more } = model('GRU', 4, {
       inputs: { absent4: lengths(), state: states(rows, 0.5) },

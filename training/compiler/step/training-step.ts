@@ -1,4 +1,4 @@
-/* Emits gradients, local objective, clipping and optimizer as one graph for a memory plan, and optimizes it. */
+/* Builds the optimized step graph for a memory plan: gradients, local objective, clipping and optimizer. */
 import { addBaseInputs } from '../adapters/base-inputs.ts'
 import type { Fusion } from '../../graph/builder.ts'
 import { emitClipping } from './clipping.ts'
@@ -71,7 +71,7 @@ export async function compileStep(
     await compileStepWith(prepared, discovered, { ...settings, update }, plan)
   const { update, stepsPerCall: configuredSteps } = settings
   const isFixed = update !== undefined || configuredSteps !== undefined
-  // With one step per call anyway, the optimizer is cheaper on the host.
+  // If each call runs only one step anyway, the optimizer is cheaper on the host.
   if (!isFixed && (plan.singleStep || isLargeForGraph(prepared, settings.optimizer)))
     return await compile('Host')
   const inGraph = await compile(update ?? 'Graph')

@@ -61,7 +61,7 @@ async function runModel(bytes: Uint8Array): Promise<number[]> {
 }
 
 describe('weights in Constant nodes', () => {
-  it('trains them like initializers and publishes them as Constant nodes', async () => {
+  it('are trained like initializers and stay Constant nodes in the published model', async () => {
     const plain = await trainAndPublish(modelBytes(PARTS), ['helper.constant.0'])
     const given = await trainAndPublish(modelBytes(inNodes(PARTS)))
     expect(given.names).toEqual(plain.names)
@@ -74,7 +74,7 @@ describe('weights in Constant nodes', () => {
     expect((await trainAndPublish(given.published)).names).toHaveLength(4)
   })
 
-  it('treats them as constants if the file also has initializers', async () => {
+  it('are treated as constants if the file also has initializers', async () => {
     const [first, ...others] = inNodes(PARTS).nodes
     const { w1 } = PARTS.initializers!
     expect(first?.outputs).toEqual(['w1'])

@@ -19,7 +19,7 @@ export function listNodeReads({ input, attribute }: NodeProto): string[] {
   ]
 }
 
-/** Also removes the graph inputs that old files list for these initializers, which would become required. */
+/** Old files also list initializers as graph inputs. Removes those inputs too, or they would become required. */
 export function dropUnusedInitializers(
   graph: GraphProto,
   among: Iterable<string> = graph.initializer.map(({ name }) => name),

@@ -8,7 +8,7 @@ import { readTensor, type TensorLimits } from './tensor-proto.ts'
 
 const text = new TextDecoder()
 
-/** skl2onnx's inference-only operators. Their `op` is prefixed with this domain to avoid name clashes. */
+/** The domain of skl2onnx's inference-only operators. It is prefixed to their `op` to avoid name clashes. */
 export const ML_DOMAIN = 'ai.onnx.ml'
 
 /** Records a problem instead of throwing, so that the compiler can report all unsupported nodes at once. */
@@ -70,7 +70,7 @@ function readAttribute(proto: AttributeProto, limits: TensorLimits): Attribute {
   }
 }
 
-/** Clamps to ±(2^53 - 1). Exporters write "to the end" as 2^63 - 1 or -2^63; clamped, these still exceed any size. */
+/** Clamps to ±(2^53 - 1), which still exceeds any size. Exporters write 2^63 - 1 or -2^63 to mean "to the end". */
 function readInteger(value: bigint): number {
   const limit = BigInt(Number.MAX_SAFE_INTEGER)
   if (value > limit) return Number.MAX_SAFE_INTEGER

@@ -1,6 +1,4 @@
-/*
- * Serializes a ModelProto copying the weights once; the protobuf library copies them at each of three nesting levels.
- */
+/* Serializes a ModelProto with only one copy of the weights. The protobuf library would copy them three times. */
 import {
   create,
   type DescMessage,

@@ -1,6 +1,6 @@
 /*
- * Scans the protobuf wire format before decoding, without allocating, to bound memory use and reject unsupported ONNX
- * features. Terminates on any input.
+ * Scans the protobuf wire format before decoding. The scan bounds the decoder's memory use and rejects unsupported ONNX
+ * features. It allocates nothing and terminates on any input.
  */
 import { ModelError } from '../../errors.ts'
 
@@ -9,7 +9,7 @@ type Message = ReadonlyMap<number, Kind>
 
 const unsupported = (what: string): Kind => ({ refuse: what })
 
-/** A message whose fields are counted but not descended into. */
+/** A message whose fields the scan counts but does not look into. */
 const LEAF: Message = new Map<number, Kind>()
 const SHAPE: Message = new Map<number, Kind>([[1, LEAF]])
 const TENSOR_TYPE: Message = new Map<number, Kind>([[2, SHAPE]])

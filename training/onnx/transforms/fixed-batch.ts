@@ -1,6 +1,6 @@
 /*
- * Adapts a model exported with a fixed batch size: Reshape targets get 0 (copy the input dimension) for the batch, and
- * recurrent initial states are resized to one row per sample.
+ * Adapts a model that was exported with a fixed batch size. In Reshape targets, the batch size becomes 0, which means
+ * "copy the input dimension". Recurrent initial states are resized to one row per sample.
  */
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'

@@ -14,7 +14,10 @@ function branch(nodes: Node[], initializers: Graph['initializers'] = new Map()):
   return { inputs: [], outputs: [{ name: nodes.at(-1)?.outputs[0] ?? '' }], initializers, nodes }
 }
 
-/** Squeezes axis 1 of x [batch, 1, 3] if its size is 1. Has two If nodes whose branches reuse the same names. */
+/**
+ * Squeezes axis 1 of x [batch, 1, 3] if that axis has size 1. The model has two If nodes whose branches use the same
+ * names.
+ */
 function buildSqueezeModel(condition: Node[], shape: (number | string)[] = ['batch', 1, 3]): ModelParts {
   const decide = (from: string, to: string, taken: Node[]): Node => ({
     ...node('If', ['isOne'], to),

@@ -23,7 +23,7 @@ import * as ort from '../onnx-runtime.ts'
 import { writeTensor } from '../proto/tensor-proto.ts'
 import { loadSession } from '../load-session.ts'
 
-/** A condition that is equal for both batch sizes is assumed constant. Size 1 is avoided because it may be squeezed. */
+/** A condition is assumed constant if both batch sizes give the same result. Size 1 could be squeezed away. */
 const BATCHES = [2, 3]
 
 /** Returns the bytes unchanged if no condition depends only on shapes. */

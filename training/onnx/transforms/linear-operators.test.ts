@@ -1,4 +1,6 @@
-/* Linear models from skl2onnx (zoo/make_sklearn.py) must predict the same after lowering, and must be trainable. */
+/*
+ * After lowering, linear models from skl2onnx (zoo/make_sklearn.py) must be trainable and give the same predictions.
+ */
 import { readFileSync } from 'node:fs'
 
 import { toBinary } from '@bufbuild/protobuf'
@@ -29,7 +31,7 @@ async function runModel(model: Uint8Array): Promise<Record<string, number[]>> {
   )
 }
 
-/** Removes the ZipMap and outputs its input, because the Node.js binding cannot read maps. */
+/** Removes the ZipMap, because the Node.js binding cannot read maps. The ZipMap's input becomes the output. */
 function withoutMaps(bytes: Uint8Array): Uint8Array {
   const model = decodeModel(bytes)
   const map = model.graph!.node.find(({ opType }) => opType === 'ZipMap')

@@ -1,4 +1,4 @@
-/* Removes unused inputs, such as tf2onnx leaves for Keras Normalization, so that clients need not send them. */
+/* Removes unused inputs, so that clients need not send them. tf2onnx leaves some for Keras Normalization. */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 

@@ -1,4 +1,6 @@
-/* A model compiled from an old opset must compute the same as ONNX Runtime running the original file. */
+/*
+ * After compilation, a model with an old opset must give the same results as the original file gives in ONNX Runtime.
+ */
 import { InferenceSession, Tensor } from '../onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 

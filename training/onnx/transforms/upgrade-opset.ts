@@ -107,7 +107,7 @@ function moveAttributeToInput(node: Node, attribute: string, constant: Context['
   return { ...node, inputs, attributes: attributes as Node['attributes'] }
 }
 
-/** Before opset 13, Softmax normalizes over all dimensions from its axis onward. Throws if that changes the result. */
+/** Before opset 13, Softmax covers all dimensions from its axis onward. Throws if upgrading changes the result. */
 export function assertSameSoftmax({ exportedOpset, nodes }: Model, shapes: ReadonlyMap<string, Shape>): void {
   if (exportedOpset === undefined || exportedOpset >= 13) return
   for (const node of nodes) {

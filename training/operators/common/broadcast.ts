@@ -8,7 +8,7 @@ export function unbroadcast(builder: GraphBuilder, gradient: string, from: Shape
   const axes = from
     .map((_, axis) => axis)
     .filter((axis) => axis < missing || to[axis - missing] !== from[axis])
-  // If only leading axes absent from `to` are summed, as for a bias, the result already has the right shape.
+  // If the sum covers only leading axes that `to` lacks, as for a bias, the result already has the right shape.
   if (axes.length > 0 && axes.length === missing) return builder.reduceSum(gradient, axes, false)
   const summed = axes.length > 0 ? builder.reduceSum(gradient, axes, true) : gradient
   return missing > 0 ? builder.reshape(summed, to) : summed

@@ -5,7 +5,10 @@ import type { Node } from '../../graph/graph.ts'
 
 import { sumGradients } from './gradient-sum.ts'
 
-/** Returns the node that sums the gradients of a [6, 2] value. Each has the given padding, or none if undefined. */
+/**
+ * Returns the node that sums the gradients of a [6, 2] value. Each argument is one gradient's padding, or undefined for
+ * no padding.
+ */
 function sumNode(...pads: (readonly number[] | undefined)[]): Node | undefined {
   const builder = new GraphBuilder([])
   const gradients = pads.map((given, index) => {

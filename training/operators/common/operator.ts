@@ -2,12 +2,12 @@
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import type { ElementType, Node, TensorValue } from '../../graph/graph.ts'
 
-/** Lazy gradients in input order, or undefined for none. Never requested for non-float32 inputs. */
+/** One lazy gradient per input, or undefined if an input has none. They are requested only for float32 inputs. */
 export type InputGradients = readonly ((() => string) | undefined)[]
 
 /**
- * The plain form takes the first output's gradient. `ofOutputs` takes one gradient per output, at least one of them
- * defined.
+ * The function form takes the first output's gradient. `ofOutputs` takes one gradient per output, and at least one of
+ * those gradients is defined.
  */
 export type Backward =
   ((dy: string) => InputGradients) | { ofOutputs: (dys: readonly (string | undefined)[]) => InputGradients }
@@ -32,7 +32,7 @@ export interface Emitter {
 }
 
 export interface Operator {
-  /** Returns why this node cannot be trained, naming the unsupported setting and the supported ones. */
+  /** Returns why this node cannot be trained. The message names the unsupported setting and the alternatives. */
   validate?: (node: Node) => string | undefined
   /** Number of leading outputs that the graph may use. Defaults to 1. */
   outputs?: number

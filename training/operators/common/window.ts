@@ -18,13 +18,13 @@ export interface Convolution {
   group: number
   /** [batch, group · inputs, …] */
   x: Shape
-  /** [outputs, inputs, …kernel]. Each group has outputs / group of the outputs. */
+  /** [outputs, inputs, …kernel]. The outputs are divided equally among the groups. */
   w: Shape
   /** [batch, outputs, …windows] */
   y: Shape
 }
 
-/** `x` and `y` are the shapes of input and output, batch and channels first. */
+/** `x` is the input shape and `y` the output shape. Both start with the batch and channel axes. */
 export function getWindow(node: Node, kernel: Shape, shapes: { x: Shape; y: Shape }): Window {
   const ones = kernel.map(() => 1)
   const strides = getInts(node, 'strides') ?? ones
@@ -40,7 +40,7 @@ export function getWindow(node: Node, kernel: Shape, shapes: { x: Shape; y: Shap
   return { kernel, strides, dilations, before: pads.slice(0, rank), after: pads.slice(rank) }
 }
 
-/** Returns the window of the convolution that a ConvTranspose reverses: `x` is its output and `y` its input. */
+/** The window of the Conv that a ConvTranspose reverses. `x` is the ConvTranspose's output and `y` its input. */
 export function getTransposedWindow(node: Node, kernel: Shape, { x, y }: { x: Shape; y: Shape }): Window {
   const ones = kernel.map(() => 1)
   const strides = getInts(node, 'strides') ?? ones
@@ -81,7 +81,7 @@ export function at(values: Shape, axis: number): number {
   return values[axis] ?? 0
 }
 
-/** ConvTranspose attributes that map a gradient of size `outputs` back to `inputs`, zeroing unreached positions. */
+/** ConvTranspose attributes that map a gradient from size `outputs` to `inputs`. Positions in no window get 0. */
 export function transposeAttributes(window: Window, outputs: Shape, inputs: Shape): Attributes {
   const { kernel, strides, dilations, before } = window
   const surplus = kernel.map((size, axis) => {

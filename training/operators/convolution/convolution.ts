@@ -1,6 +1,6 @@
 /*
- * Conv and ConvTranspose in 1 to 3 dimensions. Each is the other's backward pass, so both use one Convolution type:
- * windows slide over x, the larger side, and each window yields one position of y.
+ * Conv and ConvTranspose in 1 to 3 dimensions. Each is the other's backward pass, so both use one Convolution type. In
+ * that type, x is the larger tensor. Windows slide over x, and each yields one position of y.
  */
 import { getInt, getInts, type Node } from '../../graph/graph.ts'
 import { emitFullAxis } from './full-axis.ts'

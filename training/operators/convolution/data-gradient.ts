@@ -35,7 +35,7 @@ export function emitDataGradient(convolution: Convolution, values: { w: string; 
   return emitter.builder.add('ConvTranspose', [values.dy, values.w], attributes)
 }
 
-/** Above this width, the product that inserts zeros into a row costs more than it saves. */
+/** Above this width, inserting zeros into a row with a matrix product costs more than it saves. */
 const MAX_SPREAD_WIDTH = 64
 
 /**
@@ -63,7 +63,7 @@ function emitZeroInserted(convolution: Convolution, values: { w: string; dy: str
   })
 }
 
-/** Returns the padding at which the flipped kernel acts as ConvTranspose, or undefined if it is negative. */
+/** Returns the padding that makes the flipped kernel act as ConvTranspose, or undefined if any pad is negative. */
 function flippedPads({ kernel, dilations, before, after }: Window): number[] | undefined {
   const reach = kernel.map((size, axis) => at(dilations, axis) * (size - 1))
   const pads = [before, after].flatMap((side) => reach.map((size, axis) => size - at(side, axis)))

@@ -28,7 +28,7 @@ describe('a convolution kernel that spans a whole axis', () => {
     )
   })
 
-  it('compiles a convolution over a wide embedding without a Slice per kernel element', async () => {
+  it('does not need one Slice per kernel element when it spans a wide embedding', async () => {
     const { report } = await compileTraining(
       readModel(
         modelBytes({

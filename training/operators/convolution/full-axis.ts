@@ -1,6 +1,6 @@
 /*
- * Convolutions whose kernel spans a whole axis, such as a text model's embedding. The axis is merged into the channels,
- * giving a lower-rank convolution or a matrix product whose gradients need no large padding.
+ * Convolutions whose kernel spans a whole axis, such as a text model's embedding axis. Merging that axis into the
+ * channels gives a lower-rank convolution or a matrix product. The gradients then need no large padding.
  */
 import { int, ints, type Node } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'

@@ -1,6 +1,6 @@
 /*
- * Large kernels in the spatial-first layout: Winograd for many channels, or im2col for very few, whose patch matrix is
- * reused for the weight gradient.
+ * Convolves large kernels in the spatial-first layout. Uses Winograd for many channels and im2col for very few. With
+ * im2col, the weight gradient reuses the patch matrix.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { int, ints, type Node } from '../../graph/graph.ts'

@@ -1,4 +1,4 @@
-/* Max and average pooling. The first of several maxima gets the gradient, as in ONNX Runtime's Indices output. */
+/* Max and average pooling. If maxima tie, the first gets the gradient, as in ONNX Runtime's Indices output. */
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
 import {
@@ -51,8 +51,8 @@ function scatterAttributes(node: Node, emitter: Emitter): Attributes {
 }
 
 /**
- * Rejects a ceil_mode window that starts past the end of the input. ONNX Runtime drops such a window at run time but
- * not in shape inference, which breaks buffer reuse in a training step.
+ * Rejects a ceil_mode window that starts past the end of the input. ONNX Runtime drops such a window at run time, but
+ * shape inference still counts it. The mismatch breaks buffer reuse in a training step.
  */
 function assertSize(node: Node, emitter: Emitter): void {
   if (getInt(node, 'ceil_mode', 0) === 0 || emitter.mode === 'evaluation') return

@@ -1,6 +1,6 @@
 /*
- * A 2-D convolution's weight gradient as one multithreaded product of shifted copies: the data per kernel row and the
- * output gradient per kernel column. A 3×3 kernel needs six copies instead of nine, and no transposes.
+ * Computes a 2-D convolution's weight gradient as one multithreaded product. The data is shifted once per kernel row,
+ * and the output gradient once per kernel column. A 3×3 kernel thus needs six copies, not nine.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { elementCount } from '../../manifest.ts'

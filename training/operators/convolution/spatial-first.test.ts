@@ -1,6 +1,6 @@
 /*
- * Compares spatial-first operators with the native ones, forward and backward, and tests the passes that remove the
- * transposes between them.
+ * Compares the outputs and gradients of spatial-first operators with those of the native operators. Also tests the
+ * passes that remove transposes between spatial-first operators.
  */
 import { InferenceSession, Tensor } from '../../onnx/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'

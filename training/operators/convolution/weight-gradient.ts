@@ -54,7 +54,7 @@ function perChannel(convolution: Convolution, { x, dy }: Values): string {
   return builder.reduceSum(each, [0], false)
 }
 
-/** Crops the extra kernel positions caused by input that no window reaches. */
+/** Input that no window reaches produces extra kernel positions. This function crops them. */
 function cropToKernel(convolution: Convolution, sums: string): string {
   const { emitter, window, x, y } = convolution
   const { builder } = emitter
@@ -138,7 +138,7 @@ function trailingPads({ window, x, y }: Convolution): number[] {
   })
 }
 
-/** Returns one strided slice per tap, holding that tap's input in every window. */
+/** Returns one strided slice per tap. The slice contains that tap's input from every window. */
 function sliceTaps({ emitter: { builder }, window, y }: Convolution, data: string, spatial: Shape): string[] {
   const { kernel, strides, dilations } = window
   if ([...kernel, ...strides].every((size) => size === 1)) return [data]

@@ -30,7 +30,7 @@ const POINTS: Readonly<Record<number, readonly number[]>> = { 3: [0, 1, -1], 5: 
 const CACHE_ELEMENTS = 3 * 2 ** 18
 const MIN_CHANNELS = 32
 
-/** Whether the transforms cost less than the multiplications they save, and the tiles cover the output exactly. */
+/** True if the tiles cover the output exactly and the transforms save more work than they add. */
 export function shouldUseWinograd({ outputs, kernel }: Pick<WinogradOptions, 'outputs' | 'kernel'>): boolean {
   const [made = 0, channels = 0, rows = 0, columns = 0] = kernel
   const fits = outputs.every((size) => size % TILE === 0 && size >= 8)

@@ -10,7 +10,7 @@ const nonDifferentiable: Operator = {
   },
 }
 
-/** Passes the gradient through. The backward pass only requests it for casts between floating-point types. */
+/** Passes the gradient through. The backward pass requests this gradient only for float-to-float casts. */
 function emitCast(node: Node, emitter: Emitter): (dy: string) => (() => string)[] {
   const to = int(toDataType(emitter.type(output(node))))
   emitReplacement(node, emitter, { op: 'Cast', inputs: [input(node, 0)], attributes: { to } })

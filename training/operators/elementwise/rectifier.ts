@@ -50,7 +50,7 @@ const hardSigmoid = unary(({ dy, y, builder }, node) => {
   return builder.add('Mul', [scaled(builder, dy, getFloat(node, 'alpha', 0.2)), inside])
 })
 
-/** x · h, with h = clip(x/6 + 1/2, 0, 1). The slope is 2h - 1/2 between -3 and 3, 0 at -3 and below, 1 at 3 and above. */
+/** x · h, with h = clip(x/6 + 1/2, 0, 1). The slope is 0 for x ≤ -3, 1 for x ≥ 3, and 2h - 1/2 in between. */
 const hardSwish: Operator = {
   emit: (node, emitter) => {
     const { builder } = emitter

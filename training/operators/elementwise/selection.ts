@@ -1,4 +1,4 @@
-/* Where, TopK, and variadic Min and Max, which are compared pairwise. As in PyTorch, ties split the gradient. */
+/* Where, TopK, Min and Max. Min and Max compare their inputs pairwise. As in PyTorch, ties split the gradient. */
 import type { Shape } from '../../graph/builder.ts'
 import { int, getInt, type Node } from '../../graph/graph.ts'
 import { broadcastShape, unbroadcast } from '../common/broadcast.ts'
@@ -94,7 +94,7 @@ function pairwise(
   })
 }
 
-/** The gradient of the values is scattered back to the input positions given by the indices output. */
+/** Scatters the gradient of the top values back to their input positions, which the indices output gives. */
 const topK: Operator = {
   outputs: 2,
   emit: (node, emitter) => {

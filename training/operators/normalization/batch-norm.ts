@@ -1,6 +1,6 @@
 /*
- * Training uses the batch's statistics without padding rows, or the running statistics if they are frozen. Running
- * statistics follow ONNX and use the population variance, so they differ from PyTorch's by n / (n - 1).
+ * Training uses the statistics of the batch's non-padding rows, unless the running statistics are frozen. As in ONNX,
+ * the running variance is the population variance. It differs from PyTorch's by a factor of n / (n - 1).
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
@@ -74,7 +74,7 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
   const mask = builder.reshape(emitter.rowMask(), [shape[0], ...shape.slice(1).map(() => 1)])
   const spatial = elementCount(shape.slice(2))
   const count = builder.add('Mul', [builder.sumAll(emitter.rowMask()), builder.scalar(spatial)])
-  // Passes over the whole input dominate the cost, so sum each plane first and mask the padding rows afterwards.
+  // Reading the whole input is the main cost, so sum each plane first and mask the padding rows afterwards.
   const batchMean = (value: string): string => {
     const planes = shape.length > 2 ? builder.reduceSum(value, [...shape.keys()].slice(2), true) : value
     return builder.add('Div', [builder.reduceSum(builder.add('Mul', [planes, mask]), [0], true), count])

@@ -1,6 +1,6 @@
 /*
- * Tests unsupported Attention variants and edge cases defined by the serving kernel. Supported variants are covered by
- * the golden cases, ONNX's node tests and the random cases.
+ * Tests unsupported Attention variants, and edge cases in which training must match the serving kernel. Supported
+ * variants are covered by the golden cases, ONNX's node tests and the random cases.
  */
 import { InferenceSession, Tensor } from '../../onnx/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'

@@ -152,7 +152,7 @@ function softcap(
 interface Mask {
   /** Added to the scores. It is finite, so that a fully masked row does not produce NaN. */
   bias: string
-  /** 0 for fully masked rows, else 1; absent if impossible. Like ONNX Runtime, treats the lowest float32 as -∞. */
+  /** 0 if a row has only -∞ or the lowest float32 in its mask, else 1. Absent if the node has no mask input. */
   attended?: string
 }
 
@@ -170,7 +170,7 @@ function emitMask(node: Node, emitter: Emitter, scores: Shape): Mask | undefined
   return { bias, attended: builder.cast(any, 'float32') }
 }
 
-/** Returns the additive mask (true means "may attend"). The serving kernel requires one mask row per query. */
+/** Returns an additive mask. In a boolean mask, true means "may attend". Serving needs one row per query. */
 function maskInput(node: Node, { builder, shape, type }: Emitter, scores: Shape): string | undefined {
   const mask = input(node, 3)
   if (mask === '') return undefined

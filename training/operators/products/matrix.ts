@@ -1,4 +1,4 @@
-/* MatMul with all ranks and broadcasting rules of NumPy's matmul, and Gemm with all its attributes. */
+/* MatMul and Gemm. MatMul supports NumPy's ranks and broadcasting rules. Gemm supports all its attributes. */
 import type { Shape } from '../../graph/builder.ts'
 import { type Attributes, float, getFloat, int, getInt } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
@@ -55,7 +55,7 @@ function emitRightGradient(
 ): string {
   const { builder } = emitter
   if (shapes.b.length === 2) {
-    // Use one product over all rows instead of one per batch entry followed by a sum.
+    // Use one product over all rows, instead of summing one product per batch entry.
     const rows = (shape: Shape): Shape => [elementCount(shape.slice(0, -1)), shape.at(-1) ?? 1]
     const flat = (value: string, shape: Shape): string =>
       shape.length === 2 ? value : builder.reshape(value, rows(shape))

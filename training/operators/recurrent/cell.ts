@@ -31,7 +31,7 @@ export interface CellGradients {
 export interface CellBackward {
   /** Gradient of x · wᵀ: [time · batch, gates · hidden]. */
   projected: string
-  /** Gradient of the product with r, and therefore of its bias. Often identical to `projected`. */
+  /** Gradient of the product with r, which is also the recurrent bias's gradient. Often identical to `projected`. */
   recurrent: string
   /** The previous step's h, for all steps: [time · batch, hidden]. */
   before: string
@@ -70,7 +70,7 @@ export function shiftByOneStep(direction: Direction, value: string, first: strin
   return builder.add('Concat', backwards ? [rest, first] : [first, rest], { axis: int(0) })
 }
 
-/** `start` is the gradient of the final h; `before` is each previous h's output gradient, if those outputs are used. */
+/** `start` is the gradient of the final h. `before` is the gradient of y, if any, shifted by one step. */
 export function hiddenGradients(
   direction: Direction,
   { y, states }: CellGradients,

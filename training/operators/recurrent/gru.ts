@@ -1,6 +1,6 @@
 /*
- * The GRU cell: z, r = sigmoid(…), h̃ = tanh(…), h' = h̃ + z · (h - h̃). The reset gate r scales h's biased projection
- * (linear_before_reset 1, as in PyTorch) or h before the projection (0, ONNX's default).
+ * The GRU cell: z, r = sigmoid(…), h̃ = tanh(…), h' = h̃ + z · (h - h̃). If linear_before_reset is 1 (PyTorch), the
+ * reset gate r scales h's projection plus bias. If it is 0 (ONNX's default), r scales h itself.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { int } from '../../graph/graph.ts'

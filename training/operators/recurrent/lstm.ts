@@ -66,7 +66,7 @@ export const lstm: Cell = (direction, [h = '', c = '']): EmittedCell => {
     },
   })
   const [i = '', o = '', f = '', candidate = '', remembered = '', added = '', squashed = ''] = outputs
-  // Compute h' for all steps at once, because a step that also output its state would copy it each time.
+  // Compute h' for all steps at once. If each step returned h' as both state and output, h' would be copied.
   const y = builder.add('Mul', [o, squashed])
   const saved = { i, o, f, candidate, remembered, added, squashed, y, start: h }
   return { y, states, backward: (gradients) => backward(direction, saved, gradients) }
@@ -113,8 +113,8 @@ function backward(direction: Direction, saved: Saved, gradients: CellGradients):
 }
 
 /**
- * `factors` turns the gradients of c', h', c', c' into the pre-activation gradients of i, o, f, c̃. `throughCell` turns
- * the gradient of h' into its contribution to the gradient of c'.
+ * `factors` has one factor each for the pre-activation gradients of i, o, f and c̃. The factor for o multiplies the
+ * gradient of h'; the others multiply that of c'. `throughCell` passes the gradient of h' on to c'.
  */
 function computeFactors(
   builder: GraphBuilder,

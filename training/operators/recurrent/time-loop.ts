@@ -21,7 +21,7 @@ interface StepValues {
   elements: readonly string[]
 }
 
-/** Every value must be produced by a node of the step. ONNX Runtime's Scan mishandles passed-through inputs. */
+/** A node of the step must produce each value, because ONNX Runtime's Scan mishandles passed-through inputs. */
 interface StepResult {
   states: readonly string[]
   outputs: readonly string[]

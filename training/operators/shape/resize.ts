@@ -1,6 +1,6 @@
 /*
- * Nearest-neighbor and linear Resize. Each axis is a constant matrix of weights, matching ONNX Runtime's, and the
- * gradient uses its transpose.
+ * Nearest-neighbor and linear Resize. Resizing one axis equals multiplying by a constant matrix that has ONNX Runtime's
+ * interpolation weights. The gradient multiplies by the transposed matrix.
  */
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
@@ -101,7 +101,7 @@ interface Sizes {
   scale: number
 }
 
-/** Returns the row-major [inputs, outputs] matrix of each input position's weight in each output position. */
+/** A row-major [inputs, outputs] matrix. Each entry is an input position's weight in an output position. */
 function interpolationWeights(node: Node, sizes: Sizes): Float32Array {
   const weights = new Float32Array(sizes.from * sizes.to)
   const add = (from: number, to: number, weight: number): void => {

@@ -17,7 +17,7 @@ const transpose: Operator = {
     const { builder, shape } = emitter
     const rank = shape(input(node, 0)).length
     const perm = getInts(node, 'perm') ?? Array.from({ length: rank }, (_, axis) => rank - 1 - axis)
-    // The passes do not know ranks, so make the default permutation explicit.
+    // The optimization passes do not know tensor ranks, so make the default permutation explicit.
     emitAsIs({ ...node, attributes: { perm: ints(perm) } }, emitter)
     const inverse = perm.map((_, axis) => perm.indexOf(axis))
     return (dy) => [() => builder.add('Transpose', [dy], { perm: ints(inverse) })]

@@ -109,7 +109,7 @@ const split: Operator = {
   },
 }
 
-/** Returns the given sizes, or equal sizes of which the last may be smaller. */
+/** Returns the node's own sizes, if any. Otherwise the parts are equal, except that the last may be smaller. */
 function getSplitSizes(node: Node, emitter: Emitter, size: number): number[] {
   const given = readConstantInts(node, 1, { emitter, what: 'sizes' })
   if (given) return given

@@ -31,7 +31,7 @@ const WITH_DROPOUT: ModelParts = {
   ],
 }
 
-/** Two batches of 8 and one of 3, which leaves a fourth shard without rows. */
+/** Two batches of 8 rows and one of 3. With four shards, the last batch leaves one shard without rows. */
 const COUNT = 19
 
 interface Given extends Partial<TrainingConfigurationInput> {
@@ -174,7 +174,7 @@ describe('sharding in the compiler', () => {
   }
   const LONG = { loss: GIVEN.loss, optimizer: GIVEN.optimizer, batchSize: 256, threads: 2 }
 
-  it('shards expensive steps and includes all threads in the memory estimate', async () => {
+  it('includes all threads in the memory estimate when it shards an expensive step', async () => {
     const model = readModel(modelBytes(WIDE))
     const { manifest, report } = await compileTraining(model, LONG)
     expect(manifest).toMatchObject({ threads: 2, shards: 2, batchSize: 256, stepsPerCall: 1 })

@@ -5,7 +5,7 @@ import { expectReply, RequestWorker } from '#lib/worker-requests.ts'
 import '../../onnx/no-telemetry.ts'
 import type { ShardReply, ShardRequest, ShardSettings } from './worker-thread.ts'
 
-/** The worker creates little garbage, but V8 would reserve tens of megabytes for it without this limit. */
+/** The worker creates little garbage. Without this limit, V8 would still reserve tens of megabytes. */
 const LIMITS = { maxYoungGenerationSizeMb: 4 }
 
 export class ShardThread {

@@ -26,7 +26,7 @@ async function serve(port: MessagePort, { graph, manifest, memory }: ShardSettin
     toFailure: (error) => ({ message: String(error) }),
   })
   port.on('message', (message) => {
-    // Closing the port lets the worker exit. A rejection crashes it, which the parent sees as an `error` event.
+    // Closing the port lets the worker exit. If `shard.close` rejects, the parent gets an `error` event.
     if (message === 'close') void shard.close().then(() => port.close())
   })
 }

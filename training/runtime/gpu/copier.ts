@@ -5,7 +5,7 @@ import type { Tensors } from '../feeds.ts'
 import { buildCopyGraph, gpuOptions } from './provider.ts'
 
 export interface Copier {
-  /** Copies keep their names. GPU copies must be disposed before the copier is released. */
+  /** Each copy has the name of its original. Dispose of GPU copies before releasing the copier. */
   copy: (tensors: Tensors) => Promise<Tensors>
   release: () => Promise<void>
 }

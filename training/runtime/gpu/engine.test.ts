@@ -28,7 +28,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
     ['torch/resnet-script.onnx', {}],
     ['torch/lstm-script.onnx', {}],
     ['torch/transformer-script.onnx', { adapters: { type: 'LoRA', rank: 2, baseWeights: 'Int8' } }],
-  ])('trains %s like the CPU, with only OneHot falling back to the CPU', async (file, settings) => {
+  ])('matches CPU training for %s while running every operator but OneHot on the GPU', async (file, settings) => {
     const golden = getGolden(file)
     const { compiled, cpu, gpu, folder } = await loadBoth(zooFile(file), {
       ...golden.configuration,
@@ -59,7 +59,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
       objective: { type: 'Proximal', mu: 5 },
       memoryLimitBytes: 4_750_000,
     },
-  ])("produces the CPU's parameters, even after an aborted run: %j", async (settings) => {
+  ])('produces the same parameters as the CPU, even after an aborted run: %j', async (settings) => {
     const configuration = {
       loss: { type: 'SoftmaxCrossEntropy' },
       optimizer: { type: 'SGD' },

@@ -36,7 +36,7 @@ export async function loadProfiled(
       const outputs = await session.run(feeds)
       if (operators) return outputs
       session.endProfiling()
-      // A full disk truncates the profile, which should not stop training.
+      // A full disk can truncate the profile. An unreadable profile must not stop training.
       operators = await readCpuOperators(dir).catch(() => [])
       await remove()
       return outputs

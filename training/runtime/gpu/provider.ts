@@ -1,4 +1,4 @@
-/* Configures ONNX Runtime's WebGPU provider, which uses any GPU with a Vulkan driver, and checks its availability. */
+/* Configures ONNX Runtime's WebGPU provider and checks its availability. Any GPU with a Vulkan driver works. */
 import { InferenceSession, listSupportedBackends } from '../../onnx/onnx-runtime.ts'
 
 import { COMPILED_OPSET, writeModel } from '../../onnx/write.ts'
@@ -18,7 +18,7 @@ export function gpuOptions(
   return { ...sessionOptions(threads), executionProviders: [provider] }
 }
 
-/** Returns why no GPU is usable, including the remedy, or undefined if one is. */
+/** Returns undefined if a GPU is usable. Otherwise returns the reason and a remedy. */
 export async function findGpuProblem(): Promise<string | undefined> {
   if (!listSupportedBackends().some(({ name }) => name === 'webgpu'))
     return 'this ONNX Runtime has no WebGPU provider: use an image with one that has (docs/guides/gpu.md)'

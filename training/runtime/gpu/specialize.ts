@@ -20,7 +20,7 @@ export function specializeForGpu(
   const { graph } = model
   if (!graph) throw new RangeError('the compiled file has no graph')
   const forCpu = nodesForCpu(graph)
-  // Nodes may be unnamed, and the names are joined into a single option, so assign short unique ones.
+  // Assign short, unique names. Nodes may be unnamed, and one session option must list all these nodes.
   for (const [index, node] of forCpu.entries()) node.name = `~${index}`
   graph.input = graph.input.filter(({ name }) => !Object.hasOwn(fixed, name))
   for (const [name, { type, dims, data }] of Object.entries(fixed)) {

@@ -46,7 +46,7 @@ const convolutions = fc
     return { op: 'Conv', attributes, inputs: values, learning: values.map((_, index) => index) }
   })
 
-/** Uses a full channel block. Checks only the weight gradient; the large input gradient is a plain convolution. */
+/** Uses a full channel block. Checks only the weight gradient. The input gradient is a large, plain Conv. */
 const depthwise = fc
   .tuple(fc.integer({ min: 1, max: 3 }), fc.tuple(axis, axis), seeds)
   .map(([batch, spatial, seed]): NodeCase => {
@@ -74,7 +74,7 @@ const keepingWidth = fc
     return { op: 'Conv', attributes: windowAttributes(spatial), inputs: tensors(shapes, seed), learning: [1] }
   })
 
-/** Shapes with specialized gradient implementations. Winograd needs inputs too large for finite differences. */
+/** Shapes with specialized gradient code. Winograd is omitted: its inputs are too large for finite differences. */
 const shaped = fc.constantFrom(
   { group: 1, inputs: 1, outputs: 8, kernels: [5] },
   { group: 1, inputs: 2, outputs: 8, kernels: [5] },

@@ -79,7 +79,7 @@ const unary: Family = {
     ),
 }
 
-/** Generates broadcastable shapes by dropping leading dimensions of a common shape and setting others to 1. */
+/** Derives broadcastable shapes from a common shape by dropping leading dimensions and setting some sizes to 1. */
 function broadcastableShapes(count: number): fc.Arbitrary<number[][]> {
   return shapes({ minLength: 0, maxLength: 3 }).chain((full) =>
     fc.tuple(

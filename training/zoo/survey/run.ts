@@ -35,7 +35,7 @@ type Golden = z.infer<typeof Golden>
 /** Tolerance for float32 rounding over 10 steps. */
 const ROUNDING = 3e-6
 
-/** Above this float32 error the framework is too unstable to compare with, usually from normalizing tiny values. */
+/** Above this float32 error, the framework is too unstable to compare. Normalizing tiny values often causes it. */
 const UNSTEADY = 1e-3
 
 interface Verdict {
@@ -71,7 +71,7 @@ async function checkModel(golden: Golden): Promise<Verdict> {
     return await compareWithFramework(model, golden)
   } catch (error) {
     if (!(error instanceof ModelError)) return { verdict: 'WRONG', text: String(error) }
-    // `inspect` does not know the loss, so mention it for errors raised after that check.
+    // `inspect` does not know the loss. If the model passed inspection, name the loss in the error.
     const when = isExamined ? `with loss ${golden.configuration.loss.type}: ` : ''
     return { verdict: 'refused', text: `${when}${error.message}` }
   }

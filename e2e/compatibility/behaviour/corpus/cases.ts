@@ -41,7 +41,7 @@ export interface RequestCase {
 export interface CommandCase {
   /** The entry file, relative to the checkout, followed by space-separated arguments. */
   readonly line: string
-  /** How to compare stdout: as JSON with prose masked, or as the flags and commands in a help text. */
+  /** How to compare stdout: `json` ignores prose, and `help` compares only flag and command names. */
   readonly prints?: 'json' | 'help'
 }
 

@@ -15,7 +15,7 @@ const withColumn = (...cells: string[]): DataCase =>
 const counting = (first: number, step: number, length = 6): string[] =>
   Array.from({ length }, (_, row) => String(first + row * step))
 
-/** Prefixes for the first column name that look like another format's magic bytes or a comment marker. */
+/** Prefixes of the first column's name. Each resembles a comment marker or another format's magic bytes. */
 const PREFIXES = ['{', '{"', '[', 'PAR1', 'BZh', 'BZh91AY&SY', 'PK', 'SQLite format 3', 'NUMPY', 'ARROW1']
 const MORE_PREFIXES = ['ORC', 'Obj', '<', '<?xml', '%PDF', '#', '# ', '//', '%', ';', 'sep=', '7z', 'Rar!']
 const quoted = (name: string): string => (name.includes('"') ? `"${name.replaceAll('"', '""')}"` : name)

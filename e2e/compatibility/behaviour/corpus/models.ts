@@ -1,4 +1,4 @@
-// Trainable models, structured as common exporters write them. Inference-only models are in served-models.ts.
+// Trainable models that mimic the output of common exporters. Inference-only models are in served-models.ts.
 import { type ModelCase, readCorpusFile } from './cases.ts'
 import { DataType, type Graph, encodeModel, floats, integers, node, value, weight } from './onnx.ts'
 import { SERVED_MODELS } from './served-models.ts'

@@ -1,4 +1,4 @@
-// Models that are not meant to be trained. An EdgeModel that is only served must still accept them.
+// Inference-only models. They must be accepted for serving even if they cannot be trained.
 import { type ModelCase, readCorpusFile } from './cases.ts'
 import { DataType, type Graph, encodeModel, floats, integers, node, value, weight } from './onnx.ts'
 

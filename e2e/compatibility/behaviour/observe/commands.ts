@@ -1,4 +1,4 @@
-// Runs a command line with a release and records its success, the files it wrote and its parsed output.
+// Runs a release's command. Records whether it succeeded, the files it wrote and its parsed output.
 import { mkdir, mkdtempDisposable, readdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,4 @@
-// Records whether a release's hub admits a model, the agent's prediction, and the result of one training round.
+// Records how a release handles a model: admission by the hub, a prediction and one training round.
 import { createHash } from 'node:crypto'
 
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'

@@ -1,6 +1,6 @@
 /*
- * Preload (`crash-hook.ts?orders=<path>`) that kills its process at an exact disk operation. When a crash point file
- * appears at `<path>`, it writes its operation count to `<path>.counted` and counts from zero up to that point.
+ * Kills the process at an exact disk operation. Preload as `crash-hook.ts?orders=<path>`. When a new crash point
+ * appears in `<path>`, the hook saves its operation count to `<path>.counted` and resets the count.
  */
 import { existsSync, promises, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'

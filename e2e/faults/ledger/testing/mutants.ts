@@ -25,7 +25,7 @@ export const HUB_MUTANTS = {
     right: '    updates,\n    kernels,',
     wrong: "updates: [{ ...updates[0], participant: '0' }, ...updates], kernels,",
   },
-  /** Acknowledges a different update from a participant that already has one accepted. */
+  /** Acknowledges a second, different update after accepting a participant's first update. */
   agreeable: {
     file: '/federation/coordinator/updates/validate-upload.ts',
     right: 'if (accepted.digest === digest) return true',

@@ -25,7 +25,7 @@ export function toClientOptions(address: string, secret: Secret): IClientOptions
       : { host: hostname.replace(/^\[(.+)\]$/, '$1') }),
     ...(username !== undefined && { username }),
     ...(password !== undefined && { password }),
-    // Only for TLS schemes: given a certificate, MQTT.js would use TLS regardless of the scheme.
+    // Pass certificates only for TLS schemes. MQTT.js uses TLS whenever it has a certificate.
     ...((protocol === 'mqtts' || protocol === 'wss') && forTls),
   }
 }

@@ -1,4 +1,4 @@
-// An MQTT connection. Subscribers use a persistent session; publishers a clean one, so old commands are not resent.
+// An MQTT connection. Only subscribers use a persistent session, so that old commands are never resent.
 import { Socket } from 'node:net'
 
 import { ErrorWithSubackPacket, type IClientOptions, type MqttClient, connect } from 'mqtt'
@@ -21,7 +21,7 @@ export interface MqttOptions extends ReconnectOptions {
 
 const CONNECT_MS = 15_000
 const KEEPALIVE_SECONDS = 30
-/** An MQTT 5 broker discards larger messages. Smaller ones above the payload limit are received and counted. */
+/** An MQTT 5 broker discards larger packets. Oversized payloads below this size arrive and count as skipped. */
 const MAX_PACKET_BYTES = 8 * 1024 * 1024
 const BASE_OPTIONS: IClientOptions = {
   // ReconnectingClient handles reconnects, so that each attempt uses the current Secret.
@@ -36,7 +36,7 @@ const WRONG_VERSION = new Set<unknown>([1, 132])
 /** Reason codes of a broker that is unavailable, busy or shutting down, or limits the connection rate. */
 const TEMPORARY = new Set<unknown>([3, 136, 137, 139, 159])
 const SESSION_TAKEN_OVER = 142
-/** This many disconnects within this time indicate a session takeover, for which many brokers send no code. */
+/** This many disconnects within this time suggest a session takeover. Many brokers send no code for that. */
 const [SUSPICIOUS_LOSSES, SUSPICIOUS_MS] = [4, 120_000]
 const TAKEOVER_MESSAGE =
   'another client may be using the same client id: give each connection its own clientId, with {node}'
@@ -52,7 +52,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
   #version: Version | undefined
   #publisher: MqttPublisher | undefined
   #isOldSessionRemoved = false
-  /** Times at which the broker recently closed an accepted connection. Cleared by any other kind of failure. */
+  /** When the broker recently closed accepted connections. Any other kind of failure clears this list. */
   #lossesMs: number[] = []
   #takenOverMs = -Infinity
   #cleanSessions = 0
@@ -86,7 +86,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     const options = { ...BASE_OPTIONS, ...toClientOptions(this.options.address, secret) }
     const { subscription } = this.options
     let end = await this.#negotiate(options, subscription, signal)
-    // A clean session discards the stored one, so never fall back if the broker has granted persistence before.
+    // A clean session would discard the stored session, so never fall back once the broker has stored one.
     if (
       subscription?.mayFallBack &&
       !subscription.session.wasPersistent &&
@@ -103,7 +103,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     subscription: Subscription | undefined,
     signal: AbortSignal,
   ): Promise<Disconnect> {
-    // Always try MQTT 5 first: a restarting broker closes connections just like one that lacks MQTT 5.
+    // Always try MQTT 5 first. A closed connection may mean a broker restart, not a lack of MQTT 5 support.
     const end = await this.#connect({ ...options, protocolVersion: 5 }, subscription, signal)
     const isWrongVersion = end.cause ? WRONG_VERSION.has(end.cause.code) || isReset(end.cause) : true
     const mayLackVersion5 = this.#version !== 5 || WRONG_VERSION.has(end.cause?.code)
@@ -147,7 +147,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     return end
   }
 
-  /** Discards the old session with a clean connect under its id. On failure the session is left to expire. */
+  /** Discards the old session by connecting with its id and a clean start. If that fails, the session expires. */
   async #removeOldSession(options: IClientOptions, signal: AbortSignal): Promise<void> {
     const clientId = this.options.oldClientId?.()
     if (clientId === undefined || this.#isOldSessionRemoved) return
@@ -229,7 +229,7 @@ function isReset({ code }: Cause): boolean {
   return code === 'ECONNRESET' || code === 'EPIPE'
 }
 
-/** Falls back to the code, because an AggregateError from trying several addresses has no message. */
+/** Uses the error code if there is no message, as in the AggregateError from trying several addresses. */
 function describeCause(error: Cause | undefined): string {
   if (!error) return 'the broker closed the connection'
   return error.message || String(error.code)

@@ -1,4 +1,4 @@
-// Receives one MQTT connection's messages. Each is forwarded immediately but acknowledged only once persisted.
+// Receives a connection's messages. Forwards each immediately, but acknowledges it only once it is stored.
 import { ErrorWithReasonCode, type IPublishPacket, type MqttClient } from 'mqtt'
 
 import type { Receipts } from './receipts.ts'
@@ -15,7 +15,7 @@ export interface Subscription {
   readonly session: MqttSession
   readonly receipts: Receipts
   readonly sink: Pick<SensorSink, 'take' | 'skip'>
-  /** Resolves when everything passed to the sink so far is persisted, or cannot currently be written. */
+  /** Resolves when all data passed to the sink so far is stored, or when that data cannot be written right now. */
   readonly persist: () => Promise<void>
   /** Unix milliseconds. */
   readonly now: () => number
@@ -25,7 +25,7 @@ export interface Subscription {
 const BATCH_MS = 100
 /** Half of the 20 unacknowledged messages that Mosquitto allows an MQTT 3.1.1 client. */
 const MIN_BATCH = 10
-/** The queue counts as drained after this many empty checks in a row, in case the broker is slow to start. */
+/** The queue counts as drained once this many consecutive checks find it empty. The broker may start slowly. */
 const [EMPTY_CHECKS, CHECK_MS] = [2, 150]
 /** A message that arrives this soon after an acknowledgment was probably blocked by flow control. */
 const WAITED_MS = 50
@@ -70,7 +70,7 @@ export class MqttInbox {
   async subscribe(): Promise<void> {
     const { filter, wantsRetained, expirySeconds, session } = this.#subscription
     const rh = wantsRetained ? SEND_RETAINED : NO_RETAINED
-    // Subscribing first leaves no gap for topics that match both filters.
+    // Subscribe before unsubscribing, so that topics that match both the old and the new filter miss nothing.
     await this.#client.subscribeAsync(filter, { qos: expirySeconds > 0 ? 1 : 0, rh })
     if (expirySeconds > 0) session.markPersistent()
     if (session.oldFilters.length === 0) return

@@ -1,5 +1,5 @@
-// Manages broker connections. Each sensor has its own, so it receives each message once and a failing subscription
-// cannot block fail-safe commands. Actuators with the same address, Secret and client id share one.
+// Manages broker connections. Each sensor has its own connection, so it receives each message once and its failures
+// cannot block fail-safe commands. Actuators share a connection if their address, Secret and client id match.
 import { createHash } from 'node:crypto'
 
 import type { SensorState } from '../../store/state.ts'
@@ -54,7 +54,7 @@ export class MqttConnections {
     state.set(FIRST_PROFILE, () => profile)
     const identity = this.#assignClientId(settings, `sensor ${name}`, profile)
     const session = new MqttSession(state, { address, clientId: identity.clientId }, filter)
-    // Lazy, because another connection that is created later may take the old id.
+    // Evaluate this lazily, because a connection that is created later may take the old client id.
     const oldClientId = () =>
       this.#clients.has(`${address} ${session.oldClientId}`) ? undefined : session.oldClientId
     const subscription = {
@@ -77,7 +77,7 @@ export class MqttConnections {
     return connection
   }
 
-  /** @param purpose distinguishes the connections of a profile */
+  /** @param purpose distinguishes connections that belong to the same DeviceProfile */
   #assignClientId(
     { address, clientId: template }: Broker,
     purpose: string,

@@ -1,4 +1,4 @@
-// Publishes within the broker's CONNACK limits. MQTT.js ignores them, and brokers disconnect violators.
+// Publishes within the broker's CONNACK limits. MQTT.js ignores them, which can get a client disconnected.
 import type { MqttClient } from 'mqtt'
 
 export interface PublishOptions {

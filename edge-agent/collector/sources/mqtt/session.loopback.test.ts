@@ -97,7 +97,7 @@ async function send(text: string, topic = 'plant/a', retain = false): Promise<vo
 
 const forever = new Promise<void>(() => {})
 
-it("deduplicates a burst larger than the broker's queue after a crash during a slow commit", async () => {
+it("stores no duplicates after a crash during a slow commit, even if the burst exceeds the broker's queue", async () => {
   let commitNow = () => {}
   const persist = async (commit: () => void) => {
     commitNow = commit
@@ -168,7 +168,7 @@ it.each([
   expect(second.skipped).toEqual(skipped)
 })
 
-it('unsubscribes from the previous topic and counts its queued messages as skipped', async () => {
+it("unsubscribes from the previous topic and skips that topic's queued messages", async () => {
   ;(await start()).stop()
   await send('queued')
   const { texts, skipped } = await start({ topic: 'hall/{device}' })
@@ -282,7 +282,7 @@ it('detects the end of the backlog even if a message is always awaiting its comm
   await expect.poll(() => messages.some(({ queuedSinceMs }) => queuedSinceMs === undefined)).toBe(true)
 })
 
-it('forwards an oversized message so that it can be counted', async () => {
+it('forwards an oversized message so that it can be counted as skipped', async () => {
   const { messages } = await start()
   await send('1'.repeat(2 ** 21))
   await expect.poll(() => messages[0]?.payload.byteLength).toBe(2 ** 21)
@@ -359,7 +359,7 @@ it('does not wait for a batch when the broker allows one unacknowledged message'
   address = await startProxy(broker.port, withoutVersion5)
   const { messages } = await start()
   const publisher = await connectAsync(address)
-  // At one message per batch interval, these would exceed the test timeout.
+  // If each message waited for a whole batch interval, the test would time out.
   for (let sent = 0; sent < 950; sent++) publisher.publish('plant/a', '1', { qos: 1 })
   await expect.poll(() => messages.length).toBe(950)
   await publisher.endAsync(true)

@@ -17,10 +17,10 @@ export class MqttSession {
   readonly #filter: string
   /** Filters that only the previous process subscribed to. */
   readonly #oldFilters: readonly string[] = []
-  /** The previous process's client id, if it used a different one on the same broker. */
+  /** The client id of the previous process, if that process used a different id on the same broker. */
   readonly oldClientId: string | undefined
   #onlineMs: number
-  /** The address that last granted a persistent session with QoS 1. */
+  /** Address of the broker that last granted a persistent session with QoS 1. */
   #persistentAt: unknown
 
   constructor(state: SensorState, name: SessionIdentity, filter: string) {

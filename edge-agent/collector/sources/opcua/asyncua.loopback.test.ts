@@ -1,4 +1,5 @@
-// Interoperability tests against asyncua, an independent server, including hangs and renumbered namespaces.
+// Interoperability tests against asyncua, an independent OPC UA server. They also cover server hangs and renumbered
+// namespaces.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -57,7 +58,7 @@ function createTarget(nodeId: string, failSafe?: string) {
   return createOpcUaTarget({ opcua, ...settings }, servers)
 }
 
-it('reads all types and Good statuses, and reports nodes without a value until they have one', async () => {
+it('reads every data type and Good status, and reports a node as a problem until it has a value', async () => {
   const array = await plc.add('Array', { value: [1.5, 2.5], type: 'Double' })
   const cases: [property: object, value: number | undefined][] = [
     [{ field: await plc.add('Uncertain', SEVEN) }, undefined],
@@ -95,7 +96,7 @@ it('detects a pulse that ends before the server publishes', async () => {
   const field = await plc.add('Pulse', { value: false, type: 'Boolean' })
   const { sink } = watch([{ field, aggregate: 'Maximum' }], 1)
   await expect.poll(() => sink.newest).toEqual([0])
-  // Repeat the pulse: on a stalled machine the unfinished second is discarded.
+  // Repeat the pulse: if the test machine stalls, the collector discards the current second's data.
   await expect
     .poll(
       async () => {

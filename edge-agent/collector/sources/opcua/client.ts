@@ -31,7 +31,7 @@ export interface ClientOptions {
 const NAME = 'Tributary'
 const KEEPALIVE_MS = 10_000
 const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
-/** In order of preference. Basic256Sha256 is first, so that an upgrade does not change a working connection. */
+/** In order of preference. Basic256Sha256 is first, so that existing connections keep it after an upgrade. */
 const POLICIES = [
   SecurityPolicy.Basic256Sha256,
   SecurityPolicy.Aes256_Sha256_RsaPss,
@@ -121,8 +121,8 @@ function getPolicyName(policy: SecurityPolicy): string {
 }
 
 /**
- * Resets the socket through the library's private API. After an orderly close the kernel would keep retransmitting, and
- * an old write could overwrite a newer write from the next connection.
+ * Resets the socket through the library's private API. After an orderly close, the kernel would keep retransmitting. An
+ * old write could then overwrite a newer write that was sent on the next connection.
  */
 export function resetConnection(client: OPCUAClient): void {
   const channel = (client as { _secureChannel?: ClientSecureChannelLayer | null })._secureChannel

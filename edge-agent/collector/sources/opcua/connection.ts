@@ -1,5 +1,5 @@
-// A session with an OPC UA server, such as a PLC, that reconnects when it ends or the server stops responding. Import
-// this file lazily: the library is as large as the rest of the collector.
+// Keeps a session with an OPC UA server, such as a PLC. Reconnects when the session ends or the server stops
+// responding. Import this file lazily: the library is as large as the rest of the collector.
 import { type ClientSession, type OPCUAClient, SecurityPolicy, UserTokenType } from 'node-opcua-client'
 
 import { getErrorMessage } from '#lib/errors.ts'
@@ -11,7 +11,7 @@ import type { Secret } from '../secret.ts'
 import { ReconnectingClient, type ReconnectOptions } from '../reconnecting-client.ts'
 
 export interface OpcUaOptions extends ReconnectOptions, ClientOptions {
-  /** Retry interval for a node that the server rejected. */
+  /** How long to wait before retrying a node that the server rejected. */
   readonly retryMs?: number | undefined
 }
 
@@ -108,7 +108,7 @@ async function logIn(client: OPCUAClient, { username, password = '' }: Secret): 
   )
 }
 
-/** Tries to close the session cleanly, because PLCs allow only a few. Resets the socket on timeout. */
+/** Tries to close the session cleanly, because PLCs allow few sessions. Resets the socket on timeout. */
 async function close(client: OPCUAClient): Promise<void> {
   try {
     await new Link().wait(client.disconnect(), CLOSE_MS)

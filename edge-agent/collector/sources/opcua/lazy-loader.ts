@@ -6,7 +6,7 @@ export class LazyOpcUa<Connection extends OpcUaConnection> {
   #loaded: Connection | undefined
   #failure: Problem | undefined
 
-  /** Once loaded, keeps the connection open until the signal aborts. */
+  /** Once the module has loaded, keeps the connection open until the signal aborts. */
   constructor(address: string, loading: Promise<Connection>, signal: AbortSignal) {
     loading.then(
       (connection) => {

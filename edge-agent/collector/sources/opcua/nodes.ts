@@ -1,4 +1,4 @@
-// Translates between a manifest's node ids and values, and those of the OPC UA library.
+// Converts node ids and values between the manifest's format and the OPC UA library's format.
 import {
   AttributeIds,
   type ClientSession,
@@ -11,7 +11,7 @@ import {
   resolveNodeId,
 } from 'node-opcua-client'
 
-/** OPC 10000-6, 5.1.12: a semicolon in the URI is percent-encoded, so the first one ends it. */
+/** OPC 10000-6, 5.1.12: semicolons inside the URI are percent-encoded, so a literal semicolon ends the URI. */
 const WITH_URI = /^nsu=([^;]+);([isgb]=.+)$/
 
 /** Call for each session: a server may renumber its namespaces after a restart. */

@@ -1,4 +1,4 @@
-// Manages the collector's OPC UA connections. Each sensor has its own; actuators share one per server.
+// Manages OPC UA connections. Each sensor has its own connection. Actuators on the same server share one.
 import { LazyOpcUa } from './lazy-loader.ts'
 import type { OpcUaSettings } from './settings.ts'
 import type { SensorValues } from './values.ts'
@@ -26,7 +26,7 @@ export class OpcUaConnections {
     return new LazyOpcUa(server.address, loading, this.#options.signal)
   }
 
-  /** Registers an actuator's node and returns the connection that writes it. */
+  /** Registers an actuator's node and returns the connection that writes to that node. */
   addOutput(server: OpcUaSettings, output: Output): LazyOpcUa<OpcUaWriter> {
     const key = JSON.stringify([server.address, server.secret, server.security])
     const shared = this.#shared.get(key)

@@ -26,7 +26,7 @@ const EVERY_CHANGE = { samplingInterval: 100, queueSize: 100, discardOldest: tru
 const NEWEST_CHANGE = { samplingInterval: PUBLISHING_MS, queueSize: 1, discardOldest: true }
 /** If the server's keep-alive period is longer than this, periodic reads confirm the values instead. */
 const PROBE_MS = 1_000
-/** A subscription is considered dead after this much silence beyond its keep-alive period. */
+/** A subscription is considered dead if it is silent for its keep-alive period plus this time. */
 const DEAD_MS = 10_000
 
 export class OpcUaReader extends OpcUaConnection {
@@ -136,7 +136,7 @@ export class OpcUaReader extends OpcUaConnection {
       return [{ itemToMonitor, requestedParameters, monitoringMode: MonitoringMode.Reporting }]
     })
     if (itemsToCreate.length === 0) return rejected
-    // Call the service directly: the library's monitored items report changes one by one, after their message.
+    // Call the service directly: the library's monitored items report a message's changes late and one by one.
     const service = session as ClientSession & Parameters<typeof createMonitoredItemsLimit>[1]
     const timestampsToReturn = TimestampsToReturn.Both
     const request = new CreateMonitoredItemsRequest({ subscriptionId, timestampsToReturn, itemsToCreate })
@@ -161,7 +161,7 @@ function extractChanges({ notificationData, publishTime }: NotificationMessage):
     data instanceof DataChangeNotification ? (data.monitoredItems ?? []) : [],
   )
   return items.map(({ clientHandle, value: { value, statusCode, serverTimestamp, sourceTimestamp } }) => {
-    // Only the difference is used, so the server's clock need not be accurate.
+    // Only the difference between two server times is used, so the server's clock need not be accurate.
     const changeTime = serverTimestamp ?? sourceTimestamp
     return {
       node: clientHandle,

@@ -1,5 +1,5 @@
 // Resamples a stepped sensor's value changes into one reading per wall-clock second. Minimum, Maximum and Last see
-// every change, and Mean and Sum weight each value by its duration, regardless of how often the server reports.
+// every change. Mean and Sum weight each value by its duration, so the server's report rate does not matter.
 import type { Property } from '../../configuration.ts'
 
 type Values = readonly (number | undefined)[]
@@ -34,7 +34,7 @@ export class SecondResampler {
     return this.#summaries.some((summary) => summary !== undefined)
   }
 
-  /** Discards the unfinished second and restarts at `timeMs`. */
+  /** Discards the data of the current second and restarts at `timeMs`. */
   restart(timeMs: number): void {
     this.#summaries = []
     this.#atMs = timeMs

@@ -1,4 +1,4 @@
-// Actuator target that writes a node of an OPC UA server.
+// Actuator target that writes to a node on an OPC UA server.
 import type { Actuator } from '../../actuators/settings.ts'
 import type { Target } from '../../actuators/target.ts'
 import type { OpcUaConnections } from './opcua.ts'

@@ -33,7 +33,7 @@ function createSensor(properties: readonly object[], stepSeconds?: number) {
 const AGGREGATES = ['Mean', 'Sum', 'Minimum', 'Maximum', 'Last'].map((aggregate) => ({ aggregate }))
 
 describe('an OPC UA sensor with steps', () => {
-  it('reports a constant exactly, and counts it once per second in a Sum', () => {
+  it('reports a constant value exactly, and adds it to a Sum once per second', () => {
     const { confirm, rows } = createSensor(AGGREGATES, 2)
     confirm(0, { value: 0.1 })
     for (let ms = 370; ms < 4400; ms += 370) confirm(ms)
@@ -60,7 +60,7 @@ describe('an OPC UA sensor with steps', () => {
     expect(rows()).toEqual([[0, 2, 600]])
   })
 
-  it("preserves the order of a node's changes when their timestamps run backward", () => {
+  it("preserves the order of a node's changes even if the timestamps run backward", () => {
     const { confirm, rows } = createSensor([{ aggregate: 'Last' }], 1)
     confirm(0, { value: 1 })
     confirm(1000, { value: 2, ageMs: 100 }, { value: 3, ageMs: 9e9 })

@@ -9,12 +9,12 @@ import type { SensorSink } from '../source.ts'
 export interface Change {
   /** Index into `nodeIds`. */
   readonly node: number
-  /** How long before the message's publish time the change occurred. */
+  /** Time between the change and the publication of its message. */
   readonly ageMs: number
   readonly value: unknown
   /** Status code name, unless the status is Good. */
   readonly badStatus?: string | undefined
-  /** The server has discarded changes before this one. */
+  /** The server has discarded earlier changes. */
   readonly isOverflow?: boolean
 }
 

@@ -1,5 +1,5 @@
-// Writes actuator nodes on one server. Payloads are validated on connect, before a fail-safe is needed. A node has one
-// write in flight, and a write timeout ends the connection, so an old value never overwrites a newer one.
+// Writes to the actuator nodes of one server. Validates payloads on connect, before a fail-safe is needed. Each node
+// has at most one write in flight, and a timeout ends the connection, so old values never overwrite newer ones.
 import {
   AccessLevelFlag,
   AttributeIds,
@@ -49,7 +49,7 @@ export class OpcUaWriter extends OpcUaConnection {
   readonly #queues = new Map<string, { readonly newest: Write; readonly settled: Promise<void> }>()
   #connected: Connected | undefined
 
-  /** @param outputs may still grow, but must be complete before the connection opens */
+  /** @param outputs the caller may add to this list until the connection opens */
   constructor(options: OpcUaOptions, outputs: readonly Output[]) {
     super(options)
     this.#outputs = outputs
@@ -68,7 +68,7 @@ export class OpcUaWriter extends OpcUaConnection {
     return problem === undefined ? undefined : this.#toProblem(output, problem)
   }
 
-  /** Returns why the node's type cannot represent the payload. Returns undefined while the type is unknown. */
+  /** Returns a problem if the payload does not fit the node's type, or undefined while the type is unknown. */
   checkPayload(output: Output, payload: string): Problem | undefined {
     const node = this.#connected?.nodes.get(output)
     try {
@@ -99,7 +99,7 @@ export class OpcUaWriter extends OpcUaConnection {
       await this.#inspect(connected)
       this.#connected = connected
       this.markConnected()
-      // A PLC program download can change nodes. Polling also detects a hung server before a write does.
+      // Poll, because a new PLC program can change the nodes. Polling also detects a hung server early.
       for (;;) {
         await this.waitForRetry(link)
         await this.#inspect(connected)
