@@ -1,0 +1,38 @@
+import { execFileSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { expect, it } from 'vitest'
+import { checkoutFolder } from '#build/common/paths.ts'
+
+// charts/text holds templates, whose links are relative to the generated chart.
+const PAGES = execFileSync('git', ['ls-files', '*.md', ':!charts/text'], { cwd: checkoutFolder })
+  .toString()
+  .trim()
+  .split('\n')
+  .map((page) => join(checkoutFolder, page))
+
+/** Returns the anchors that GitHub derives from a page's headings. */
+function listAnchors(page: string): string[] {
+  const headings = readFileSync(page, 'utf8').match(/(?<=^#+ ).*/gm) ?? []
+  return headings.map((heading) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  )
+}
+
+it('has no link to a missing file or heading in the docs', () => {
+  const links = PAGES.flatMap((page) =>
+    [...readFileSync(page, 'utf8').matchAll(/\]\(([\w./-]*)(?:#([\w-]+))?\)/g)].map(([, path, anchor]) => ({
+      page,
+      target: path ? join(dirname(page), path) : page,
+      anchor,
+    })),
+  )
+  const broken = links.filter(
+    ({ target, anchor }) => !existsSync(target) || (anchor && !listAnchors(target).includes(anchor)),
+  )
+  expect(links.length).toBeGreaterThan(100)
+  expect(broken).toEqual([])
+})
