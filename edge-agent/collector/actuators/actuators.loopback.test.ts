@@ -56,7 +56,7 @@ async function startAgent(...more: string[]): Promise<EdgeProcess> {
   return running
 }
 
-async function start(agent?: object, sensorName = 'gauges'): Promise<EdgeProcess> {
+async function start(agent?: object, sensorName = 'gauges', afterSeconds = 3): Promise<EdgeProcess> {
   const address = `mqtt://127.0.0.1:${broker.port}`
   const sensor = {
     name: sensorName,
@@ -71,7 +71,7 @@ async function start(agent?: object, sensorName = 'gauges'): Promise<EdgeProcess
     ...{ model: 'city.traffic', sensor: sensorName, input: { columns: ['pressure'] } },
     on: { level: 8, payload: 'open' },
     off: { level: 6, payload: 'close' },
-    failSafe: { afterSeconds: 3, payload: 'safe' },
+    failSafe: { afterSeconds, payload: 'safe' },
   }
   const settings = { hub: distribution.hub.endpoint, sensors: [sensor], actuators: [actuator], agentPort }
   const running = await startCollector(folder, { ...settings, agent })
@@ -108,7 +108,8 @@ it('sends the fail-safe while the agent is down, even after a collector restart'
 
 it('sends the fail-safe to a device that has not been seen since its sensor was renamed', async () => {
   await startAgent()
-  const collector = await start()
+  // A fail-safe before the kill, as on a stalled machine, would remove the device from the persisted list.
+  const collector = await start(undefined, 'gauges', 3600)
   await expect
     .poll(async () => {
       await expectCommand(9, 'open')
