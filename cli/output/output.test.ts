@@ -43,6 +43,13 @@ describe('ProgressPrinter', () => {
       'digits      Training    2/20        0/4         0.61  a: DatasetUnreadable',
     ])
   })
+
+  it('explains why a campaign waits for more nodes', () => {
+    const lines: string[] = []
+    const conditions = [{ reason: 'NotEnoughNodes', message: 'a round needs 3' }]
+    new ProgressPrinter((line) => lines.push(line), ['digits']).show(round({ phase: 'Waiting', conditions }))
+    expect(lines[1]).toBe('digits      Waiting  a round needs 3; lower completion.minUpdates or add devices')
+  })
 })
 
 it('describes an object with its conditions and only its own events', () => {

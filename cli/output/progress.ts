@@ -24,6 +24,9 @@ export class ProgressPrinter {
 
   show(round: Round): void {
     const problems = (round.status?.participants ?? []).map(({ node, reason }) => `  ${node}: ${reason}`)
+    const shortage = round.status?.conditions?.find(({ reason }) => reason === 'NotEnoughNodes')
+    if (shortage && round.status?.phase === 'Waiting')
+      problems.push(`  ${shortage.message}; lower completion.minUpdates or add devices`)
     const line = this.#formatLine(getProgressCells(round).map(({ text }) => text)) + problems.join('')
     const { name } = round.metadata
     if (this.#last.get(name) !== line) this.#print(line)

@@ -46,7 +46,8 @@ export async function printLocalBaselines(
   const compiled = await compileCampaign(spec, scaled)
   const input = { spec, model: scaled, compiled, tables, test, entry, signal }
   const baselines = [...tables.keys()].map((name) => ({ name, devices: [name] }))
-  print('\nBaseline, each device training only on its own rows:')
+  print('\nBaseline, each device training only on its own rows, scored on the same test rows:')
+  for (const name of folder.data.keys()) if (!tables.has(name)) print(`  ${name}: skipped: no data file`)
   for await (const result of simulateBaselines(baselines, input))
     print(
       `  ${result.name}: ${'error' in result ? `failed: ${result.error}` : formatMetric(result.metrics.at(-1) ?? NaN, spec)}`,
@@ -54,5 +55,7 @@ export async function printLocalBaselines(
 }
 
 function formatMetric(value: number, { training: { loss } }: FederatedRoundSpec): string {
-  return getLossActivation(loss) ? `accuracy ${formatPercent(value)}` : `loss ${value.toPrecision(3)}`
+  return getLossActivation(loss)
+    ? `accuracy ${formatPercent(value)}`
+    : `${loss.type} loss ${value.toPrecision(3)}`
 }

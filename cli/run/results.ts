@@ -1,9 +1,10 @@
 // Saves a local run's published models, their signed manifests, the public signing key and all Kubernetes objects.
-import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { access, cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { MODELS_DIR } from '#local/agent-pod.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { events, nodes, pods } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
@@ -15,8 +16,17 @@ const TYPES: readonly ResourceType<KubeObject>[] = [
   ...[nodes, pods, events],
 ]
 
-/** @param root the campaign's state directory */
-export async function saveResults(campaign: LocalCampaign, root: string, out: string): Promise<void> {
+/** Rejects if `out` or a parent is a file. Creates nothing. */
+export async function validateOutDir(out: string): Promise<void> {
+  await access(`${out}/.`).catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code === 'ENOTDIR')
+      throw new InvalidFolderError([`--out ${out}: not a directory; name a new or existing directory`])
+  })
+}
+
+/** Returns the names of the saved files. `root` is the campaign's state directory. */
+export async function saveResults(campaign: LocalCampaign, root: string, out: string): Promise<string[]> {
+  const saved = ['objects.yaml', 'signing-key.pem']
   await withFileErrors(out, 'write', async () => {
     await mkdir(out, { recursive: true })
     const listed = await Promise.all(TYPES.map((type) => campaign.client.listAll(type)))
@@ -30,18 +40,20 @@ export async function saveResults(campaign: LocalCampaign, root: string, out: st
     await writeFile(join(out, 'signing-key.pem'), campaign.signingPublicKey)
     const [agent] = campaign.agents.keys()
     if (agent !== undefined)
-      await copyModels(join(getDiskDir(join(root, 'devices'), agent), MODELS_DIR, 'models'), out)
+      await copyModels(join(getDiskDir(join(root, 'devices'), agent), MODELS_DIR, 'models'), out, saved)
   })
+  return saved
 }
 
 /** Copies the verified models from an agent's disk: <namespace>/<name>/<version>/{manifest.json,model.onnx}. */
-async function copyModels(models: string, out: string): Promise<void> {
+async function copyModels(models: string, out: string, saved: string[]): Promise<void> {
   for (const namespace of await readdir(models)) {
     for (const name of await readdir(join(models, namespace))) {
       const dir = join(models, namespace, name)
       const current = join(dir, await readFile(join(dir, 'current'), 'utf8'))
       await cp(join(current, 'model.onnx'), join(out, `${name}.onnx`))
       await cp(join(current, 'manifest.json'), join(out, `${name}.manifest.json`))
+      saved.push(`${name}.onnx`, `${name}.manifest.json`)
     }
   }
 }

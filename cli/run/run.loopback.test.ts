@@ -41,6 +41,10 @@ describe('tributary run', () => {
     expect(readdirSync(join(folder, 'kept')).sort()).toEqual([
       ...['forecast.manifest.json', 'forecast.onnx', 'objects.yaml', 'signing-key.pem'],
     ])
+    expect(run?.output).toContain(
+      '\nSaved to kept: objects.yaml, signing-key.pem, forecast.onnx, forecast.manifest.json\n',
+    )
+    expect(run?.output).toMatch(/same test rows:\n {2}a: MeanSquaredError loss \d/)
     const objects = readFileSync(join(folder, 'kept/objects.yaml'), 'utf8')
     expect(objects).toContain('kind: FederatedRound\n')
     expect(objects).toMatch(/ data:\s+nodes: 2\s+rows: 82\s+samples: 82\s+skipped:\s+missingLabel: 1\n/)
@@ -64,6 +68,7 @@ describe('tributary run', () => {
     expect(await (await fetch(address)).json()).toMatchObject({ versions: ['2'] })
     run?.kill('SIGINT')
     expect(await ended).toBe(130)
+    expect(run?.output).not.toContain('Nothing was saved')
   })
 
   it('serves an untrainable model from a folder that has no campaign or data', async () => {
@@ -117,6 +122,7 @@ describe('tributary run', () => {
     await expect.poll(() => run?.output).toMatch(/Training\s+\d+\/100000\s+\d\/2/)
     run?.kill(signal)
     expect(await ended).toBe(status)
+    expect(run?.output.includes('Nothing was saved')).toBe(signal === 'SIGINT')
     await expect.poll(() => run?.alive()).toEqual([])
   })
 })

@@ -19,7 +19,7 @@ import { readDataReports } from './data-reports.ts'
 import { evaluateAgent, readTestSet } from './evaluation.ts'
 import { startLocalCampaign, type LocalCampaign, type LocalRuntime } from './local-campaign.ts'
 import { waitForOutcome } from './outcome.ts'
-import { saveResults } from './results.ts'
+import { saveResults, validateOutDir } from './results.ts'
 
 export interface RunOptions {
   readonly folder: string
@@ -39,6 +39,7 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
   const folder = await readCampaignFolder(path, { serve: options.serve })
   const suspended = folder.rounds.flatMap(validateNotSuspended)
   if (suspended.length > 0) throw new InvalidFolderError(suspended)
+  if (options.out !== undefined) await validateOutDir(options.out)
   const tests = await raceAbort(
     Promise.all(folder.rounds.map((round) => readTestSet(path, folder, round))),
     options.signal,
@@ -81,10 +82,13 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
     onPoll: () => {
       for (const round of campaigns.values()) progress.show(round)
     },
+  }).catch((error: unknown) => {
+    print('\nInterrupted. Nothing was saved; a local run always starts over.')
+    throw error
   })
   const devices = join(root, 'devices')
   for (const line of await readDataReports(devices)) print(line)
-  if (out !== undefined) await saveResults(campaign, root, out)
+  if (out !== undefined) print(`\nSaved to ${out}: ${(await saveResults(campaign, root, out)).join(', ')}`)
   if (outcome !== 'completed') {
     const allEvents = await campaign.client.listAll(events)
     const lines = formatFailure(outcome.failed, allEvents, machine.clock.now())
