@@ -55,7 +55,6 @@ export async function printLocalBaselines(
 }
 
 function formatMetric(value: number, { training: { loss } }: FederatedRoundSpec): string {
-  return getLossActivation(loss)
-    ? `accuracy ${formatPercent(value)}`
-    : `${loss.type} loss ${value.toPrecision(3)}`
+  if (getLossActivation(loss)) return `accuracy ${formatPercent(value)}`
+  return `${loss.type} loss ${value.toPrecision(3)}`
 }

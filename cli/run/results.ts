@@ -18,10 +18,8 @@ const TYPES: readonly ResourceType<KubeObject>[] = [
 
 /** Rejects if `out` or a parent is a file. Creates nothing. */
 export async function validateOutDir(out: string): Promise<void> {
-  await access(`${out}/.`).catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code === 'ENOTDIR')
-      throw new InvalidFolderError([`--out ${out}: not a directory; name a new or existing directory`])
-  })
+  const code = await access(`${out}/.`).catch((error: unknown) => (error as NodeJS.ErrnoException).code)
+  if (code === 'ENOTDIR') throw new InvalidFolderError([`--out ${out}: not a directory; choose another path`])
 }
 
 /** Returns the names of the saved files. `root` is the campaign's state directory. */
