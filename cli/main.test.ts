@@ -183,7 +183,7 @@ describe('tributary model', () => {
     {
       name: 'a file that is not a model',
       args: () => ['inspect', inFolder('text.onnx')],
-      want: /the bytes are not an ONNX model/,
+      want: /the bytes are not an ONNX model.*torch\.onnx\.export/,
     },
     {
       name: 'compiling an untrainable model',
@@ -268,6 +268,24 @@ describe('tributary check', () => {
     expect(status).toBe(0)
   })
 
+  it('warns about a Tributary kind in another API group', async () => {
+    await writeFile(inFolder('typo.yaml'), 'apiVersion: tributary.io/v1alpha1\nkind: EdgeModel\n')
+    const { status, stdout } = await tributary('check', inFolder('typo.yaml'))
+    expect(stdout).toMatch(/EdgeModel: warning: skipped .* tributary\.dev\/v1alpha1\?\n0 valid, 1 skipped/)
+    expect(status).toBe(0)
+  })
+
+  it('states in its help that references are not checked', async () => {
+    const { stdout } = await tributary('check', '--help')
+    expect(stdout.replaceAll(/\s+/g, ' ')).toContain('references between objects are not checked')
+  })
+
+  it('suggests the manifest files if given a directory', async () => {
+    const { status, stderr } = await tributary('check', folder)
+    expect(stderr).toContain(`not a file; name the files, such as ${inFolder('manifests/*.yaml')}\n`)
+    expect(status).toBe(1)
+  })
+
   it('reports the invalid field of each manifest, even if another file cannot be parsed', async () => {
     const model = (name: string, uri: string): string =>
       `apiVersion: tributary.dev/v1alpha1\nkind: EdgeModel\nmetadata: { name: ${name} }\nspec: { source: { storageUri: "${uri}" } }\n`
@@ -276,7 +294,7 @@ describe('tributary check', () => {
     await writeFile(inFolder('broken.yaml'), 'kind: [')
     const { status, stdout } = await tributary('check', inFolder('broken.yaml'), file)
     const lines = stdout.split('\n')
-    expect(lines[0]).toContain(`${inFolder('broken.yaml')}: `)
+    expect(lines[0]).toContain(`${inFolder('broken.yaml')}: invalid YAML: `)
     expect(lines[1]).toContain(`${file}: EdgeModel "b": spec.source.storageUri: Invalid value: `)
     expect(lines[1]).not.toContain('\u001B')
     expect(lines.slice(2)).toEqual(['1 valid, 0 skipped (other API groups)', ''])

@@ -34,7 +34,7 @@ function documentToJs(document: Document, text: string): unknown {
   const [problem] = document.errors
   if (problem?.code === 'RESOURCE_EXHAUSTION') throw new Error('its lists and objects are nested too deeply')
   // Lines after the first are an excerpt of the file.
-  if (problem) throw new Error(problem.message.split('\n')[0]?.replace(/:$/, ''))
+  if (problem) throw new Error(`invalid YAML: ${problem.message.replace(/:?\n.*/s, '')}`)
   visit(document, { Map: (_key, { items }) => assertUniqueKeys(items, text) })
   return document.toJS({ maxAliasCount: MAX_ALIASES })
 }

@@ -160,6 +160,6 @@ class Scanner {
 
 function invalidProtobufError(position: number): ModelError {
   return new ModelError(
-    `the bytes are not an ONNX model: invalid protobuf at byte ${position}; the file may be truncated or in another format`,
+    `the bytes are not an ONNX model: invalid protobuf at byte ${position}; the file may be truncated or in another format (export a PyTorch model with torch.onnx.export)`,
   )
 }
