@@ -272,7 +272,7 @@ describe('readTable', () => {
       content: 'a,b\n1,2\n',
       want:
         'label column "y" is not in the header: line 1 has 2 other names; ' +
-        "use the data set's rename to map columns to the expected names",
+        `correct the name in the manifest, or map a column to it in the data set's "rename" field`,
     },
     {
       name: 'two labels that match the same column',
@@ -280,7 +280,7 @@ describe('readTable', () => {
       content: 'a,b,y\n1,2,3\n',
       want:
         'label column "Y" is not in the header: line 1 has 3 other names; ' +
-        "use the data set's rename to map columns to the expected names",
+        `correct the name in the manifest, or map a column to it in the data set's "rename" field`,
     },
     {
       name: 'a header without a known delimiter',

@@ -75,7 +75,7 @@ describe('model compiler', () => {
     const data = (count: number): string =>
       JSON.stringify({ columns: Array.from({ length: count }, () => ({ name: 'x', center: 1, width: 2 })) })
     const rejection: unknown = await compiler.admit(mlp, undefined, data(1)).catch((error: unknown) => error)
-    const expected = /names 1 columns; the model takes (\d+) values per sample/.exec(String(rejection))?.[1]
+    const expected = /names 1 column; the model takes (\d+) values per sample/.exec(String(rejection))?.[1]
     const { described } = await compiler.admit(mlp, undefined, data(Number(expected)))
     expect(described && (await readFile(getPath(described))).includes('tributary.centers')).toBe(true)
   })

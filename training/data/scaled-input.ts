@@ -85,5 +85,6 @@ function getScaleShape(inputs: readonly ValueInfo[], count: number): number[] {
   const expected = elementCount(sample)
   if (expected === count) return [1, ...sample]
   const takes = Number.isNaN(expected) ? 'a variable number of values' : `${expected} values`
-  throw new ModelError(`spec.inputs names ${count} columns; the model takes ${takes} per sample`)
+  const columns = count === 1 ? '1 column' : `${count} columns`
+  throw new ModelError(`spec.inputs names ${columns}; the model takes ${takes} per sample`)
 }

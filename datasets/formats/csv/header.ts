@@ -236,5 +236,5 @@ function describe({ line, columns }: Candidate): string {
     const seen = `line ${line} looks like data (${numbers} of its ${length} cells are numbers)`
     return `${seen}; write a line above it that names the columns, or name them in ${HEADER_SETTING}`
   }
-  return `line ${line} has ${length} other names; use the data set's rename to map columns to the expected names`
+  return `line ${line} has ${length} other names; correct the name in the manifest, or map a column to it in the data set's "rename" field`
 }

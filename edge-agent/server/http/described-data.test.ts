@@ -112,7 +112,7 @@ describe('table requests', () => {
     {
       what: 'an unknown column',
       inputs: [column('rain', [1]), column('snow', [1])],
-      says: 'input snow is neither a model input nor a column; expected x, or the columns rain, sky',
+      says: 'input "snow" is neither a model input nor a column; expected x, or the columns rain, sky',
     },
     {
       what: 'a duplicate column',

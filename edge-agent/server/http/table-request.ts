@@ -81,7 +81,7 @@ function indexByColumn(
   const unknown = given.find(({ name }) => !known.has(name))
   if (unknown) {
     const expected = `expected ${formatNames(inputs.map(({ name }) => name))}, or the columns ${formatNames([...known])}`
-    throw new InvalidTensorError(`input ${unknown.name} is neither a model input nor a column; ${expected}`)
+    throw new InvalidTensorError(`input "${unknown.name}" is neither a model input nor a column; ${expected}`)
   }
   const tensors = new Map(given.map((tensor) => [tensor.name, tensor]))
   const duplicate = given.find((tensor) => tensors.get(tensor.name) !== tensor)
