@@ -24,7 +24,7 @@ async function makeTable(columns: number, scale: number): Promise<Table> {
   const rows = Array.from({ length: 60 }, (_, row) => [...names.map(() => (1 + (row % 2)) * scale), row % 2])
   const file = join(dir.path, 'rows.csv')
   await writeFile(file, [[...names, 'label'], ...rows].map((cells) => `${cells.join()}\n`).join(''))
-  return await readColumns(file, { labelColumns: ['label'] })
+  return await readColumns(file, { labelColumns: ['label'], hostPath: file })
 }
 
 it('reports a baseline that diverges, and still runs the others', async () => {
