@@ -1,4 +1,4 @@
-// The text of docs/reference/performance.md and the rows that it shows.
+// Defines the text of docs/reference/performance.md and selects the result rows for that page.
 import type { Page } from '#build/report/page.ts'
 
 export const PERFORMANCE: Page = {

@@ -32,7 +32,7 @@ export function readMemoryUsage(roots: readonly number[]): Memory {
   return { resident: total('Rss'), proportional: total('Pss') }
 }
 
-/** Highest peak RSS, in MB, among the processes started with `argument`. Searches the process tree of `root`. */
+/** Highest peak RSS, in MB, among the processes in `root`'s process tree that were started with `argument`. */
 export function readPeakMegabytes(root: number, argument: string): number {
   const found = listProcessTree([root]).filter(({ pid }) =>
     read(`/proc/${pid}/cmdline`).split('\0').includes(argument),

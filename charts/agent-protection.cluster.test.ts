@@ -39,7 +39,7 @@ describe('agent TLS and tokens in the chart', () => {
     { name: 'tls', agent: { tls }, scheme: 'HTTPS', keys: ['tls.crt', 'ca.crt'] },
     { name: 'tokens', agent: { tokens }, scheme: undefined, keys: ['inference'] },
   ])(
-    'mounts $name into the agent, but gives the operator only the keys $keys',
+    'mounts the Secret for $name into the agent, but gives the operator only some keys: $keys',
     async ({ name, agent, scheme, keys }) => {
       const objects = await renderChart({ hub, agent })
       const volume = { name: `agent-${name}`, secret: { secretName: `our-${name}`, defaultMode: 0o440 } }

@@ -23,7 +23,7 @@ import { TemplateChart } from './template-chart.ts'
 
 const STORE_DIR = '/var/lib/tributary'
 
-/** Reads a key of the ConfigMap that the operator creates on first start. The pod waits for that ConfigMap. */
+/** Reads a key from the ConfigMap that the operator creates on first start. The pod waits until it exists. */
 const fromTrustConfigMap = (name: string, key: string): k8s.EnvVar => ({
   name,
   valueFrom: { configMapKeyRef: { name: CREATED_BY_OPERATOR.trust, key } },

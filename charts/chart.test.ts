@@ -136,7 +136,7 @@ describe('chart RBAC', () => {
     expect(everything).not.toContain('*')
   })
 
-  it('allows reading and modifying only specific Secrets, by name', () => {
+  it('allows a Secret to be read or modified only if a rule names that Secret', () => {
     expect(granted.filter((grant) => grant.includes('secrets'))).toEqual([
       'ClusterRole tributary-operator secrets tributary-agent-access create patch delete',
       'Role tributary-operator secrets create',
@@ -151,7 +151,7 @@ describe('chart RBAC', () => {
     ])
   })
 
-  it('lets the operator write only finalizers, status and retraining campaigns among the custom resources', () => {
+  it("limits the operator's writes on custom resources to finalizers, status and retraining campaigns", () => {
     const kinds = /federatedrounds|edgemodels|deviceprofiles/
     const ofOperator = granted.filter((grant) => grant.includes('tributary-operator'))
     expect(ofOperator.filter((grant) => kinds.test(grant)).sort()).toEqual([

@@ -11,7 +11,7 @@ type Workload = Component | 'agent-fetcher'
 /** Names are fixed because pods find the hub through the environment variables derived from its Service name. */
 export const resourceName = (component: Workload): string => `tributary-${component}`
 
-/** Objects that the operator creates at startup, owned by its Deployment. */
+/** The operator creates these objects at startup. The operator's Deployment owns them. */
 export const CREATED_BY_OPERATOR = {
   hubTls: 'tributary-hub-tls',
   signingKey: 'tributary-signing-key',
@@ -129,7 +129,7 @@ const projectedToken = (expirationSeconds: number): k8s.Volume => ({
 
 /** The token with which edge pods authenticate to the hub; the kubelet renews it. */
 export const tokenVolume = projectedToken(EDGE_TOKEN_SECONDS)
-/** Short-lived, because this token authorizes any plan on the hub. The operator's kubelet can always renew it. */
+/** This token is short-lived because it authorizes any plan on the hub. The kubelet can always renew it. */
 export const operatorTokenVolume = projectedToken(3600)
 
 export const tokenMount: k8s.VolumeMount = { name: 'token', mountPath: TOKEN_DIR, readOnly: true }

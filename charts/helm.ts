@@ -24,7 +24,7 @@ export const plain = (path: ValuePath): string => action(`.Values.${path}`)
 /** A map or list value, copied verbatim; the field is omitted when it is empty. */
 export const block = (path: ValuePath): string => encode({ blockOf: `.Values.${path}` })
 
-/** Splices all items of a list value into the enclosing list. */
+/** Splices the items of a list-typed chart value into the enclosing list. */
 export const items = (path: ValuePath): string => encode({ itemsOf: `.Values.${path}` })
 
 /** The YAML map rendered by a helper in text/_helpers.tpl; the field is omitted when it is empty. */

@@ -44,10 +44,10 @@ const container: k8s.Container = {
     variable('TRIBUTARY_DATA_FOLDER', DATA_DIR),
     variable('TRIBUTARY_PUBLISHING_FOLDER', PUBLISHING_DIR),
     variable('TRIBUTARY_ALLOWED_SOURCES', action('join " " .Values.hub.allowedSources | quote')),
-    // Without `int`, Helm prints a million from a values file as 1e+06.
+    // Without `int`, Helm renders the value 1000000 from a values file as 1e+06.
     variable('TRIBUTARY_ORPHAN_GRACE_SECONDS', action('.Values.hub.orphanGraceSeconds | int | quote')),
     LOG_LEVEL,
-    // Used for model downloads and exports; the Kubernetes client ignores these variables.
+    // Model downloads and exports use these proxy variables. The Kubernetes client ignores them.
     variable('HTTPS_PROXY', text('proxy.hub')),
     variable('NO_PROXY', action('join "," .Values.proxy.exceptions | quote')),
     variable(

@@ -49,7 +49,7 @@ describe('rendered chart', () => {
       name: 'behind a load balancer',
       values: { service: { type: 'LoadBalancer' }, persistence: { type: 'EmptyDir' } },
     },
-  ])('is accepted by the API server $name', async ({ values }) => {
+  ])('is accepted by the API server ($name)', async ({ values }) => {
     for (const object of await renderChart({ hub: { address: ADDRESS, ...values } })) {
       const output = await kubectl(
         ['apply', '--server-side', '--dry-run=server', '--validate=strict', '--filename=-'],
@@ -227,7 +227,8 @@ describe('an installed chart', () => {
     await kubectl(['patch', 'persistentvolumeclaim', claim, `--namespace=${NAMESPACE}`, `--patch=${patch}`])
     const ref = [statefulSet, `--namespace=${NAMESPACE}`]
     await kubectl(['delete', 'statefulset', ...ref, '--cascade=orphan', '--wait=false'])
-    // Stand in for the garbage collector, which would orphan the pods and remove the finalizer but does not run here.
+    // No garbage collector runs here, so the test removes the finalizer itself. The real garbage collector would also
+    // orphan the pods.
     await kubectl([
       'patch',
       'statefulset',
@@ -341,7 +342,7 @@ describe('uninstalling', () => {
     expect(await kubectl(['get', 'fr', '--output=name'])).toContain('/digits')
   })
 
-  it('lets a release with another name adopt leftover CRDs with --take-ownership', async () => {
+  it('lets a differently named release use --take-ownership to adopt leftover CRDs', async () => {
     const release = (name: string, ...flags: string[]): Promise<string> =>
       helm(['install', name, CHART, ...flags, ...onCluster()], VALUES)
     expect(await captureRejection(release('other'))).toContain('cannot be imported into the current release')

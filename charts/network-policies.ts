@@ -16,7 +16,7 @@ const metrics = onlyIf('.Values.networkPolicy.metricsFrom', {
   ports: [tcp(HEALTH_PORT)],
 })
 
-/** Match by port only, because no selector for the API server or node-local DNS works on every network plugin. */
+/** Match by port only. No selector matches the API server or node-local DNS on every network plugin. */
 const clusterServices = [
   blockFrom('tributary.apiServerRule'),
   { ports: [{ protocol: 'UDP', port: 53 }, tcp(53)] },

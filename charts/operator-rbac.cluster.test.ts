@@ -62,7 +62,7 @@ describe("operator with the chart's RBAC rules", () => {
       '--output=jsonpath={.status.conditions[?(@.type=="Ready")].reason}',
     ])
 
-  it('creates the Secrets, ConfigMap and Lease, owned by its Deployment', async () => {
+  it('creates the Secrets, ConfigMap and Lease with its Deployment as their owner', async () => {
     await waitFor({ what: 'the lease', timeoutMs: 60_000 }, async () =>
       (await captureRejection(read('lease tributary-operator').then(() => ''))) === undefined
         ? true

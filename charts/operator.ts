@@ -26,7 +26,7 @@ import { TemplateChart } from './template-chart.ts'
 const environment: k8s.EnvVar[] = [
   fromPod('POD_NAME', 'metadata.name'),
   fromPod('POD_NAMESPACE', 'metadata.namespace'),
-  // Passed on to training pods; the only address that edge nodes are given.
+  // The operator passes this address to training pods. Edge nodes are given no other address.
   variable('TRIBUTARY_HUB_ADDRESS', action('include "tributary.hubAddress" . | quote')),
   variable('TRIBUTARY_EDGE_PROXY', text('proxy.edge')),
   variable('TRIBUTARY_EDGE_AGENT_IMAGE', action(imageReference('edgeAgent'))),
@@ -34,7 +34,7 @@ const environment: k8s.EnvVar[] = [
   variable('TRIBUTARY_CAMPAIGNS_FOLDER', action('.Values.training.storePath | quote')),
   variable('TRIBUTARY_AGENT_PORT', text('agent.port')),
   variable('TRIBUTARY_COLLECTOR', action('.Values.collector | toJson | quote')),
-  // Owner of the objects that the operator creates in its namespace, so that uninstalling removes them.
+  // This Deployment owns what the operator creates in its namespace, so uninstalling removes those objects.
   variable('TRIBUTARY_DEPLOYMENT_NAME', resourceName('operator')),
   TOKEN_FILE,
   LOG_LEVEL,

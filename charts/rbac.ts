@@ -41,7 +41,7 @@ const operatorClusterRules: Rule[] = [
   { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create', 'get', 'patch'] },
 ]
 
-/** The Secret copied for collectors. Server-side apply creates by name, so `create` can be limited to that name. */
+/** The operator copies this Secret for collectors. Server-side apply lets RBAC limit `create` to its name. */
 const agentAccessRule: Rule = {
   apiGroups: [''],
   resources: ['secrets'],
@@ -52,7 +52,7 @@ const agentAccessRule: Rule = {
 const { hubTls, signingKey, trust, deletedCampaigns, lease } = CREATED_BY_OPERATOR
 
 const operatorRules: Rule[] = [
-  // RBAC cannot limit a plain create to a name.
+  // RBAC cannot restrict an ordinary create request to one resource name.
   { apiGroups: [''], resources: ['secrets', 'configmaps'], verbs: ['create'] },
   { apiGroups: [''], resources: ['secrets'], resourceNames: [hubTls, signingKey], verbs: ['get'] },
   {

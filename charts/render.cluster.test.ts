@@ -166,7 +166,7 @@ describe('helm template', () => {
       expect(getPodSpec(objects, workload)['automountServiceAccountToken']).toBe(false)
   })
 
-  it("gives the fetcher the agent's placement and store, but its own resources and annotations", async () => {
+  it("gives the fetcher the agent's placement and model store, but separate resources and annotations", async () => {
     const fetcher = { resources: { limits: { memory: '99Mi' } }, podAnnotations: { a: 'b' } }
     const place = { nodeSelector: { disk: 'fast' }, hostNetwork: false, storePath: '/srv/models' }
     const objects = await renderChart(
@@ -363,7 +363,7 @@ describe('container configuration', () => {
   })
 
   it.each([0, 5, 2_000_000])(
-    'passes %d s to the hub as the grace period for orphaned models',
+    'sets the grace period for orphaned models on the hub: %d s',
     async (seconds) => {
       const objects = await renderChart(withAddress({ hub: { orphanGraceSeconds: seconds } }))
       const environment = getEnvironment(getPodSpec(objects, 'hub'), provided)
@@ -375,7 +375,7 @@ describe('container configuration', () => {
   it.each([
     { allowedSources: [] },
     { allowedSources: ['https://*.example.com', 'https://a.example:8443/b,c'] },
-  ])('passes the allowed sources $allowedSources to the hub', async (hub) => {
+  ])('passes the allowed model sources to the hub: $allowedSources', async (hub) => {
     const environment = getEnvironment(getPodSpec(await renderChart(withAddress({ hub })), 'hub'), provided)
     expect(parseHubEnvironment(environment).TRIBUTARY_ALLOWED_SOURCES).toEqual(hub.allowedSources)
   })

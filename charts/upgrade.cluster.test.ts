@@ -11,10 +11,10 @@ import { ADDRESS, CHART, helm, NAMESPACE, renderChart, type Rendered } from './t
 
 const RELEASES = ['9a42cf6', '4c8f96b']
 
-/** Pins the only value whose default has changed, because --reuse-values correctly keeps the old default. */
+/** Only this value has a changed default. The test pins it, because --reuse-values correctly keeps the old default. */
 const hub = { address: ADDRESS, resources: { limits: { memory: '2Gi' } } }
 
-/** Only the first test installs the CRDs, which take most of the time. */
+/** Only the first test installs the CRDs, because installing them takes most of the time. */
 const crds = { install: false }
 
 let server: ApiServer
@@ -58,7 +58,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
     expect(await upgrade()).toEqual(await renderChart(values))
   })
 
-  it('fills in the defaults of partly set new values, in this upgrade and the next', async () => {
+  it('applies defaults to the unset fields of a new value, in this upgrade and the next', async () => {
     const added = {
       operator: { leaderElection: { leaseDurationSeconds: 90 } },
       agent: { tls: { secretName: 'agent-tls' }, fetcher: { resources: { limits: { memory: '99Mi' } } } },
@@ -71,7 +71,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
     expect(await upgrade()).toEqual(expected)
   })
 
-  it('does not restore a default that the user removed with null at installation', async () => {
+  it('does not restore a default if the user set the value to null at installation', async () => {
     const nodeSelector = { 'node-role.kubernetes.io/edge': null, site: 'a' }
     const values = {
       hub,

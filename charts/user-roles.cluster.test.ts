@@ -56,8 +56,11 @@ it.each([
   { role: 'edit', want: { federatedrounds: write, edgemodels: write, deviceprofiles: read } },
   { role: 'admin', want: { federatedrounds: write, edgemodels: write, deviceprofiles: read } },
   { role: 'tributary-deviceprofile-edit', want: { deviceprofiles: write } },
-])('grants the role $role exactly the expected verbs, and none on status subresources', async ({ role, want }) => {
-  for (const [index, part] of (await getAggregatedRoles(role)).entries())
-    await kubectl(['create', 'rolebinding', `${role}-${index}`, `--clusterrole=${part}`, `--user=${role}`])
-  await expect.poll(() => getPermissions(role), { timeout: 30_000 }).toEqual(want)
-})
+])(
+  'grants exactly the expected verbs, and none on status subresources (role $role)',
+  async ({ role, want }) => {
+    for (const [index, part] of (await getAggregatedRoles(role)).entries())
+      await kubectl(['create', 'rolebinding', `${role}-${index}`, `--clusterrole=${part}`, `--user=${role}`])
+    await expect.poll(() => getPermissions(role), { timeout: 30_000 }).toEqual(want)
+  },
+)

@@ -9,7 +9,7 @@ export interface JsonSchema {
   [keyword: string]: unknown
 }
 
-/** The JSON Schema that Helm validates values against: draft 7, unknown keys rejected. */
+/** Helm validates values against this JSON Schema. It uses draft 7 and rejects unknown keys. */
 export function valuesSchema(): JsonSchema {
   const schema = z.toJSONSchema(Values, {
     target: 'draft-7',

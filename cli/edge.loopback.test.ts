@@ -1,4 +1,4 @@
-// Runs `tributary edge` as a local campaign does: as a child process whose parent may be killed.
+// Runs `tributary edge` as a child process, as a local campaign does. The tests kill its parent process.
 import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

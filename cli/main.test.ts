@@ -56,7 +56,7 @@ describe('tributary model', () => {
     await rm(folder, { recursive: true })
   })
 
-  it('inspect describes a trainable model', async () => {
+  it('`inspect` describes a trainable model', async () => {
     const { status, stdout, stderr } = await tributary('model', 'inspect', cnn)
     expect(stderr).toBe('')
     expect(status).toBe(0)
@@ -70,7 +70,7 @@ describe('tributary model', () => {
     expect(lines.at(-2)).toBe('can be trained')
   })
 
-  it('inspect --json prints the result as JSON and applies --frozen', async () => {
+  it('`inspect --json` prints the result as JSON and applies --frozen', async () => {
     const { stdout } = await tributary('model', 'inspect', cnn, '--json', '--frozen', '0.*', '4.bias')
     expect(JSON.parse(stdout)).toMatchObject({
       trainable: true,
@@ -79,7 +79,7 @@ describe('tributary model', () => {
     })
   })
 
-  it('inspect requires --output for a model with several outputs', async () => {
+  it('`inspect` requires --output for a model with several outputs', async () => {
     const unnamed = await tributary('model', 'inspect', classifier)
     expect(unnamed.status).toBe(1)
     expect(unnamed.stdout).toContain('the model has 2 outputs ("label", "probabilities"); `output` must name')
@@ -89,7 +89,7 @@ describe('tributary model', () => {
     expect(named.stdout).toMatch(/^elements: 83 trainable/m)
   })
 
-  it('inspect lists every problem of an untrainable model and exits with 1', async () => {
+  it('`inspect` lists every problem of an untrainable model and exits with 1', async () => {
     const { status, stdout, stderr } = await tributary('model', 'inspect', inFolder('untrainable.onnx'))
     expect(status).toBe(1)
     expect(stderr).toBe('')
@@ -99,7 +99,7 @@ describe('tributary model', () => {
     expect(problems).toMatch(/\n {2}- operator without a gradient: Det "h" \(output "h"\); remove it/)
   })
 
-  it('compile writes the training graphs, manifest, parameters and report', async () => {
+  it('`compile` writes the training graphs, manifest, parameters and report', async () => {
     const out = inFolder('deep/compiled')
     const flags = [
       '--loss',
@@ -135,7 +135,7 @@ describe('tributary model', () => {
     expect(report.stepsPerCall).toBe(4)
   })
 
-  it('pack converts a scikit-learn linear model into a trainable one', async () => {
+  it('`pack` converts a scikit-learn linear model into a trainable model', async () => {
     const out = inFolder('packed-linear.onnx')
     expect(await tributary('model', 'pack', linear, '--out', out)).toMatchObject({ status: 0, stderr: '' })
     expect((await tributary('model', 'inspect', out, '--output', 'output_probability')).stdout).toContain(
@@ -143,7 +143,7 @@ describe('tributary model', () => {
     )
   })
 
-  it('pack --size fixes dynamic dimensions', async () => {
+  it('`pack --size` gives dynamic dimensions a fixed size', async () => {
     const [out, file] = [inFolder('packed-sizes.onnx'), inFolder('varying.onnx')]
     const packed = await tributary(
       'model',
@@ -160,7 +160,7 @@ describe('tributary model', () => {
     expect((await readModelFile(out)).inputs).toEqual([x(3, 3)])
   })
 
-  it('pack inlines external weights into a single file', async () => {
+  it('`pack` inlines external weights into a single file', async () => {
     const out = inFolder('packed.onnx')
     const { status, stdout, stderr } = await tributary('model', 'pack', externalDataModel, '--out', out)
     expect(stderr).toBe('')
@@ -237,7 +237,7 @@ describe('tributary model', () => {
     ...['compile', file, '--out', inFolder('out')],
     ...flags,
   ]
-  it.each(errorCases)('rejects $name with a one-line error', async ({ args, want }) => {
+  it.each(errorCases)('prints a one-line error for invalid input: $name', async ({ args, want }) => {
     const { status, stdout, stderr } = await tributary('model', ...args())
     expect(status).toBe(1)
     expect(stdout).toBe('')

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// CLI entry point. Worker roles and the edge program (`tributary edge`) also start here, to share one bundle.
+// CLI entry point. Workers and the edge program (`tributary edge`) also start here, so all share one bundle.
 import { EDGE_ROLES } from '#edge-agent/roles.ts'
 import { runOwnRole } from '#lib/process/role.ts'
 import { HUB_ROLES } from '#hub/roles.ts'

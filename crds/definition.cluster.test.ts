@@ -71,7 +71,7 @@ describe('the CRDs on an API server', () => {
     modelWithRetraining(),
     minimalProfile(),
     profileWithSensor(),
-  ])('give $kind $metadata.name the same defaults as the zod schema does', async (manifest) => {
+  ])('apply the same defaults as the zod schema ($kind $metadata.name)', async (manifest) => {
     const { spec } = await applyManifest(manifest)
     expect(spec).toEqual(SHAPES[manifest.kind as keyof typeof SHAPES].parse(manifest.spec))
   })
@@ -100,7 +100,7 @@ describe('the CRDs on an API server', () => {
   })
 
   it.each([1, '50%'])(
-    'accept zones with a quorum of %s, and fill in the default controller settings',
+    'accept zones and fill in the default controller settings (quorum %s)',
     async (minUpdates) => {
       const { spec } = await applyManifest(
         minimalRound({ hierarchy: { type: 'Zones', zones: { minUpdates } } }, 'zones'),
@@ -208,11 +208,11 @@ describe('the CRDs on an API server', () => {
         ],
         ...['Received: 2', 'State: Lost', 'Wanted: 3', 'Zone: zone-7'],
       ])
-      // Eight lines per zone, nine with a message.
+      // Each zone takes eight lines, or nine if it has a message.
       expect(described.slice(from).findIndex((line) => line.startsWith('Zones Progress:'))).toBe(402)
     })
 
-    it('shows why a campaign is waiting with --output=wide', async () => {
+    it('shows in --output=wide why a campaign is waiting', async () => {
       await applyManifest(minimalRound({}, 'waiting'))
       const condition = {
         type: 'Progressing',

@@ -30,7 +30,7 @@ const FORBIDDEN_KEYWORDS = [
 const isObject = (value: unknown): value is SchemaNode =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Checks on a single schema node, keyed by the problem that they detect. */
+/** Each check examines a single schema node. Its key names the problem that it detects. */
 const CHECKS: Record<string, (node: SchemaNode) => boolean> = {
   'additionalProperties beside properties': (node) =>
     isObject(node['properties']) && 'additionalProperties' in node,

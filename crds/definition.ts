@@ -23,7 +23,7 @@ export interface Kind {
   spec: z.ZodType
   status: z.ZodType
   columns: PrinterColumn[]
-  /** Rules on the whole object, including its name. */
+  /** These rules apply to the whole object, so they can check its name. */
   rules?: Rule[]
 }
 
@@ -156,7 +156,7 @@ function isSupportedKeyword(node: SchemaNode, [key, value]: [string, unknown]): 
   switch (key) {
     case 'propertyNames': // key schemas of maps
       return typeof value !== 'object'
-    case 'pattern': // Drop the pattern if the field has a format or a CEL rule checks the same pattern.
+    case 'pattern': // Drop the pattern if the field has a format, or if a CEL rule already checks that pattern.
       return typeof value !== 'string' || (node['format'] !== 'date-time' && !hasRuleForPattern(node, value))
     case 'anyOf':
       return node['x-kubernetes-int-or-string'] !== true

@@ -68,7 +68,7 @@ describe('field tables in docs/reference/api.md', () => {
   })
 })
 
-it("the reason tables show each reason's conditions and list the reasons that need no action", () => {
+it("shows each reason's conditions in the reason tables, and lists the reasons that need no action", () => {
   const page = '<!-- reasons Pump -->\nold\n<!-- end -->\n'
   const reasons = {
     Pump: {

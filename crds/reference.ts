@@ -129,7 +129,7 @@ function formatLimits({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: 
   return `, ${least} ${formatNumber(minimum)}, ${exclusiveMaximum ? 'below' : 'at most'} ${formatNumber(maximum)}`
 }
 
-/** Formats round millions in exponent notation: 1e9 instead of 1000000000. */
+/** Formats multiples of a million in exponent notation: 1e9 instead of 1000000000. */
 function formatNumber(value: number): string {
   const isRound = Math.abs(value) >= 1e6 && value % 1e6 === 0
   return isRound ? value.toExponential().replace('+', '') : String(value)

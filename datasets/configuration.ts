@@ -24,7 +24,7 @@ export const DatasetConfiguration = z.strictObject({
     .array(ColumnName)
     .min(1, 'no label column is set; name it in the EdgeModel outputs or the DeviceProfile labelColumns')
     .max(1024),
-  /** In model input order. Default: every non-label column, in file order. */
+  /** The columns in model input order. The default is every non-label column, in file order. */
   featureColumns: z.array(ColumnName).min(1).max(4096).optional(),
   /** Feature columns whose missing values the model imputes. */
   optionalColumns: z.array(ColumnName).max(4096).optional(),
@@ -32,7 +32,7 @@ export const DatasetConfiguration = z.strictObject({
   featureCategories: z.record(ColumnName, z.array(z.string().max(256)).min(2).max(1024)).optional(),
   /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   labelClasses: z.array(ColumnName).min(2).max(1024).optional(),
-  /** Thresholds that turn numeric labels into classes. Values at or above the first threshold are class 0. */
+  /** Thresholds that turn numeric labels into classes. A value at or above the first threshold gets class 0. */
   labelLimits: z.array(z.number()).min(1).max(64).optional(),
   /** Forecast horizon: the label is taken this many rows after the last input row. */
   ahead: z.int().min(1).max(100_000).optional(),
@@ -76,7 +76,7 @@ export const DatasetConfiguration = z.strictObject({
   collected: z.literal(true).optional(),
   /** For collected rows: the interval that each row covers, starting at its timestamp. */
   stepSeconds: z.int().min(1).optional(),
-  /** Delayed labels in a sibling file. A sample gets the next label of its group, if it meets the deadline. */
+  /** Delayed labels are in a sibling file. A sample gets its group's next label if that label arrives in time. */
   labelsFrom: z
     .strictObject({
       file: z.string().regex(/^[^/]+$/, 'expected the name of a file'),

@@ -22,7 +22,7 @@ export interface Dataset extends Table {
   readonly collected?: boolean | undefined
 }
 
-/** @param previous the extent of an earlier read to reproduce; rows appended since are ignored */
+/** @param previous the extent of an earlier read; rows appended after that read are ignored */
 export async function readDataset(
   configuration: DatasetConfiguration & Pick<TableOptions, 'onRows'>,
   previous?: Extent,
@@ -47,7 +47,7 @@ export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: Table
   return { rows: rowsRead, samples: rows, skipped, notes: [...notes] }
 }
 
-/** Drops sensor samples with invalid labels, because users cannot fix them. Drops none if all are invalid. */
+/** Drops sensor samples with invalid labels, which users cannot fix. If all labels are invalid, drops nothing. */
 export function dropInvalidLabels(data: Dataset, manifest: TrainingManifest): Dataset {
   const { collected, rows, labels, features, spans } = data
   if (!collected) return data

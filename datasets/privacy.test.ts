@@ -1,5 +1,5 @@
 // Fuzzes the reader with malformed files and checks that no error quotes a cell or column name.
-// privacy.loopback.test.ts checks the same for a whole pod.
+// privacy.loopback.test.ts checks this guarantee for a whole pod.
 import { writeFileSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -115,7 +115,7 @@ const typedFile = fc.record({
 })
 const labelColumns = fc.subarray(['y', 'z'], { minLength: 1 })
 
-// Split by seed because each case does several disk operations, which are slow on a busy machine.
+// The cases are split into one test per seed. Each case does several disk operations, which are slow on a busy machine.
 it.each([1, 2, 3, 4])('never quotes the contents of a malformed text file (seed %i)', async (seed) => {
   const path = join(folder, 'rows.csv')
   let rejected = 0

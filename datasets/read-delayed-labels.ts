@@ -16,7 +16,7 @@ export interface LabelsFrom {
   /** File name, without a directory. */
   readonly file: string
   readonly withinSeconds: number
-  /** The default for samples that get no label, written as it would appear in the file. */
+  /** The default label for samples that get none. It is spelled as it would appear in the file. */
   readonly otherwise?: string | undefined
 }
 

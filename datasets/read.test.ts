@@ -174,7 +174,7 @@ describe('readTable', () => {
 
   it('continues reading after NUL bytes left by a power failure', async () => {
     const table = await read(`a,y\n1,2\n3${'\0'.repeat(9)}3,4\n5,6${'\0'.repeat(9)}\n7,8\n`)
-    // The 6 may be a truncated 67.
+    // The value 6 may be the start of a longer number, such as 67.
     expect([...table.labels]).toEqual([2, 4, 8])
   })
 

@@ -14,7 +14,7 @@ import { type SampleRows, type SampleSettings, buildSamples } from './windows/sa
 import { readSeries } from './windows/series.ts'
 import { DataSource, type SourceSettings } from './windows/data-source.ts'
 
-/** The last row numbers seen by a read. */
+/** The numbers of the last rows that a read has seen. */
 export interface LastRows {
   readonly rows: number
   /** Last row of the delayed-labels file. */
@@ -26,7 +26,7 @@ export interface TableOptions
     Omit<SourceSettings, 'labelColumns' | 'lastRow'>,
     Omit<SampleSettings, 'maximumBytes' | 'mayLackValues'>,
     Limits {
-  /** The file with the label columns, if it is a separate one. */
+  /** The file that contains the label columns, if the labels are stored separately. */
   readonly labelsFrom?: LabelsFrom | undefined
   /** To reproduce an earlier read, pass its `ends`. Rows appended since then are ignored. */
   readonly ends?: LastRows | undefined

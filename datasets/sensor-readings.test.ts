@@ -89,7 +89,7 @@ describe('sensor readings', () => {
     expect((await read({ window })).features).toEqual([10, 20, 40, 50])
   })
 
-  it('does not take a forecast label from beyond a gap in the readings', async () => {
+  it('does not use a forecast label if a gap in the readings separates it from the sample', async () => {
     storeRows('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 1], [9, 'a', 30, 2])
     expect(await read({ ahead: 1, stepSeconds: 3600 })).toMatchObject({ features: [10], labels: [1] })
   })
@@ -191,7 +191,7 @@ describe('delayed labels', () => {
     expect((await read({ ...later, stepSeconds: 3600 })).features).toEqual([2, 3])
   })
 
-  it('uses a label on the next read even if it arrived six hours late', async () => {
+  it('uses a label that arrived six hours late when the data is next read', async () => {
     const shift = { labelsFrom: { ...later.labelsFrom, withinSeconds: 8 * 3600 } }
     storeRows('findings', ['fault'], [1, 'a', 0])
     expect(await read(shift)).toMatchObject({ features: [1], labels: [0] })

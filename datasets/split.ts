@@ -12,7 +12,7 @@ export interface Split {
   readonly seed: number
   /** Start and end time of each sample. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array | undefined
-  /** The previous split time. It never moves backward, so a sample used for training is never held out later. */
+  /** The previous split time. The split never moves backward, so a training sample is never held out later. */
   readonly border?: number | undefined
 }
 

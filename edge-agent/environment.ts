@@ -57,7 +57,7 @@ export const TrainSettings = HubSettings.extend(CampaignSettings.shape)
   .extend(LinkSettings.shape)
   .extend({
     TRIBUTARY_NODE_NAME: z.string().min(1).max(253),
-    /** Validated only when the data set is read, so that an error is reported to the hub as a failure reason. */
+    /** Validation is deferred until the data set is read, so that the hub receives any error as a failure reason. */
     TRIBUTARY_DATASET: z
       .string()
       .min(1)

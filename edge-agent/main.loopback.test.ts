@@ -74,7 +74,7 @@ describe('train', () => {
     expect(await second.exited).toBe(0)
   })
 
-  it('exits when the hub rejects its expired token, so that a restart picks up a fresh one', async () => {
+  it('exits when the hub rejects its expired token, so that a restart picks up a fresh token', async () => {
     // The token is valid for one second, regardless of this machine's clock.
     const inAYear = Math.floor(Date.now() / 1000) + 31_536_000
     const token = new UnsecuredJWT({}).setAudience('tributary-hub').setIssuedAt(inAYear - 1)
@@ -88,7 +88,7 @@ describe('train', () => {
     expect(pod.log()).toContain('was not renewed, and the hub rejects it; exiting')
   })
 
-  it('reports a training job as failed, without another retry, after it crashes the process twice', async () => {
+  it('reports a training job as failed and stops retrying after the job crashes the process twice', async () => {
     campaign.assignTraining({ training: { ...LOCAL, epochs: 1_000_000 } })
     for (let death = 1; death <= 2; death++) {
       campaign.messages.length = 0
@@ -135,7 +135,7 @@ describe('train', () => {
     expect(await pod.exited).toBe(0)
   })
 
-  it('locks its work directory until it is killed, and then lets the next pod take the lock', async () => {
+  it('locks its work directory, and frees the lock for the next pod when the process is killed', async () => {
     const first = await startPod()
     await expect.poll(() => campaign.received('hello').length).toBe(1)
     const second = await startPod()

@@ -1,5 +1,5 @@
-// Implements the edge commands and imports their modules lazily. Training pods run `train`, edge controllers
-// `aggregate`, and collectors `collect`. An agent's two pods run `serve` and `fetch`; `agent` combines the two.
+// Implements the edge commands with lazy imports. Training pods run `train`, edge controllers run `aggregate`, and
+// collectors run `collect`. An agent's two pods run `serve` and `fetch`; `agent` runs both in one process.
 import { mkdir } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
@@ -41,7 +41,7 @@ import type { TrainOptions } from './trainer/trainer.ts'
 import { SettingsError } from './settings-error.ts'
 
 export interface Dependencies {
-  /** The entry file. Worker threads and child processes start from it and run one of EDGE_ROLES. */
+  /** The entry file for worker threads and child processes, each of which runs one of EDGE_ROLES. */
   readonly entry: URL
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly now: () => number

@@ -1,5 +1,5 @@
-// Exits the process when its command finishes, a signal arrives or the parent's IPC channel closes. Also exits when an
-// expired token needs a restart. Writes a failure to the termination log, which appears in the pod's status.
+// Exits the process when its command finishes, a signal arrives, the parent's IPC channel closes or the token expires.
+// On failure, writes the error to the termination log, which appears in the pod's status.
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -43,7 +43,7 @@ export async function runAndExit(
   } catch (error) {
     if (signal.aborted && !(signal.reason instanceof TokenExpiredError)) {
       log.info({ reason: String(signal.reason) }, 'stopped')
-      // process.exit() waits for busy threads, and there is no parent left to kill this process.
+      // Kill this process, because process.exit() would wait for busy threads and the parent is gone.
       if (signal.reason instanceof ParentExitedError) process.kill(process.pid, 'SIGKILL')
       process.exit(EXIT_STOPPED)
     }

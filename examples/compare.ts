@@ -81,7 +81,7 @@ export async function compare(example: string, seed: number, campaign: Campaign)
   }
 }
 
-/** Lists failures: the federated model must beat every single node and be within one point of the pooled model. */
+/** Lists unmet goals. The federated model must beat every node and trail the pooled model by at most one point. */
 export function listShortfalls({ seed, results }: Comparison): string[] {
   const last = (name: string): number => results.find((result) => result.name === name)?.metrics.at(-1) ?? NaN
   const [federated, pooled] = [last('federated'), last('pooled')]

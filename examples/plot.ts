@@ -6,9 +6,9 @@ export interface Series {
 }
 
 export interface PlotOptions {
-  /** In lines. */
+  /** Plot height, in lines. */
   readonly height?: number
-  /** In characters. */
+  /** Plot width, in characters. */
   readonly width?: number
   readonly format?: (value: number) => string
 }

@@ -8,7 +8,7 @@ import type { Random } from '#training/random.ts'
 export interface PrepareRequest {
   readonly nodes: readonly string[]
   readonly outDir: string
-  /** Selects the test set and, for digits, the split across nodes. */
+  /** Selects the test set. In the digits example, it also selects the split across nodes. */
   readonly seed: number
 }
 

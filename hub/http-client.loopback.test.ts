@@ -60,7 +60,7 @@ describe('download through a proxy with a private CA', () => {
   it.each([
     { name: 'the system store', variable: 'SSL_CERT_FILE' },
     { name: 'a mounted file', variable: 'NODE_EXTRA_CA_CERTS' },
-  ])('succeeds when the CA is in $name', async ({ variable }) => {
+  ])('succeeds when the CA is trusted (source: $name)', async ({ variable }) => {
     expect(await download({ [variable]: authority })).toBe('200 model')
     expect(proxy.targets).toEqual([host])
   })

@@ -82,7 +82,7 @@ describe('campaign', () => {
     stream.cancel()
   })
 
-  it('tells its pods why it finished', async () => {
+  it('tells its pods the reason when it finishes', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     const a = scenario.participant('a')
@@ -107,7 +107,7 @@ describe('campaign', () => {
     expect([(await scenario.blob(first)).status, (await scenario.blob(last)).status]).toEqual([404, 200])
   })
 
-  it("starts the next round from the merged parameters and adds that round's updates to those parameters", async () => {
+  it('starts the next round from the merged parameters and applies the new updates on top of them', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     await sendBoth()
@@ -131,7 +131,7 @@ describe('campaign', () => {
     expect((await scenario.blob(second?.parametersDigest ?? '')).body).toEqual(floats(3.5, 2, 3, 5))
   })
 
-  it('keeps the accepted updates of an attempt that missed the quorum for the next attempt', async () => {
+  it('carries accepted updates into the next attempt after a missed quorum', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     const [a, b] = [scenario.participant('a'), scenario.participant('b')]
@@ -161,7 +161,7 @@ describe('campaign', () => {
     expect((await scenario.blob(done.current?.parametersDigest ?? '')).body).toEqual(floats(3, 3, 3, 3))
   })
 
-  it('includes an update that arrives between two attempts in the second attempt', async () => {
+  it('merges an update in the second attempt if the update arrived between the two attempts', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     const [a, b] = [scenario.participant('a'), scenario.participant('b')]

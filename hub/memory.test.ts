@@ -10,7 +10,7 @@ it.each([
   { limit: 3072, nodes: 10_000, connections: 19_309, jobs: 1792 },
   { limit: 256, nodes: 0, connections: 585, jobs: 128 },
 ])(
-  'with a limit of $limit MiB and $nodes nodes, leaves $jobs MiB for compiler jobs',
+  'leaves the expected memory for compiler jobs (limit: $limit MiB, nodes: $nodes, jobs: $jobs MiB)',
   ({ limit, nodes, connections, jobs }) => {
     const memory = new HubMemory(limit * MIB)
     memory.setExpected(() => nodes)

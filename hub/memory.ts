@@ -7,7 +7,7 @@ const MIB = 1024 * 1024
 const HUB_BYTES = 192 * MIB
 /** Measured cost of one idle agent or training pod: TLS, HTTP/2 and the hub's state for its node. */
 const CONNECTION_BYTES = 112 * 1024
-/** The job limit changes in steps of this size, so a small change in the fleet does not retry failed jobs. */
+/** The job limit changes in steps of this size, so that small fleet changes do not cause failed jobs to rerun. */
 const STEP_BYTES = 64 * MIB
 
 export class HubMemory {

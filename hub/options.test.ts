@@ -15,7 +15,7 @@ describe('silently dropped connection', () => {
     },
     { end: 'the hub, in a stream', milliseconds: 2 * DEFAULT_KEEPALIVE_MS },
     { end: 'the hub, in a transfer', milliseconds: DEFAULT_IDLE_MS },
-  ])('is detected within 30 s by $end', ({ milliseconds }) => {
+  ])('is detected within 30 s (by $end)', ({ milliseconds }) => {
     expect(milliseconds).toBeGreaterThan(0)
     expect(milliseconds).toBeLessThanOrEqual(30_000)
   })

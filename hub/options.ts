@@ -44,7 +44,7 @@ export interface HubOptions {
   readonly clock: WallClock
   readonly logger: Logger
   readonly registry: Registry
-  /** 0 picks a free port. */
+  /** With port 0, the hub listens on any free port. */
   readonly port: number
   readonly healthPort: number
   /** Address to listen on; all by default. */

@@ -63,7 +63,7 @@ describe('allowed sources', () => {
     expect(denial('https://models.example/a', [])).toContain('allows no https source')
   })
 
-  it('accepts only HTTPS URLs as patterns, with wildcards only for subdomains', () => {
+  it('requires a pattern to be an HTTPS URL and allows wildcards only for subdomains', () => {
     const wrong = [
       '',
       'models.example',

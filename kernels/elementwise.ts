@@ -17,7 +17,7 @@ export interface ElementwiseProgram {
   /** Number of intermediate results that are live at the same time. */
   readonly registers: number
   readonly scalars: number
-  /** Operands index the vectors, then the registers; scalar i is -1 - i. Unary operations repeat their operand. */
+  /** Operands number the vectors first, then the registers. Scalar i is -1 - i. A unary op repeats its operand. */
   readonly code: Int32Array
 }
 

@@ -70,7 +70,7 @@ function testAccumulate(kernels: Kernels): void {
       expect([...sums]).toEqual([0])
     })
 
-    it('sums the updates in order for any count, length and weights', () => {
+    it('sums the updates in order, for any number of updates, any length and any weights', () => {
       fc.assert(
         fc.property(
           arbitraryUpdates(20),
@@ -241,7 +241,7 @@ function testSorted(kernels: Kernels): void {
 
 function testSquares(kernels: Kernels): void {
   describe('addSquares', () => {
-    it('adds the square of each element to the lane that its index selects', () => {
+    it('adds the square of each element to the lane for the index of that element', () => {
       const lanes = new Float64Array(8).fill(1)
       kernels.addSquares(lanes, new Uint8Array(f32(2, 3, 4).buffer), 7)
       expect([...lanes]).toEqual([10, 17, 1, 1, 1, 1, 1, 5])

@@ -36,7 +36,7 @@ describe('native kernels', () => {
     { n: 8, length: 10_000 },
     { n: 33, length: 5_003 },
     { n: 100, length: 1_025 },
-  ])('match the TypeScript kernels on $n updates of $length values', ({ n, length }) => {
+  ])('match the TypeScript kernels ($n updates, $length values each)', ({ n, length }) => {
     const rows = updates(n, length)
     const weights = Float64Array.from(rows, (_, k) => 1 / (k + 3))
     const results = [...compiled, referenceKernels].map((one) => {

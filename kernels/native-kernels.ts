@@ -31,7 +31,7 @@ export function limitData(bytes: number): void {
   addon.limitData(bytes)
 }
 
-/** Returns freed memory to the OS. Does nothing without the add-on, which the container images include. */
+/** Returns freed memory to the OS. Does nothing if the add-on is missing (container images always have it). */
 export function trimMemory(): void {
   try {
     const addon = createRequire(import.meta.url)(ADDON) as { trimMemory: () => void }

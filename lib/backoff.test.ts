@@ -5,7 +5,7 @@ import { Backoff } from './backoff.ts'
 describe('Backoff', () => {
   const options = { initialMs: 100, maximumMs: 1000 }
 
-  it('doubles up to the maximum and restarts after a reset', () => {
+  it('doubles the delay up to the maximum and starts over after a reset', () => {
     const backoff = new Backoff(() => 1, options)
     expect([1, 2, 3, 4, 5, 6].map(() => backoff.next())).toEqual([100, 200, 400, 800, 1000, 1000])
     backoff.reset()
@@ -17,7 +17,7 @@ describe('Backoff', () => {
     expect(new Backoff(() => 0.5, options).next()).toBe(75)
   })
 
-  it('applies the early cap until the delays add up to forMs', () => {
+  it('limits delays to early.maximumMs until they add up to early.forMs', () => {
     const early = { maximumMs: 300, forMs: 1000 }
     const backoff = new Backoff(() => 1, { initialMs: 100, maximumMs: 10_000, early })
     const waits = Array.from({ length: 7 }, () => backoff.next())

@@ -8,7 +8,7 @@ export interface BackoffOptions {
   readonly early?: { readonly maximumMs: number; readonly forMs: number }
 }
 
-/** Reconnects within 5 s of a peer's restart, and backs off further during a longer outage. */
+/** A client reconnects within 5 s after its peer restarts. During a longer outage, the delays keep growing. */
 export const RECONNECT_BACKOFF: BackoffOptions = {
   initialMs: 500,
   maximumMs: 30_000,

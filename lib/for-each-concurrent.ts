@@ -1,5 +1,4 @@
-
-/** Returns false if `shouldStop` kept any item from starting. `work` must handle its own errors. */
+/** Returns false if any item was skipped because of `shouldStop`. `work` must handle its own errors. */
 export async function forEachConcurrent<Item>(
   items: readonly Item[],
   work: (item: Item) => Promise<void>,

@@ -1,4 +1,4 @@
-// An async latch: callers wait until it is open. It can be closed and reopened at any time.
+// An async latch that blocks callers while it is closed. The latch can be closed and reopened at any time.
 import { once } from 'node:events'
 
 export class Latch {

@@ -1,4 +1,4 @@
-/** A map of bounded size that iterates from least to most recently used. A full map evicts its least recent entry. */
+/** A bounded map that evicts the least recently used entry when full. Iteration starts at that entry. */
 export class LruMap<Value> extends Map<string, Value> {
   readonly #capacity: number
 

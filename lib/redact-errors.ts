@@ -35,7 +35,7 @@ function formatLocation({ message, stack = '' }: Error): string {
 const OPERATOR = /^[^']*\bnode\. Name:'[^']*'/
 const NUMBER = /[+-]?\d[\d.]*(?:[eE][+-]?\d+)?/g
 
-/** ONNX Runtime errors may quote sample values, so this masks all numbers except those in the operator's name. */
+/** ONNX Runtime errors may quote sample values, so mask all numbers except those in the ONNX operator's name. */
 export function redactGraphError(error: unknown): string {
   const text = getErrorMessage(error)
   const operator = OPERATOR.exec(text)?.[0] ?? ''

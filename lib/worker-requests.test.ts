@@ -61,7 +61,7 @@ describe('RequestWorker', () => {
     expect(events).toMatchObject(['started', { value: 1 }, { kind: 'failed' }, { value: 3 }])
   })
 
-  it('sends only the result of toFailure when the handler throws, and then serves further requests', async () => {
+  it('replies with only the result of toFailure when the handler throws, and keeps serving requests', async () => {
     start()
     const reply = await worker.request({ kind: 'throw' })
     expect(reply).toEqual({ id: 1, kind: 'failed', message: 'redacted', reason: 'Bad' })

@@ -91,7 +91,7 @@ interface Service<Request, Reply, Progress> {
   handle(request: Request, signal: AbortSignal, report: (progress: Progress) => void): Promise<Reply> | Reply
   /** If absent, an error in `handle` crashes the worker. */
   readonly toFailure?: (error: unknown) => Omit<Failure, 'kind'>
-  /** Runs around each request, including the sending of the reply. It can hold a lock, for example. */
+  /** Wraps the handling of each request, including sending the reply. Use it to hold a lock, for example. */
   readonly wrap?: (respond: () => Promise<void>) => Promise<void>
 }
 

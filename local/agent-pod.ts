@@ -1,4 +1,4 @@
-// Builds a node's agent pod in place of the chart's DaemonSets. One process both fetches and serves models.
+// Builds a node's agent pod, which replaces the chart's DaemonSets. One process fetches and serves models.
 import { LABELS } from '#crds/common/names.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'

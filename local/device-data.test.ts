@@ -30,7 +30,7 @@ it.each([
     file: 'traffic/day-1.csv',
     dataset: { hostPath: '/srv/traffic', files: 'day-*.csv' },
   },
-])('links $name to the path that the pod reads', ({ file, dataset }) => {
+])('creates a link at the path that the pod reads: $name', ({ file, dataset }) => {
   const [dataDir, disk] = [join(root, 'device-1'), join(root, 'disk')]
   mkdirSync(dirname(join(dataDir, file)), { recursive: true })
   writeFileSync(join(dataDir, file), file)
@@ -42,7 +42,7 @@ it.each([
   )
 })
 
-it("does not write a symlink into the device's data when one data set's directory contains another's file", () => {
+it("creates no symlink in the device's data when a data set's file is inside the directory of another data set", () => {
   const dataDir = join(root, 'device-1')
   mkdirSync(dataDir)
   writeFileSync(join(dataDir, 'b.csv'), '')

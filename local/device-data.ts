@@ -25,7 +25,7 @@ export function resolveDatasetPath(dir: string, dataset: DatasetLocation): strin
 
 /** Symlinks the data sets onto the disk. Returns the host paths that have no matching file. */
 export function linkDatasets(disk: string, dir: string, datasets: readonly DatasetLocation[]): string[] {
-  // Link directories first, because another data set's file may be inside one of them.
+  // Link directories first, because they may contain the file of another data set.
   const inOrder = [...datasets].sort((one, other) => one.hostPath.length - other.hostPath.length)
   const missing = inOrder.filter((dataset) => {
     const target = join(disk, dataset.hostPath)

@@ -1,4 +1,4 @@
-// Runs the leader's controllers: one per kind and one for orphans. Cache and hub changes trigger them.
+// Runs the leader's controllers: one per kind, plus one for orphans. They react to cache and hub changes.
 import type { Registry } from 'prom-client'
 import type { Clock } from '#lib/clock.ts'
 import { listCaches } from './runtime/caches.ts'
@@ -45,7 +45,7 @@ export interface OperatorOptions {
 /** Maximum pause between two reconciles of an object that changes constantly. */
 const MAX_COOLDOWN_MS = 250
 
-/** Failed reconciles are retried at least this often, because no watch event signals a raised quota. */
+/** Failed reconciles are retried at least this often, because raising a quota triggers no watch event. */
 const MAX_BACKOFF_MS = 60_000
 
 interface RunningController {

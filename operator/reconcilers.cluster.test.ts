@@ -77,33 +77,36 @@ describe('reconcilers against a real API server', () => {
 
   it.each([...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(world))
 
-  it.each(POLICIES)('reports PodsRejected until $name stops rejecting pods', async (policy) => {
-    const makeNamespace = async (name: string): Promise<void> => {
-      await world.makeNamespace(name)
-      await policy.impose((args, manifest) => kubectl([`--namespace=${name}`, ...args], manifest), name)
-    }
-    await withCampaign({ ...world, makeNamespace }, {}, async (running) => {
-      const { namespace } = running
-      const ready = async () =>
-        (await getRound(running))?.status?.conditions?.find(({ type }) => type === 'Ready')
-      await waitForRound(running)
-      await until('pods are rejected', async () => (await ready())?.reason === 'PodsRejected')
-      const rejected = await ready()
-      expect(rejected?.status).toBe('False')
-      expect(rejected?.message).toContain(policy.quote)
-      expect(await listPods(running)).toHaveLength(policy.admitted)
-      await waitForEvent(running, 'PodsRejected')
-      await waitForEvent(running, 'ActionFailed')
-      const all = await running.client.listAll(events, { namespace })
-      expect(all.find(({ reason }) => reason === 'ActionFailed')?.note).toContain(policy.quote)
-      running.hub.endRound(namespace)
-      await until('the status shows round 2', async () => (await getRound(running))?.status?.round === 2)
-      expect(await ready()).toEqual(rejected)
-      await kubectl([`--namespace=${namespace}`, ...policy.lift(namespace)])
-      await until('the campaign is Ready', async () => (await ready())?.status === 'True')
-      expect(await listPods(running)).toHaveLength(3)
-    })
-  })
+  it.each(POLICIES)(
+    'reports PodsRejected for as long as pods are rejected (cause: $name)',
+    async (policy) => {
+      const makeNamespace = async (name: string): Promise<void> => {
+        await world.makeNamespace(name)
+        await policy.impose((args, manifest) => kubectl([`--namespace=${name}`, ...args], manifest), name)
+      }
+      await withCampaign({ ...world, makeNamespace }, {}, async (running) => {
+        const { namespace } = running
+        const ready = async () =>
+          (await getRound(running))?.status?.conditions?.find(({ type }) => type === 'Ready')
+        await waitForRound(running)
+        await until('pods are rejected', async () => (await ready())?.reason === 'PodsRejected')
+        const rejected = await ready()
+        expect(rejected?.status).toBe('False')
+        expect(rejected?.message).toContain(policy.quote)
+        expect(await listPods(running)).toHaveLength(policy.admitted)
+        await waitForEvent(running, 'PodsRejected')
+        await waitForEvent(running, 'ActionFailed')
+        const all = await running.client.listAll(events, { namespace })
+        expect(all.find(({ reason }) => reason === 'ActionFailed')?.note).toContain(policy.quote)
+        running.hub.endRound(namespace)
+        await until('the status shows round 2', async () => (await getRound(running))?.status?.round === 2)
+        expect(await ready()).toEqual(rejected)
+        await kubectl([`--namespace=${namespace}`, ...policy.lift(namespace)])
+        await until('the campaign is Ready', async () => (await ready())?.status === 'True')
+        expect(await listPods(running)).toHaveLength(3)
+      })
+    },
+  )
 })
 
 function createWorld(server: ApiServer, kubectl: Kubectl): TestCluster {

@@ -53,7 +53,7 @@ const OperatorSettings = z.object({
   TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS: seconds.default(2),
 })
 
-/** These times must decrease in order. Otherwise there could be two leaders, or none for a long time. */
+/** Each time must be shorter than the one before it, or there could be two leaders or a long gap with none. */
 const LEASE_TIMES = [
   'TRIBUTARY_LEASE_DURATION_SECONDS',
   'TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS',

@@ -158,7 +158,7 @@ function podSettings(environment: OperatorEnvironment, hubCertificateAuthority: 
   }
 }
 
-/** In a cluster, uses the Service's IP address, which needs no DNS. Otherwise uses the address that edge nodes use. */
+/** Prefers the Service's IP address, which needs no DNS. Outside a cluster, uses the edge nodes' hub address. */
 function resolveHubAddress(environment: OperatorEnvironment): { host: string; port: number } {
   const { TRIBUTARY_HUB_SERVICE_HOST: host, TRIBUTARY_HUB_SERVICE_PORT: port } = environment
   return host && port ? { host, port: Number(port) } : parseHubAddress(environment.TRIBUTARY_HUB_ADDRESS)

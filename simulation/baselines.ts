@@ -1,5 +1,5 @@
-// Simulates baselines. A baseline trains on other data with a campaign's rounds, epochs, loss and optimizer. It uses
-// the CPU, plain FedAvg, a constant learning rate and equal class weights, and has no delays or outages.
+// Simulates baselines. A baseline has its own data but keeps the campaign's rounds, epochs, loss and optimizer. It uses
+// the CPU, plain FedAvg, a constant learning rate and equal class weights, without delays or outages.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -30,7 +30,7 @@ export interface Baseline {
 
 export interface BaselineResult {
   readonly name: string
-  /** Accuracy on the test set after each round, or the loss if the model does not classify. */
+  /** The test set accuracy after each round. For a model that is not a classifier, this is the loss. */
   readonly metrics: readonly number[]
   readonly parameters: Uint8Array
 }

@@ -49,7 +49,7 @@ it('splits by a device column and excludes that column from the features', async
   expect(again?.devices.map(({ name, rows: own }) => `${name} ${own}`)).toEqual(['x 2', 'y 4'])
 })
 
-it("caps a device's bandwidth at the limits of its profile and campaign", async () => {
+it("caps a device's bandwidth at the profile's limit and the campaign's limit", async () => {
   const limited: TestFolder['rounds'] = { all: {}, half: { transfer: { linkFraction: 0.5 } } }
   writeTestFolder(folder, {
     ...{ rounds: limited, data: 9, profile: { link: { bandwidth: '100k' } } },

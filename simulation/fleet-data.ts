@@ -21,11 +21,11 @@ import {
   type DeviceData,
 } from './fleet/tables.ts'
 
-/** Capped because the test set is evaluated after every round, and more rows would add little precision. */
+/** The test set is evaluated after every round, so its size is capped. More rows would add little precision. */
 const MAX_TEST_ROWS = 5000
 const SPLIT_STREAM = 0x73_70_6c_69
 
-/** Returns the names of the devices that share one data set, or undefined if each device has its own directory. */
+/** Returns the device names if the devices share a data set. Returns undefined if each has its own directory. */
 export async function listVirtualDevices(folder: string, fleet: Fleet): Promise<string[] | undefined> {
   const { devices = 0, data } = fleet
   const { split, file = '' } = data
@@ -35,7 +35,7 @@ export async function listVirtualDevices(folder: string, fleet: Fleet): Promise<
   return Array.from({ length: devices }, (_, index) => `device-${String(index + 1).padStart(digits, '0')}`)
 }
 
-/** Reading the file requires a data set configuration. Only a device has one, so use a placeholder device. */
+/** Uses a placeholder device, because reading the file requires a device's data set configuration. */
 async function readDeviceNames(folder: string, path: string, column: string): Promise<string[]> {
   const placeholder = await choosePlaceholderName(folder)
   const campaign = await readCampaignFolder(folder, { virtual: [placeholder] })
@@ -104,7 +104,7 @@ async function partitionSharedData(
     const columns = `the data set has ${labelColumns.length} label columns`
     throw FleetError.of('data.split.type', split.type, `${columns}, so it cannot be split by class; use Even`)
   }
-  // Include devices outside this campaign in the split, so that a device has the same rows in every campaign.
+  // Split the rows among all devices, even non-participants, so that a device's rows are equal in all campaigns.
   const names = getNodeNames(campaign)
   const random = new Random(fleet.seed, SPLIT_STREAM)
   const parts = partitionRows(split, { count: table.rows, labels: table.labels }, names.length, random)
@@ -133,7 +133,7 @@ export async function loadTestSet(
   return { table, rows: Uint32Array.from({ length: Math.min(MAX_TEST_ROWS, table.rows) }, (_, row) => row) }
 }
 
-/** Returns the devices that have data, sorted by name. Speeds and outages do not depend on who else participates. */
+/** Returns the devices that have data, sorted by name. Other devices never affect a device's speed or outages. */
 export function buildDevices(
   { fleet, campaign }: SimulationInput,
   candidates: Candidates,

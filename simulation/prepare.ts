@@ -1,4 +1,4 @@
-// Loads and validates a campaign folder for simulation, before anything starts.
+// Loads and validates a campaign folder before the simulation starts.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
@@ -26,7 +26,7 @@ export async function prepareSimulation(folder: string): Promise<SimulationInput
   return { folder, fleet, campaign, models }
 }
 
-/** Reports features that cannot be simulated as errors instead of silently ignoring them. */
+/** Returns an error for each feature that cannot be simulated, so that no feature is silently ignored. */
 function findUnsupportedFeatures(round: Manifest<FederatedRoundSpec>): string[] {
   const { metadata, spec } = round
   const toError = (field: string, text: string): string =>

@@ -60,7 +60,7 @@ async function runSimulation(): Promise<RunResult | undefined> {
   return outcome
 }
 
-it('trains to identical parameters on unscaled sensor values, even if one file uses another CSV dialect', async () => {
+it('gives identical parameters when a file of unscaled sensor values uses another CSV dialect', async () => {
   const first = await runSimulation()
   const { phase, survey } = first?.round.status ?? {}
   expect([phase, survey?.nodes, survey?.samples]).toEqual(['Completed', 4, 192])

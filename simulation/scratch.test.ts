@@ -7,7 +7,7 @@ import { estimateModelCopies, chooseScratchDir } from './scratch.ts'
 const copies = (spec: object): number =>
   estimateModelCopies(FederatedRoundSpec.parse(minimalRound({ ...spec }).spec), 500)
 
-it('estimates the peak number of model copies from participants and strategy', () => {
+it('uses the participants and the strategy to estimate the peak number of model copies', () => {
   expect(copies({ participants: { profiles: ['gateway'], perRound: 20 } })).toBe(80)
   expect(copies({})).toBe(1040)
   expect(copies({ aggregation: { strategy: { type: 'Scaffold' } } })).toBe(2040)

@@ -1,4 +1,4 @@
-// Simulates each FederatedRound of a folder in turn on the same virtual devices.
+// Simulates a folder's FederatedRounds one after another. All of them use the same virtual devices.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'

@@ -1,10 +1,10 @@
-// Tagged unions, such as losses and codecs. A table with one row per type defines each union. This file turns a table
-// into the schema for configurations and plans. For Kubernetes manifests, see crds/common/unions.ts.
+// Builds configuration and plan schemas for tagged unions, such as losses and codecs. Each union is defined by a table
+// with one row per type. For Kubernetes manifests, see crds/common/unions.ts.
 import { z } from 'zod'
 
 type Shape = z.core.$ZodShape
 
-/** A constraint that bounds cannot express. `holds` checks plans. The API server checks manifests with `cel`. */
+/** A constraint other than a bound. Plans are checked by the `holds` function, manifests by the `cel` rule. */
 export interface Rule {
   readonly cel: string
   readonly holds: (value: never) => boolean

@@ -154,8 +154,8 @@ export type Device = z.infer<typeof Device>
 export const Threads = z.int().min(1).max(64)
 
 /**
- * Where the optimizer step runs: in the training graph, or in the runtime (host-step.ts) from the graph's gradients.
- * Host makes a single memory pass but needs one call per step.
+ * Where the optimizer step runs. With Graph it runs in the training graph. With Host it runs in host-step.ts, which
+ * passes over memory only once but needs one graph call per step.
  */
 export const Update = z.enum(['Graph', 'Host'])
 
@@ -245,7 +245,7 @@ const fields = z.strictObject({
   update: Update.optional(),
   /** Maximum CPU threads for training. The compiler decides how to split the work. */
   threads: Threads.default(1),
-  /** Memory budget, excluding samples, the process itself and runtime code. A model is rejected if no plan fits. */
+  /** Training memory limit. Excludes samples and the process's base memory. A model that cannot fit is rejected. */
   memoryLimitBytes: z.int().min(1).optional(),
   /** The model output to train. Optional if the model has only one. */
   output: z.string().min(1).max(512).optional(),

@@ -9,7 +9,7 @@ export class ModelError extends Error {
 
 export class TrainingDiverged extends Error {
   override readonly name = 'TrainingDiverged'
-  /** The 1-based step whose result is not finite. */
+  /** The number of the step that produced NaN or infinity. Steps are numbered from 1. */
   readonly step: number
 
   constructor(step: number, what: string) {

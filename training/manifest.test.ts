@@ -58,7 +58,7 @@ describe('readManifest', () => {
     { change: { version: 2 }, want: /version/ },
     { change: { parameters: [] }, want: /parameters/ },
     { change: { unknown: 1 }, want: /unknown/ },
-  ])('rejects a descriptor with $change', ({ change, want }) => {
+  ])('rejects an invalid descriptor: $change', ({ change, want }) => {
     expect(() => readManifest({ ...manifest, ...change })).toThrow(want)
   })
 })

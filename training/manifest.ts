@@ -1,6 +1,6 @@
 /*
- * The graph descriptor (TrainingManifest) of a compiled model, as plain JSON. With it, a caller can run both graphs
- * without parsing them, and can write trained parameters back into the user's model.
+ * The graph descriptor (TrainingManifest) of a compiled model, as plain JSON. It lets a caller run the training and
+ * evaluation graphs without parsing them, and write trained parameters back into the user's model.
  */
 import { z } from 'zod'
 
@@ -29,11 +29,11 @@ export const Parameter = z.strictObject({
   offset: z.int().min(0),
   /** True if trained by gradient descent. False for running state, such as BatchNormalization's mean and variance. */
   trainable: z.boolean(),
-  /** The step output that has the new value. If `update` is Host, a trainable parameter's output is its gradient. */
+  /** The graph output with the updated value. For a trainable parameter with Host updates, it is the gradient. */
   output: name,
   /** The initializer in the user's model that stores this parameter. */
   initializer: name,
-  /** The uses (node and input index) of a deduplicated initializer. Publishing gives these uses their own copy. */
+  /** The node inputs that read this parameter from a shared initializer. Publishing gives them a separate copy. */
   uses: z.array(z.strictObject({ node: z.int().min(0), input: z.int().min(0) })).optional(),
   /** The values never leave the node that trained them (see personalization.ts). */
   local: z.literal(true).optional(),
@@ -73,7 +73,7 @@ export type StateTensor = z.infer<typeof StateTensor>
 export const ConstantRole = z.enum(['reference', 'serverControl', 'clientControl', 'dynamicGradient'])
 export type ConstantRole = z.infer<typeof ConstantRole>
 
-/** A graph input that is constant during a round. It is one parameter's slice of the vector that `role` names. */
+/** A graph input that is constant during a round. It holds one parameter's slice of the `role` vector. */
 export const Constant = z.strictObject({ name, role: ConstantRole, parameter: name, shape })
 export type Constant = z.infer<typeof Constant>
 
@@ -88,8 +88,8 @@ export const Label = z.strictObject({
 export type Label = z.infer<typeof Label>
 
 /**
- * The model input. Several inputs are concatenated into one row. `shape[0]` is the training batch size. On that axis,
- * the evaluation graph takes its own batch size, and the training graph takes all samples.
+ * The model input. Several inputs are concatenated into one row. `shape[0]` is the training batch size, but the
+ * evaluation graph takes `evaluationBatchSize` rows and the training graph takes the whole data set.
  */
 const Input = z.strictObject({
   name,
@@ -121,7 +121,7 @@ const Common = z.strictObject({
   metrics: z.array(Metric).min(1),
   batchSize: z.int().min(1),
   threads: Threads.default(1),
-  /** Parallel batch shards. If above 1, the graph takes ceil(batchSize / shards) rows and `update` is Host. */
+  /** Number of batch shards. With several, the graph takes ceil(batchSize / shards) rows and `update` is Host. */
   shards: Threads.default(1),
   /** Maximum steps per run of the training graph. With 1, the graph has no loop. */
   stepsPerCall: z.int().min(1),
@@ -140,9 +140,9 @@ const Common = z.strictObject({
   learningRate: name.optional(),
   /** Adam and AdamW: graph inputs [stepsPerCall], 1/(1 - beta1^t) and 1/(1 - beta2^t) for step t = 1, 2, … */
   corrections: z.strictObject({ first: name, second: name }).optional(),
-  /** One graph input [stepsPerCall, …shape] per Dropout, filled in step order with uniforms in [0, 1). */
+  /** One graph input [stepsPerCall, …shape] per Dropout. Fill it in step order with uniform numbers in [0, 1). */
   uniforms: z.array(z.strictObject({ name, shape })),
-  /** DP-SGD noise: graph inputs [stepsPerCall, …shape] to fill, in step order, with standard normal numbers. */
+  /** Graph inputs [stepsPerCall, …shape] for DP-SGD noise. Fill them in step order with standard normal numbers. */
   normals: z.array(z.strictObject({ name, shape })),
   parameters: z.array(Parameter).min(1),
   /** `adapted` and `base` are present if and only if the model has adapters. */

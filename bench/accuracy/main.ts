@@ -18,7 +18,7 @@ const SETTINGS: readonly Setting[] = [
   { model: '2NN', distribution: 'non-IID', rounds: 100, epochs: 1, ...SGD, target: 0.75 },
   { model: 'CNN', distribution: 'IID', rounds: 12, epochs: 5, ...SGD, target: 0.93 },
 ]
-/** The paper's rounds to target accuracy: 97 % for 2NN (E=1), 99 % for CNN (E=5). Both use B=10 and C=0.1. */
+/** Rounds needed in the paper to reach 97 % (2NN, E=1) and 99 % (CNN, E=5). Both use B=10 and C=0.1. */
 const PAPER: Readonly<Record<string, string>> = {
   '2NN IID': 'the paper, on 60,000 digits: 97 % after 87 rounds',
   '2NN non-IID': 'the paper, on 60,000 digits: 97 % after 664 rounds',

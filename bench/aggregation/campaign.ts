@@ -17,7 +17,7 @@ import { updateValues } from './inputs.ts'
 const UPLOAD_TIMEOUT_MS = 10 * 60_000
 
 export interface Keys extends TestCertificate {
-  /** Paths of the PEM files with the same contents. */
+  /** Paths of the PEM files that contain the key and the certificates. */
   readonly paths: { readonly key: string; readonly certificate: string; readonly authority: string }
 }
 
@@ -79,7 +79,7 @@ export class BenchHub {
     return this.#driver.seconds('seconds')
   }
 
-  /** Uploads a node's update as its training pod would. `port` is that of the hub or of a proxy in front of it. */
+  /** Uploads a node's update as its training pod would. `port` is the hub's port or a proxy's port. */
   async send(node: string, port = this.port): Promise<void> {
     const key = { campaign: CAMPAIGN, round: this.#round, participant: node }
     const metadata = { ...key, samples: 10, steps: 10, loss: 0.5 }
@@ -110,7 +110,7 @@ export class BenchHub {
     })
   }
 
-  /** Opens the next round on all nodes. First waits out the evaluation deadline, because no node evaluates. */
+  /** Waits for the evaluation deadline, because no node evaluates. Then opens the next round on all nodes. */
   async nextRound(): Promise<void> {
     await this.#waitForState((state) => state.current?.phase === RoundState_Phase.DONE)
     const { current } = await this.#state()

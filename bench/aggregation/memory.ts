@@ -85,7 +85,7 @@ async function measureStrategies(program: string, folder: string): Promise<Row[]
   return rows
 }
 
-/** Returns the median peak with few and with many updates, measured alternately. */
+/** Alternates runs with few updates and runs with many. Returns the median peak RSS of each kind. */
 async function measureMedianPeaks(program: string, folder: string, job: string): Promise<[number, number]> {
   const peaks: Record<number, number[]> = { [FEW]: [], [MANY]: [] }
   for (let turn = 0; turn < REPEATS; turn++) {

@@ -56,7 +56,7 @@ function averageRows(best: Readonly<Record<string, number>>, gigabytes: number):
       row({
         name: `FedAvg of 25 × 40 MB, ${where}, against ${peer}`,
         value: perGigabyte(name) / own,
-        // No implementation can beat the plain C sum, so the goal is capped at a fraction of its speed.
+        // No implementation can beat the plain C sum, so the goal is capped at a fraction of the C sum's speed.
         goal: Math.min(goal, (SHARE_OF_LIMIT * perGigabyte(name)) / perGigabyte('fused')),
         note: `${formatSeconds(own)} against ${formatSeconds(perGigabyte(name))} CPU seconds per GB`,
       }),

@@ -35,7 +35,7 @@ const LEARNING_RATE = 0.05
 const EPOCHS = 1
 const MAX_STALENESS = 20
 
-/** Draws log-normal times with median 1; a tenth of the clients take ten times as long. */
+/** Draws log-normal training times with median 1. A tenth of the clients take ten times as long. */
 export function drawTrainingTimes(clients: number, seed: number): number[] {
   const random = new Random(seed, TIMES_STREAM)
   const slow = Math.round(clients * SLOWEST_SHARE)

@@ -37,7 +37,7 @@ export interface TrainingSettings {
   readonly rounds: number
   readonly learningRate: number
   readonly seed: number
-  /** Round count and parameters of an earlier campaign to resume from. Default: a new model. */
+  /** Resumes an earlier campaign from its round count and parameters. By default, a new model is trained. */
   readonly after?: { readonly rounds: number; readonly parameters: Float32Array }
   /** Upload codec, used with error feedback. Default: exact updates. */
   readonly codec?: UploadCodec
@@ -50,7 +50,7 @@ export interface TrainingResult {
   readonly accuracy: number[]
   /** The parameters after each round. */
   readonly merged: Float32Array[]
-  /** From the last round: one node's update before encoding, and the parameters before and after the merge. */
+  /** One node's unencoded update in the last round, and the parameters before and after that round's merge. */
   readonly update: Float32Array
   readonly base: Float32Array
   readonly next: Float32Array

@@ -37,7 +37,7 @@ try {
   rmSync(dir, { recursive: true, force: true })
 }
 
-/** Trains the next version from the same base with each transfer.download setting. */
+/** Trains the next version once per transfer.download setting, always from the same base version. */
 async function compare(federation: Federation, { name, model, learningRate }: Family): Promise<void> {
   const { manifest } = federation
   const settings = { rounds: ROUNDS, learningRate, seed: 1 }

@@ -28,7 +28,7 @@ const ROWS = 10
 const DEVICES = 20
 const RATE = 100
 const SECONDS = 60
-/** Lets the first windows fill and the JIT warm up. */
+/** Time for the first windows to fill and for the JIT to warm up. */
 const WARM_UP_SECONDS = 10
 /** Time to wait for the last predictions. */
 const DRAIN_MS = 2_000

@@ -32,7 +32,7 @@ export class Agents {
     this.#count = count
   }
 
-  /** Starts the agents gradually, like DaemonSet pods, and waits until all serve the first version. */
+  /** Starts the agents gradually, like DaemonSet pods. Waits until every agent serves the first version. */
   async start(): Promise<Cost> {
     const { client, crowds, install } = this.#testbed
     this.#megabytesBefore = residentMegabytes(install.pidOf('hub'))

@@ -13,7 +13,7 @@ const ROUND_TIMEOUT_MS = 600_000
 export interface RoundCost {
   readonly round: number
   readonly cost: Cost
-  /** Time from the previous round's last accepted update until the first node starts training again. */
+  /** Time between accepting the previous round's last update and the first node resuming training. */
   readonly gapSeconds: number | undefined
   readonly accepted: number
 }

@@ -60,7 +60,7 @@ function listHotFunctions({ nodes, samples = [], timeDeltas = [] }: Profiler.Pro
   for (const [index, id] of samples.entries()) own.set(id, (own.get(id) ?? 0) + (timeDeltas[index] ?? 0))
   const byId = new Map(nodes.map((node) => [node.id, node]))
   const totals = new Map<string, { self: number; total: number }>()
-  /** Counts the total time of a recursive function only once. */
+  /** `ancestors` ensures that the total time of a recursive function is counted only once. */
   const visit = (node: Profiler.ProfileNode, ancestors: ReadonlySet<string>): number => {
     const name = formatFrame(node)
     const self = own.get(node.id) ?? 0

@@ -20,7 +20,7 @@ afterAll(async () => {
   await lab.stop()
 })
 
-it('completes rounds without lost updates or failed hub calls while the agents start', async () => {
+it('loses no update and has no failed hub call in rounds that run while the agents start', async () => {
   const campaign = { name: 'small', profile: 'selected', asked: PARTICIPANTS, rounds: 2 } as const
   const [rounds, startup] = await Promise.all([runCampaign(lab, campaign), agents.start()])
   expect(rounds.map(({ accepted }) => accepted)).toEqual([PARTICIPANTS, PARTICIPANTS])

@@ -23,7 +23,7 @@ export class MemoryLimits {
     this.#procsFiles.set(part, await limitMemory(group, bytes))
   }
 
-  /** Wraps the command so that it runs under the most recently set limit. */
+  /** Wraps the command so that it runs under the component's latest memory limit. */
   launched(part: Part, command: readonly string[]): readonly string[] {
     const procsFile = this.#procsFiles.get(part)
     return procsFile === undefined ? command : ['/bin/sh', '-c', ENTER, procsFile, ...command]

@@ -7,7 +7,7 @@ import { EDGE, SELECTED } from './simulated/nodes.ts'
 export const CITY = 'city'
 export const MODEL = 'digits'
 
-/** Node selector labels by profile name. */
+/** Maps each profile name to the labels of its node selector. */
 export const PROFILES = { selected: SELECTED, everyone: EDGE }
 
 export function modelObjects(): object[] {

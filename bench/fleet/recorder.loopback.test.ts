@@ -64,12 +64,12 @@ it('forwards responses unchanged and records the largest message', async () => {
   })
 })
 
-it('counts a call that the hub rejects as failed', async () => {
+it('records a failure when the hub rejects a call', async () => {
   await expect(client.publishVersion(publishRequest('unknown'))).rejects.toThrow('NOT_FOUND')
   await expect.poll(() => recorder.read().failures).toEqual({ 'PublishVersion: 5': 1 })
 })
 
-it('counts a call that times out in the operator as failed', async () => {
+it('records a failure when a call times out in the operator', async () => {
   const failures = async (): Promise<object> => {
     await shortTimeoutClient.publishVersion(publishRequest('silence')).catch(() => undefined)
     return recorder.read().failures

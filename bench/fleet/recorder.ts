@@ -68,7 +68,7 @@ export class Recorder {
     this.#server.close()
   }
 
-  /** Opens one hub session per operator session. Closing either closes the other. */
+  /** Opens one hub session per operator session. When either session closes, the other is closed too. */
   #proxySession(session: ServerHttp2Session): void {
     const { host, port, authority } = this.#install.hub
     const hub = connect(`https://${host}:${String(port)}`, {

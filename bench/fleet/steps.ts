@@ -1,4 +1,4 @@
-// Runs steps in order and reports a failed step's goals as unmeasured. Restarts a crashed hub or operator.
+// Runs steps in order. The goals of a failed step count as unmeasured. Restarts a crashed hub or operator.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Install } from '#e2e/faults/idle/install.ts'
 import { formatRow, row } from '#build/report/rows.ts'

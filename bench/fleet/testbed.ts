@@ -43,7 +43,7 @@ export interface TestbedOptions {
   readonly selected: number
   /** Number of worker processes that host participants and agents. */
   readonly crowds: number
-  /** Directory for CPU profiles of hub and operator. Profiling is off if unset. */
+  /** Directory for the CPU profiles of the hub and the operator. Without a directory, profiling is off. */
   readonly profilesIn?: string | undefined
 }
 

@@ -40,7 +40,7 @@ try {
   rmSync(dir, { recursive: true, force: true })
 }
 
-/** Measures the baseline memory of a Node.js process that loads only the modules needed to reach the hub. */
+/** Measures baseline memory, using a Node.js process that loads only the modules needed to reach the hub. */
 async function measureBaselineMb(): Promise<number> {
   const program =
     "require('tls').createSecureContext(); require('https'); require('http2'); setInterval(() => {}, 1000)"

@@ -14,7 +14,7 @@ const REPETITIONS = 3
 
 interface Size {
   readonly rows: number
-  /** Excludes the label column. */
+  /** Number of columns, excluding the label column. */
   readonly columns: number
 }
 
@@ -57,7 +57,7 @@ function compare(format: string, along: keyof Size, size: Size, measure: (size: 
   })
 }
 
-/** Uses multiples of 0.25 so that the sum is exact. */
+/** The values are multiples of 0.25, so their sum is exact. */
 function makeTable({ rows, columns }: Size): { columns: Columns; sum: number } {
   let sum = 0
   const entries = Array.from({ length: columns + 1 }, (_, column) => {

@@ -12,7 +12,7 @@ import { MODEL_URI, testOptions } from '#hub/testing/harness.ts'
 export interface HubSettings {
   readonly directory: string
   readonly certificate: TestCertificate
-  /** Ed25519, PKCS #8 in PEM. */
+  /** An Ed25519 private key in PKCS #8 PEM format. */
   readonly signingKey: string
   readonly modelFile: string
 }

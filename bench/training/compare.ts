@@ -1,5 +1,5 @@
-// Measures one case with Tributary and each PyTorch mode, alternating so that all see the same machine load. A mode
-// that fails is noted in the row and does not stop the other modes.
+// Measures one case with Tributary and with each PyTorch mode. The runs alternate, so all see the same machine load. If
+// a mode fails, the result row says so and the other modes still run.
 import { loadavg } from 'node:os'
 
 import { type Row, row } from '#build/report/rows.ts'
@@ -26,7 +26,7 @@ export interface CompareOptions {
   /** Name of the compared system in the report. */
   peer: string
   rounds: number
-  /** Time budget. Round 1 always runs. Rounds 2 and 3 start only if less than twice the budget has been spent. */
+  /** Time budget. The first round always runs. Rounds 2 and 3 run unless twice the budget is already spent. */
   seconds: number
   /** Timeout for one measurement, including setup. */
   limitSeconds: number

@@ -12,7 +12,7 @@ import { formatRow, report, type Row } from '#build/report/rows.ts'
 import { TrainerProcess } from './trainer-process.ts'
 import { type Case, compareMemory, type Pair, compareSpeed, type CompareOptions } from './compare.ts'
 
-/** Steps per epoch at batch size 10, tuned to take similar time for all models. Batch size 50 halves the steps. */
+/** Steps per epoch at batch size 10, chosen so that all models take similar time. Halved for batch size 50. */
 const STEPS: Readonly<Record<string, number>> = {
   '2nn': 200,
   cnn: 20,
@@ -24,7 +24,7 @@ const STEPS: Readonly<Record<string, number>> = {
   tcn: 60,
   transformer: 60,
 }
-/** Models built in TypeScript; PyTorch exports the others. */
+/** These models are built in TypeScript. The remaining models are exported from PyTorch. */
 const OWN_MODELS: Readonly<Record<string, (seed: number) => Uint8Array>> = {
   '2nn': twoLayerNetwork,
   cnn: convolutionalNetwork,

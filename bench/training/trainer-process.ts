@@ -1,4 +1,4 @@
-// Drives a Tributary or PyTorch training process over JSON lines, restarting it after an exit or a timeout.
+// Drives a Tributary or PyTorch training process over JSON lines. Restarts it if it exits or times out.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 

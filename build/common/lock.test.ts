@@ -24,7 +24,7 @@ describe('withLock', () => {
     await expect(second).rejects.toThrow(`cluster "a": process ${String(process.pid)} holds the lock`)
   })
 
-  it('makes a second caller of withLockWaiting wait for the first', async () => {
+  it('makes a second caller of withLockWaiting wait until the lock is released', async () => {
     const log: string[] = []
     const work = async (): Promise<void> => {
       log.push('begins')

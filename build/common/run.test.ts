@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { run, tryRun } from './run.ts'
 
 describe('run', () => {
-  it('passes arguments verbatim, along with stdin and extra environment variables', async () => {
+  it('gives the command its arguments verbatim, its stdin and the extra environment variables', async () => {
     const script = 'printf "%s|%s|%s" "$0" "$ADDED" "$(cat)"'
     const output = await run('sh', ['-c', script, '$(false) ; *'], {
       input: 'in',

@@ -75,7 +75,7 @@ async function ensureNodeBinary(architecture: Architecture): Promise<string> {
   return binary
 }
 
-/** Stripping cuts the size by a seventh. If `strip` does not support the architecture, copies the file as is. */
+/** Stripping cuts the size by a seventh. The file is copied as is if `strip` cannot handle the architecture. */
 async function stripInto(from: string, to: string): Promise<void> {
   const stripped = await tryRun('strip', ['-o', to, from])
   if (stripped === undefined) await copyFile(from, to)

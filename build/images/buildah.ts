@@ -96,7 +96,7 @@ export async function withImageStore<T>(work: () => Promise<T>): Promise<T> {
   })
 }
 
-/** Zeroes timestamps so that identical files yield an identical layer, which both images share. */
+/** Zeroes timestamps so that identical files yield an identical layer. Both images can then share that layer. */
 async function resetTimestamps(dir: string): Promise<void> {
   const files = await readdir(dir, { recursive: true })
   for (const file of files) await lutimes(path.join(dir, file), 0, 0)

@@ -1,4 +1,4 @@
-// Compiles an image's native kernels. The hub merges with them, and training pods run the optimizer with them.
+// Compiles an image's native kernels, which are used by the hub's merge and by the training pods' optimizer.
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePackages } from '../common/system-packages.ts'

@@ -38,7 +38,7 @@ async function readNeededLibraries(file: string): Promise<string[]> {
   return [...dynamic.matchAll(/\(NEEDED\)\s+Shared library: \[([^\]]+)\]/g)].map((match) => match[1] ?? '')
 }
 
-/** Maps each shared object's file name to its paths. There may be several: the dynamic loader can have two. */
+/** Maps each shared object's file name to a list of paths, because the dynamic loader can have two paths. */
 async function indexSharedObjects(root: string): Promise<Map<string, string[]>> {
   const found = new Map<string, string[]>()
   for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {

@@ -46,7 +46,7 @@ it('simulates a campaign in worker threads', async () => {
   expect(await tributary('simulate', dir)).toContain('8 virtual devices')
 })
 
-it('simulates a campaign from sources under node_modules, as installed from git', async () => {
+it('simulates a campaign when the sources are under node_modules, as after an installation from git', async () => {
   const dir = await createSimulationDir()
   const packageDir = path.join(home, 'node_modules', 'tributary')
   await mkdir(packageDir, { recursive: true })

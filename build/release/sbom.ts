@@ -1,4 +1,4 @@
-// Generates a reproducible CycloneDX SBOM of the npm packages, Node.js and the images' Debian packages.
+// Generates a reproducible CycloneDX SBOM. It lists Node.js, npm packages and the images' Debian packages.
 import { createHash } from 'node:crypto'
 import { checkoutFolder } from '../common/paths.ts'
 import { run } from '../common/run.ts'

@@ -20,7 +20,7 @@ export interface Page {
 export interface PartDescription {
   /** What is measured, how, and with which caveats. */
   readonly text: string
-  /** Selects rows by name (default: all). Tributary's worst losing comparison is always shown. */
+  /** Selects rows by name (default: all). The comparison that Tributary loses by the most is always shown. */
   readonly show?: RegExp
   readonly hideNotes?: boolean
 }
@@ -87,7 +87,7 @@ function isWorse(row: Row): boolean {
   return isComparison(row) && Number(row.value) < 1
 }
 
-/** Describes a ratio as faster or slower. Rows about memory, size or bytes use smaller or larger instead. */
+/** Describes a ratio as "faster" or "slower". For memory, size or bytes, the words are "smaller" or "larger". */
 function formatResult(row: Row): string {
   const { name, value, unit, direction } = row
   if (value === null) return 'not measured'

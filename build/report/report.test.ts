@@ -34,7 +34,7 @@ describe('result rows', () => {
     { given: fast, reached: true },
     { given: heavy, reached: false },
     { given: unknown, reached: false },
-  ])('checks the row "$given.name" against its upper or lower bound', ({ given, reached }) => {
+  ])('checks a row against its upper or lower bound: $given.name', ({ given, reached }) => {
     expect(given.reached).toBe(reached)
   })
 
@@ -78,7 +78,7 @@ describe('results file', () => {
     expect(third.versions).toEqual({ node: '24', peer: '1' })
   })
 
-  it('records the machine of a benchmark that ran elsewhere than the other benchmarks', () => {
+  it('records which machine ran a benchmark if the other benchmarks ran on a different machine', () => {
     const elsewhere = mergeResults(second, [{ name: 'two', result }], { ...environment, machine: 'n' })
     expect(elsewhere.machine).toBe('m')
     expect(elsewhere.parts.map(({ machine }) => machine)).toEqual([undefined, 'n'])
@@ -130,7 +130,7 @@ describe('Markdown page', () => {
     expect(text).not.toContain('kernel')
   })
 
-  it('marks a missed goal as failed when the page requires its goals', () => {
+  it('marks a missed goal as failed when the page treats goals as mandatory', () => {
     expect(renderMarkdown({ ...page, mustReach: true }, recorded)).toContain('**failed** | spools')
   })
 })

@@ -33,7 +33,7 @@ export default async function setup(): Promise<void> {
   process.env[BUNDLES] = dir
 }
 
-/** Warms the compile cache. Node.js writes it only on a normal exit, and tests kill their processes. */
+/** Warms the compile cache. Node.js writes the cache only on a normal exit, but tests kill their processes. */
 async function warmCompileCache(program: string): Promise<void> {
   const env = { ...process.env, ...COMPILE_CACHE_ENV }
   await promisify(execFile)(process.execPath, [program, '--help'], { env, timeout: 120_000 })

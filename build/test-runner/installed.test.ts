@@ -28,7 +28,7 @@ it.each([
   { there: { typescript: '5.0.0' }, flags: ['--omit=dev'], lacks: 'hono' },
   { there: { hono: '3.0.0' }, flags: ['--omit=dev'], lacks: 'hono' },
 ])(
-  'reports "$lacks" as missing or outdated (installed: $there, flags: $flags)',
+  'detects missing or outdated dependencies (expected: "$lacks", installed: $there, flags: $flags)',
   ({ there, flags, lacks }) => {
     const packages = Object.fromEntries(
       Object.entries(there).map(([name, version]) => [`node_modules/${name}`, { version }]),

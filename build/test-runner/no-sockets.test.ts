@@ -1,4 +1,5 @@
-// Checks that unit tests cannot use the network: each case swallows the error but must still fail in afterEach.
+// Checks that unit tests cannot use the network. Each case swallows the socket error, but afterEach must still fail the
+// test.
 import { spawnSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { request } from 'node:http'

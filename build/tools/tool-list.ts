@@ -56,7 +56,7 @@ export const tools = {
 
 export type ToolName = keyof typeof tools
 
-/** Tools for cluster tests: an API server, and Helm for the chart tests. */
+/** Tools that the cluster tests need. They include an API server and, for the chart tests, Helm. */
 export const apiServerTools: readonly ToolName[] = ['etcd', 'kube-apiserver', 'kubectl', 'helm']
 export const netnsTools: readonly ToolName[] = [
   ...apiServerTools,

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { profileWithSensor } from '#crds/testing/manifests.ts'
 
-it('warns about a valid but unusable profile in both text and JSON output, and exits with 0', async () => {
+it('prints a warning in text and JSON output and exits with 0 when a profile is valid but unusable', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
   onTestFinished(async () => await rm(folder, { recursive: true }))
   const file = join(folder, 'profile.json')

@@ -40,11 +40,11 @@ export interface Inspection {
   /** Null if the labels are not classes. */
   readonly classes: readonly ClassCount[] | null
   readonly skipped: Skipped
-  /** Locations of the first skipped lines, per file and reason. */
+  /** Locations of the first few skipped lines, grouped by file and by reason. */
   readonly skippedAt: readonly string[]
   readonly notes: readonly string[]
   readonly error: string | null
-  /** The error cites files, lines and columns by number. These are their contents. */
+  /** Shows what the file, line and column numbers in the error message refer to. */
   readonly errorAt: readonly string[]
   readonly examples: readonly Example[]
 }

@@ -117,7 +117,7 @@ describe('data inspect without a model file or FederatedRound', () => {
     expect(stdout).toContain('  examples  21.5 3 -> 1  (2026-03-01T00:00:00.000Z)\n\n')
   })
 
-  it("still reads the other devices when one device's data is rejected, and exits with 1", async () => {
+  it("continues with the other devices and exits with 1 when one device's data is rejected", async () => {
     writeFolder({ a: 'x,other\n1,2\n', b: 'x,y\n1,2\n', c: 'x,y\n' }, { labelColumns: ['y'] })
     const { status, devices } = await inspectAsJson()
     expect([status, ...devices.map(({ samples, error }) => [samples, error?.split(':')[0]])]).toEqual([
@@ -171,7 +171,7 @@ describe('data inspect on a complete campaign folder', () => {
   })
 })
 
-it('shows the contents of the file, line and column that an error cites by number', async () => {
+it('prints the file name, line text and column name that an error cites by number', async () => {
   const files = { csv: 'temp,y\r\n1,0\r\nI/O Timeout,0\r\n', json: '{"temp":1,"operator":"Smith","y":0}\n' }
   writeFolder(files, { hostPath: '/srv/logs', files: '*.csv', labelColumns: ['y'] })
   const { devices } = await inspectAsJson()

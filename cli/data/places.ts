@@ -1,4 +1,4 @@
-// Looks up the files, lines and columns in a reader error. Errors go to the hub, so they cite only numbers.
+// Resolves file, line and column numbers in reader errors. Errors go to the hub, so they cite only numbers.
 import { readRows } from '#datasets/formats/read.ts'
 import type { DatasetConfiguration } from '#datasets/configuration.ts'
 import { readTextChunks } from '#datasets/formats/text-chunks.ts'

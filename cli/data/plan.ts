@@ -48,7 +48,7 @@ interface Folder extends FolderManifests {
 
 const UNCHECKED = "the samples are not checked against the model's shapes and classes"
 
-/** Plans for `device`, or for all devices if it is omitted. Throws InvalidFolderError or FileError. */
+/** Builds the plan for `device`, or for all devices by default. Throws InvalidFolderError or FileError. */
 export async function planInspection(path: string, device?: string): Promise<Plan> {
   const manifests = await readFolderManifests(path)
   const { found, duplicates } = manifests
@@ -100,7 +100,7 @@ async function planRounds(folder: Folder): Promise<Plan> {
     if ('problem' in compiled) notes.add(`${UNCHECKED}: ${compiled.problem}`)
     const training = 'manifest' in compiled && { training: compiled }
     for (const [device, { dataset }] of getCandidates({ ...found, nodes }, round)) {
-      // Deduplicate campaigns that differ only in training settings, since they read the same data.
+      // Deduplicate campaigns that differ only in training settings, because such campaigns read the same data.
       const key = JSON.stringify([
         device,
         spec.dataset,

@@ -27,7 +27,7 @@ export interface Example {
   readonly times?: readonly [string, string]
 }
 
-/** Integer labels with more distinct values are treated as numeric, unless the loss function implies classes. */
+/** Above this many distinct values, integer labels are numeric, unless the loss function implies classes. */
 const MAX_GUESSED_CLASSES = 32
 const MAX_TIME_MS = 8.64e15
 

@@ -13,7 +13,7 @@ import {
 import { listParameters, selectOutput } from '#training/compiler/frontend/prepare.ts'
 import { countOperators } from '#training/compiler/report.ts'
 
-/** Gradient support of an operator. With 'constants', it must not depend on the model input or on a parameter. */
+/** Whether an operator has a gradient. 'constants': usable only on values that depend on no input or parameter. */
 export type Gradient = 'yes' | 'constants' | 'no'
 
 /** learns: updated by gradient. state: updated without a gradient. constant: never updated. */
@@ -27,7 +27,7 @@ export interface Inspection {
   inputs: ValueInfo[]
   outputs: (ValueInfo | { name: string })[]
   operators: { operator: string; count: number; gradient: Gradient }[]
-  /** Float32 initializers, and parameters that were split out of them. */
+  /** The float32 initializers, plus any parameters that were split out of an initializer. */
   parameters: { name: string; knownAs?: string; shape: number[]; part: ParameterRole }[]
   elements: Record<ParameterRole, number>
   /** The parameters that each `frozen` pattern matched. */

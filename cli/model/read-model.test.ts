@@ -58,7 +58,7 @@ describe('readModelFile with external data', () => {
     { name: 'a file in the parent directory', location: '../secret' },
     { name: 'a symlink to a file in the parent directory', location: 'link' },
     { name: 'the directory itself', location: '.' },
-  ])('rejects a location that is $name', async ({ location }) => {
+  ])('rejects an invalid data location: $name', async ({ location }) => {
     await copyFile(data, path.join(parent, 'secret'))
     await symlink('../secret', path.join(parent, 'folder/link'))
     await setExternalData({ location })

@@ -34,7 +34,7 @@ function writeManifests(example: string, folder: string): void {
   mkdirSync(join(folder, 'manifests'), { recursive: true })
   for (const name of readdirSync(from)) {
     const text = readFileSync(join(from, name), 'utf8')
-      // Rewrite the model's path, which comments in the manifests mention.
+      // Comments in the manifests mention the model's path, so rewrite that path for the new folder.
       .replaceAll(`examples/${example}/`, `${folder}/`)
       // Drop the digest so that users can swap in their own model.
       .replace(/^ *digest: .*\n/m, '')

@@ -1,4 +1,4 @@
-// Prints a line whenever a column of `kubectl get federatedrounds` changes, and appends nodes that report a problem.
+// Prints a line when a column of `kubectl get federatedrounds` changes. The line lists nodes with problems.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { getCells } from './columns.ts'

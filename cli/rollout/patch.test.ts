@@ -27,7 +27,7 @@ const COMMANDS: { action: Action; flag: keyof ActionFlags }[] = [
   { action: 'undo', flag: 'toRevision' },
 ]
 
-it.each(COMMANDS)('$action fails for a version that does not exist or was lost', ({ action, flag }) => {
+it.each(COMMANDS)('`$action` fails for a version that does not exist or was lost', ({ action, flag }) => {
   const plan = (versions: number[], version: number) => () =>
     planChange(action, createModel(versions), { [flag]: version })
   expect(plan([], 2)).toThrow('the EdgeModel has no version yet')
@@ -40,24 +40,27 @@ it.each(COMMANDS)('$action fails for a version that does not exist or was lost',
 })
 
 it.each(COMMANDS)(
-  '$action accepts a version that the status lists, or one older than all listed versions',
+  '`$action` accepts a version that is listed in the status or is older than all listed versions',
   ({ action, flag }) => {
     expect(planChange(action, createModel(FEW), { [flag]: 5 }).summary).toContain('version 5')
     expect(planChange(action, createModel(MANY), { [flag]: 4 }).summary).toContain('version 4')
   },
 )
 
-it('retry without a revision fails if the rejected version was lost', () => {
+it('`retry` without a revision fails if the rejected version was lost', () => {
   const model = createModel(FEW, { rollout: { stableVersion: 1, refusedVersions: [3], heldNodes: 0 } })
   expect(() => planChange('retry', model, {})).toThrow('the hub has lost version 3')
 })
 
-it.each(['HubDataLost', 'AdoptionRequired'])('%s blocks retry and promote, but not abort', (reason) => {
-  const model = createModel(FEW, {
-    rollout: { stableVersion: 1, candidateVersion: 6, heldNodes: 0 },
-    conditions: [{ type: 'Stalled', status: 'True', reason, message: 'details', lastTransitionTime: NOW }],
-  })
-  expect(() => planChange('retry', model, { revision: 5 })).toThrow(`stalled with ${reason}`)
-  expect(() => planChange('promote', model, {})).toThrow(`stalled with ${reason}`)
-  expect(planChange('abort', model, {}).patch).toEqual({ abort: { version: 6 } })
-})
+it.each(['HubDataLost', 'AdoptionRequired'])(
+  'refuses `retry` and `promote` but allows `abort` during recovery (reason %s)',
+  (reason) => {
+    const model = createModel(FEW, {
+      rollout: { stableVersion: 1, candidateVersion: 6, heldNodes: 0 },
+      conditions: [{ type: 'Stalled', status: 'True', reason, message: 'details', lastTransitionTime: NOW }],
+    })
+    expect(() => planChange('retry', model, { revision: 5 })).toThrow(`stalled with ${reason}`)
+    expect(() => planChange('promote', model, {})).toThrow(`stalled with ${reason}`)
+    expect(planChange('abort', model, {}).patch).toEqual({ abort: { version: 6 } })
+  },
+)

@@ -28,7 +28,10 @@ beforeAll(async () => {
 }, 300_000)
 afterAll(() => server.stop())
 
-/** Plans from the stored spec, updates the agents and writes the status. Returns the nodes' versions, sorted. */
+/**
+ * Runs the planner on the stored spec, updates the agents and writes the status. Returns the sorted versions that the
+ * nodes serve.
+ */
 async function reconcile(): Promise<string> {
   const model = JSON.parse(await kubectl(['get', 'edgemodel', name, '--output=json'])) as EdgeModelResource
   hub.apply(model.spec.rollout ?? {})
@@ -58,7 +61,7 @@ async function run(command: string, ...flags: string[]): Promise<string> {
   return `${status} ${tool.output}${tool.errors}`
 }
 
-it('abort, retry, promote and undo change the served versions, and status reports the outcome', async () => {
+it('`abort`, `retry`, `promote` and `undo` change the served versions, and `status` reports the outcome', async () => {
   hub.publish()
   await reconcile()
   hub.publish()

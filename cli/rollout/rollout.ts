@@ -1,4 +1,4 @@
-// Watches and controls an EdgeModel rollout. Commands edit only spec.rollout; patch is their only write verb.
+// Watches and controls an EdgeModel rollout. The commands write only by patching spec.rollout.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Registry } from 'prom-client'
 import { createKubeClient } from '#operator/kube/client.ts'

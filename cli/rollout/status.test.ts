@@ -15,7 +15,7 @@ function getDetailLines(message: string, rollout: object): string[] {
 it.each([
   { message: 'undecided: accuracy', want: [`last rejection: ${CAUSE}`] },
   { message: `${CAUSE}; 2 of 2 nodes`, want: [] },
-])('shows the last rejection only once when the condition message is $message', ({ message, want }) => {
+])('shows the last rejection only once (condition message: $message)', ({ message, want }) => {
   expect(getDetailLines(message, { lastRejection: CAUSE })).toEqual(want)
 })
 
@@ -24,7 +24,7 @@ it.each([
   { metric: 'errorRate', verdict: 'Undecided', value: 0.21, range: ' (the true value may be 0.18 to 0.25)' },
   { metric: 'accuracy', verdict: 'Passed', value: 0.79, range: '' },
 ])(
-  'shows the confidence interval of $metric only for an undecided gate (verdict $verdict)',
+  'shows a confidence interval only for an undecided gate (metric $metric, verdict $verdict)',
   ({ range, ...gate }) => {
     expect(
       getDetailLines('', { gates: [{ ...gate, low: 0.18, high: 0.25, count: 1880, limit: 'the limit' }] }),

@@ -48,7 +48,7 @@ async function waitForFinalStatus({ run, folder }: ReturnType<typeof start>): Pr
 }
 
 it.skipIf(LACKS_GPU_PROVIDER)(
-  'trains adapters to the same loss on a GPU and on the CPU fallback of device Auto',
+  'trains adapters to the same loss on a GPU as when `device: Auto` falls back to the CPU',
   async () => {
     const gpu = await waitForFinalStatus(start('GPU'))
     const cpu = await waitForFinalStatus(start('Auto', NO_DRIVER))

@@ -1,4 +1,4 @@
-// Reads data warnings from training pod logs. Unlike the status, logs cover all devices before evaluation too.
+// Reads data warnings from training pod logs. The logs cover all devices even before any evaluation.
 import { createReadStream, globSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { createInterface } from 'node:readline'

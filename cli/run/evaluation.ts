@@ -13,7 +13,7 @@ import { readColumns } from '#simulation/fleet/tables.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { argmax, predict, fetchServedModelInfo } from './inference.ts'
 
-/** Maximum number of test rows sent to each agent, and rows per request. */
+/** Limits on the test rows: the total sent to each agent, and the number in one request. */
 const MAX_TEST_ROWS = 5000
 const ROWS_PER_REQUEST = 200
 

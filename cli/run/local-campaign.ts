@@ -34,7 +34,7 @@ export interface LocalRuntime {
 export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches'> {
   /** Base URL of each serving node's agent, by node name. */
   readonly agents: ReadonlyMap<string, string>
-  /** Data set paths that have no matching file, by device. */
+  /** For each device, the data set paths that match no file. */
   readonly missing: ReadonlyMap<string, readonly string[]>
   /** Public key (PEM) that verifies published models. */
   readonly signingPublicKey: string

@@ -30,7 +30,7 @@ describe('getOutcome', () => {
       rounds: [round({ phase: 'Waiting', waitingSince: '2025-12-31T23:59:30Z' })],
       models: [served],
     },
-  ])('returns no outcome while $when', ({ rounds, models }) => {
+  ])('returns no outcome yet: $when', ({ rounds, models }) => {
     expect(getOutcome(rounds, models, NOW)).toBeUndefined()
   })
 
@@ -44,7 +44,7 @@ describe('getOutcome', () => {
     expect(getOutcome([completed], [rolledBack], NOW)).toBe('completed')
   })
 
-  it("does not wait for a model in another namespace that shares the name of the campaign's model", () => {
+  it("does not wait for a model that has the same name as the campaign's model but is in another namespace", () => {
     const other = model({ latestVersion: 'v1', conditions: condition('Ready') })
     const elsewhere = { ...other, metadata: { ...other.metadata, namespace: 'elsewhere' } }
     expect(getOutcome([completed], [served, elsewhere], NOW)).toBe('completed')
@@ -61,7 +61,7 @@ describe('getOutcome', () => {
     expect(getOutcome([completed, failed], models, NOW)).toEqual({ failed })
   })
 
-  it('fails when an agent cannot load a version that no staged rollout will roll back', () => {
+  it('fails when an agent cannot load a version and no staged rollout will roll the version back', () => {
     const failed = {
       ...model({ agents: [{ node: 'a', reason: 'ModelUnusable' }] }),
       spec: {},

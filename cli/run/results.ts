@@ -16,7 +16,7 @@ const TYPES: readonly ResourceType<KubeObject>[] = [
   ...[nodes, pods, events],
 ]
 
-/** Rejects if `out` or a parent is a file. Creates nothing. */
+/** Rejects if `out` or one of its parent paths is a file. Does not create the directory. */
 export async function validateOutDir(out: string): Promise<void> {
   const code = await access(`${out}/.`).catch((error: unknown) => (error as NodeJS.ErrnoException).code)
   if (code === 'ENOTDIR') throw new InvalidFolderError([`--out ${out}: not a directory; choose another path`])

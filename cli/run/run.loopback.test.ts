@@ -87,7 +87,7 @@ describe('tributary run', () => {
     expect(await ended).toBe(130)
   })
 
-  it("prints each node's failure reason last when the campaign fails", async () => {
+  it("ends the output of a failed campaign with each node's failure reason", async () => {
     writeCampaign(join(folder, 'campaign'), {
       completion: { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 },
     })
@@ -105,7 +105,7 @@ describe('tributary run', () => {
   it.each([
     { spec: { rounds: 0 }, says: 'spec.rounds: Invalid value: 0' },
     { spec: { suspend: true }, says: 'spec.suspend: true would prevent training' },
-  ])('exits with 2 and starts nothing if the spec has $spec', async ({ spec, says }) => {
+  ])('exits with 2 and starts nothing if the spec is invalid: $spec', async ({ spec, says }) => {
     writeCampaign(join(folder, 'campaign'), spec)
     const { ended } = start()
     expect(await ended).toBe(2)

@@ -24,7 +24,7 @@ interface Options extends SimulateFlags {
   readonly entry: URL
 }
 
-/** Additional threads would be mostly idle, and each one uses memory. */
+/** Threads beyond this limit would be mostly idle but would still use memory. */
 const MAX_THREADS = 16
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const

@@ -17,11 +17,11 @@ export const LABELS = {
   epoch: `${GROUP}/epoch`,
 } as const
 
-/** Set on a campaign that spec.retraining created. They name the original campaign and the reason to retrain. */
+/** Metadata of a campaign that spec.retraining created: the original campaign, and the reason to retrain. */
 export const COPY_OF_LABEL = `${GROUP}/copy-of`
 export const REASON_ANNOTATION = `${GROUP}/reason`
 
-/** Node label. Staged rollouts do not change a labeled node's model versions, unless the value is `false`. */
+/** Staged rollouts leave a node's model versions unchanged if the node has this label and it is not `false`. */
 export const HOLD_LABEL = `${GROUP}/hold`
 
 /** Values of the `component` label on pods that the operator creates. */

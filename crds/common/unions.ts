@@ -38,7 +38,7 @@ export function memberSchemas(table: Table): object {
   )
 }
 
-/** Rules that allow each member only with its own type. A type with mandatory parameters requires its member. */
+/** Rules that allow a member only if `type` matches. The member is required if it has mandatory parameters. */
 export const memberRules = (table: Table, types = typesWithMember(table)): Rule[] => [
   ...memberRequiresType(...types),
   ...typeRequiresMember(...types.filter((type) => !hasDefaults(table, type))),
@@ -51,7 +51,7 @@ export const typesWithMember = (table: Table): string[] =>
 export const hasDefaults = (table: Table, type: string): boolean =>
   z.object(table[type]?.parameters ?? {}).safeParse({}).success
 
-/** Rules that allow a member only with its own type. */
+/** Rules that allow a member only if `type` matches that member. */
 export const memberRequiresType = (...types: string[]): Rule[] =>
   types.map((type) => {
     const member = memberName(type)
@@ -61,7 +61,7 @@ export const memberRequiresType = (...types: string[]): Rule[] =>
     })
   })
 
-/** Rules that require the member of each given type. */
+/** Rules that require the matching member when `type` is one of the given types. */
 export const typeRequiresMember = (...types: string[]): Rule[] =>
   types.map((type) => {
     const member = memberName(type)

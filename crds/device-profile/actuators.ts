@@ -1,4 +1,4 @@
-// spec.actuators of a DeviceProfile: commands sent to devices based on a model's predictions.
+// spec.actuators of a DeviceProfile: how a model's predictions become commands for devices.
 import { z } from 'zod'
 import { oneConnection } from './connections.ts'
 import { MqttTarget } from './mqtt.ts'
@@ -10,7 +10,7 @@ import { ShortName } from './sensors.ts'
 const Payload = z.string().max(4096).describe('Payload to send.')
 const Level = z.number().min(-1e15).max(1e15)
 
-// Not named `on` and `off`: kubectl parses YAML 1.1, where these are booleans.
+// The fields are not named `on` and `off`, because kubectl's YAML 1.1 parser reads those words as booleans.
 const On = z
   .object({
     atLeast: Level.describe('Threshold: a class index (from 0), or the value of a single-output model.'),

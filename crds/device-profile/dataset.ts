@@ -49,7 +49,7 @@ export const Dataset = z
     hostPath: z
       .string()
       .max(1024)
-      // The CEL rules below enforce the same on the API server, and also check the file extension.
+      // On the API server, the CEL rules below enforce this path format and also check the file extension.
       .refine((path) => IS_PLAIN.test(path), `must be an absolute path ${LETTERS}`)
       .optional()
       .describe(

@@ -21,7 +21,7 @@ export type FileDataset = Omit<Dataset, 'sensor' | 'hostPath'> & {
   stepSeconds?: number
 }
 
-/** Uses namespace and name instead of the UID, so a recreated profile finds its rows. Neither can contain `_`. */
+/** Uses namespace and name, not the UID, so a recreated profile finds its rows. Names cannot contain `_`. */
 export const getProfileDir = (root: string, { namespace, name }: ProfileName): string =>
   `${root}/${namespace}_${name}`
 

@@ -56,7 +56,7 @@ it.each([
   ['mqtt://[::1:0]', []],
   ['mqtt://[::1]:0', ['spec.actuators[0].mqtt.address']],
   ['mqtt://127.0.0.1:99999', ['spec.actuators[0].mqtt.address']],
-])("with an actuator on broker %s that uses the sensor's topic, warns about %j", (other, want) => {
+])("checks an actuator that uses the sensor's topic (broker: %s, expected warnings: %j)", (other, want) => {
   expect(getWarnedFields({}, { mqtt: { address: other, topic: 'a/{device}' } })).toEqual(want)
 })
 
@@ -144,15 +144,18 @@ it.each([
   { other: switched('ON'), want: [expect.stringMatching(/^spec.actuators.1..mqtt.topic: actuator x0 /)] },
   { other: switched('BRIGHT', 'DIM'), want: [] },
   { other: {}, want: [] },
-])('warns of two actuators on one topic only if they send the same states (%#)', ({ other, want }) => {
-  const { spec } = profileWithSensor({
-    sensors: [{ name: 's', ...topic('a/{device}'), properties: [{ name: 'value' }] }],
-    datasets: [{ name: 'd', sensor: 's' }],
-    actuators: [switched('ON'), other].map((fields, place) => ({
-      ...{ name: `x${place}`, model: 'm', dataset: 'd' },
-      ...topic('b/{device}'),
-      ...fields,
-    })),
-  })
-  expect(profileWarnings(DeviceProfileSpec.parse(spec))).toEqual(want)
-})
+])(
+  'warns about two actuators that share a topic only if they send the same states (case %#)',
+  ({ other, want }) => {
+    const { spec } = profileWithSensor({
+      sensors: [{ name: 's', ...topic('a/{device}'), properties: [{ name: 'value' }] }],
+      datasets: [{ name: 'd', sensor: 's' }],
+      actuators: [switched('ON'), other].map((fields, place) => ({
+        ...{ name: `x${place}`, model: 'm', dataset: 'd' },
+        ...topic('b/{device}'),
+        ...fields,
+      })),
+    })
+    expect(profileWarnings(DeviceProfileSpec.parse(spec))).toEqual(want)
+  },
+)

@@ -139,7 +139,7 @@ function switchWarnings({ switchOn, switchOff, failSafe }: Actuator, sensor: Sen
   return warnings
 }
 
-/** Warns if two actuators send the same commands to one topic. Different payloads may be intended. */
+/** Warns if two actuators send the same commands to one topic. Different payloads on a topic are fine. */
 function conflictWarnings(actuator: Actuator, earlier: readonly Actuator[]): string[] {
   const commandKey = ({ mqtt, dataset, switchOn, setPoint }: Actuator) =>
     mqtt &&

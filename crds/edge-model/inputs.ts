@@ -78,7 +78,7 @@ export const Inputs = z
     'Columns that form the model input, matched by name in any order. Immutable. Defaults to all columns except the labels, in file order.',
   )
 
-/** CEL ignores order when it compares sets and map-type lists. Comparing the results of map() respects order. */
+/** CEL ignores order when it compares sets or map-type lists, but not when it compares the results of map(). */
 const names = (object: string): string => `${object}.inputs.map(i, i.columns.map(c, c.name))`
 
 export const inputsRules = [

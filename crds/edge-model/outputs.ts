@@ -83,7 +83,7 @@ export const Outputs = z
     'How labels are derived from the data. Immutable. Defaults to the numbers in the label columns, with classes from 0.',
   )
 
-/** CEL ignores order when it compares sets. Comparing the results of map() respects order. */
+/** CEL ignores order when it compares sets, but not when it compares the results of map(). */
 const classes = (object: string): string =>
   `${object}.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : [])`
 

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { patternString, rule, validations } from '../common/rules.ts'
 
-/** Reasons of an EdgeModel that is waiting for recovery or for the user's decision. */
+/** Condition reasons that show that an EdgeModel is waiting for recovery or for the user's decision. */
 export const RECOVERY_REASONS = ['HubDataLost', 'AdoptionRequired'] as const
 
 const uid = (): z.ZodString =>

@@ -8,7 +8,7 @@ import { rule, seconds, validations } from '../common/rules.ts'
 
 const MAX_NODES = 100_000
 
-/** A node count or percentage. Has no CEL rule, because a pattern match inside a list would exceed the cost budget. */
+/** A node count or percentage. A CEL rule that matches a pattern inside a list would exceed the cost budget. */
 const countOrPercentage = (minimum: 0 | 1) => {
   const percentage = minimum === 0 ? /^([0-9]|[1-9][0-9]|100)%$/ : /^([1-9][0-9]?|100)%$/
   return z
@@ -34,7 +34,7 @@ const Step = z.object({
     ),
 })
 
-/** The limit fields that each metric allows. */
+/** For each metric, the fields that may set its limit. */
 const LIMITS = {
   errorRate: ['atMost', 'worseByAtMost'],
   latencyP95Seconds: ['atMost'],

@@ -14,7 +14,7 @@ import {
 } from '../common/unions.ts'
 import { celList, rule, validations, type Rule } from '../common/rules.ts'
 
-/** Types with defaults come first; the API server reports errors in this order. */
+/** Types that have defaults come first. The API server reports errors in the order of this list. */
 const inOrder = typesWithMember(STRATEGIES).toSorted(
   (a, b) => Number(hasDefaults(STRATEGIES, b)) - Number(hasDefaults(STRATEGIES, a)),
 )
@@ -52,7 +52,7 @@ function quorumRule(type: string, bound: CountBound): Rule {
 const rows = Object.entries(STRATEGIES)
 const comparing = rows.flatMap(([type, { comparesUpdates }]) => (comparesUpdates ? [type] : []))
 
-/** Strategies for which an edge controller may send the sum of its nodes' updates instead of each update. */
+/** With these strategies, an edge controller may send one sum instead of each node's update. */
 const summable = rows.flatMap(([type, { allowsTiers }]) => (allowsTiers ? [type] : []))
 
 /** The strategies that accept sums, as a CEL test and as a list of names for messages. */

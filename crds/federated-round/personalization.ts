@@ -1,4 +1,4 @@
-// spec.personalization of a FederatedRound: each node keeps some parameters, or a whole second model, to itself.
+// spec.personalization of a FederatedRound: each node has private parameters or a private second model.
 import { z } from 'zod'
 import { PERSONALIZATIONS } from '#training/configuration.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'

@@ -20,7 +20,7 @@ const userFields = {
   ownerReferences: list,
 }
 
-/** Server-set fields. `kubectl get --output=yaml` prints them, and that output may be applied again. */
+/** The server sets these fields. Users may apply the output of `kubectl get --output=yaml`, which has them. */
 const server = {
   uid: text,
   resourceVersion: text,

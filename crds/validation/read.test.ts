@@ -16,7 +16,7 @@ it('reads multiple documents, empty documents, List objects and JSON', () => {
   ])
 })
 
-it('parses yes and on as true and times as strings, as kubectl does', () => {
+it('parses `yes` and `on` as true, and keeps dates and times as strings, as kubectl does', () => {
   expect(read(`${object}data: { a: yes, b: on, c: 12:30:45, d: 2026-01-02, e: 010 }`)).toEqual([
     { apiVersion: 'v1', kind: 'ConfigMap', data: { a: true, b: true, c: '12:30:45', d: '2026-01-02', e: 8 } },
   ])

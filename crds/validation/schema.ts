@@ -30,7 +30,7 @@ export type Fields = Record<string, unknown>
 export interface FieldError {
   readonly path: string
   readonly text: string
-  /** The API server skips CEL rules on an object with such an error. */
+  /** If set, this error makes the API server skip the object's CEL rules. */
   readonly blocksRules?: true
 }
 

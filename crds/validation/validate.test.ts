@@ -43,7 +43,7 @@ describe('validate rejects', () => {
       spec: { evaluation: { holdoutFraction: 0 } },
       says: 'spec.evaluation.holdoutFraction: Invalid value: 0: ',
     },
-  ])('the spec $spec, showing the value only once in the error', ({ spec, says }) => {
+  ])('an invalid spec, and shows the value only once in the error: $spec', ({ spec, says }) => {
     const [line = ''] = validateCopy(minimalRound(spec)).errors
     expect(line.slice(0, says.length)).toBe(says)
   })
@@ -73,7 +73,7 @@ describe('validate rejects', () => {
     },
     { metadata: { name: 'a', label: { a: 'b' } }, says: 'unknown field "metadata.label"' },
     { metadata: { name: 7 }, says: 'metadata.name in body must be of type string: "integer"' },
-  ])('the metadata $metadata', ({ metadata, says }) => {
+  ])('invalid metadata: $metadata', ({ metadata, says }) => {
     const { errors } = validate({ ...minimalRound(), metadata })
     expect(errors.join('\n')).toContain(says)
   })
@@ -94,7 +94,7 @@ describe('validate accepts', () => {
     { manifest: minimalProfile(), spec: DeviceProfileSpec },
     { manifest: profileWithSensor(), spec: DeviceProfileSpec },
   ])(
-    '$manifest.kind $manifest.metadata.name and applies the same defaults as the zod schema',
+    'a valid manifest and applies the same defaults as the zod schema ($manifest.kind $manifest.metadata.name)',
     ({ manifest, spec }) => {
       const { object, errors } = validateCopy(manifest)
       expect(errors).toEqual([])
@@ -106,7 +106,7 @@ describe('validate accepts', () => {
     expect(validate({ ...minimalRound(), metadata: { generateName } }).errors).toEqual([])
   })
 
-  it('null as an absent field, and two spellings of the same quantity', () => {
+  it('null in place of an absent field, and two spellings of one quantity', () => {
     const resources = { requests: { cpu: '700m' }, limits: { cpu: '0.7' } }
     const { errors } = validateCopy(minimalRound({ until: null, template: { resources } }))
     expect(errors).toEqual([])

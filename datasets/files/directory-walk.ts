@@ -16,7 +16,7 @@ const TABLE_LOGS = new Set(['_delta_log', '.hoodie'])
 export interface Match {
   /** Path segments below the base directory. */
   readonly parts: readonly string[]
-  /** With symlinks resolved. */
+  /** The path with all symlinks resolved. */
   readonly path: string
   readonly isEmpty: boolean
 }

@@ -17,7 +17,7 @@ export interface DataFile {
   readonly path: string
   /** Relative to the base directory. */
   readonly name: string
-  /** Identifies the file in messages, by number only. File names may contain personal data and stay on the node. */
+  /** Messages identify the file by number only, because file names may contain personal data. */
   readonly title: string
   /** Values of the file's key=value partitions. */
   readonly values: ReadonlyMap<string, string>

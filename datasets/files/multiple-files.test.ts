@@ -118,7 +118,7 @@ describe('multi-file data sets', () => {
         'file 1 of 6 by name: line 2, column 1 is not a number; expected a finite decimal number within float32, such as 12.5 or -3e-4; ' +
         "list words that mean a missing value in the data set's missing; name the model's columns in the EdgeModel's inputs, so that others are not read; file 3 of 6",
     },
-  ])('rejects a pattern that matches $name', async ({ files, options, wantError }) => {
+  ])('rejects a pattern without usable matches: $name', async ({ files, options, wantError }) => {
     const message = await readError(files, options)
     expect(message).toContain(`data set /day-*.csv*: ${wantError}`)
     // File names must not leave the node.

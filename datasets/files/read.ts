@@ -57,7 +57,7 @@ function getPartitionValues(
   return { partitionValues: new Map([...values.values()].map((value, place) => [names[place] ?? '', value])) }
 }
 
-/** Applies the bad-row limit to the whole data set, not per file, because every row of a null partition is bad. */
+/** The bad-row limit covers the whole data set, not each file, because a null partition has only bad rows. */
 function checkMissingValues(parts: readonly Part[]): void {
   let [rows, lost] = [0, 0]
   for (const { file, table } of parts) {
@@ -97,7 +97,7 @@ function mergeNotes(parts: readonly Part[]): string[] {
   })
 }
 
-/** Drops the rows after `lastRow` unless the reader already did. Assumes that files are append-only. */
+/** Drops the rows after `lastRow`, unless the reader already dropped them. Assumes that files are append-only. */
 function limitRows(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
   if (table.lastRow !== undefined) return table
   const { times, groups, features, labels } = table

@@ -65,7 +65,7 @@ describe('glob patterns', () => {
     { pattern: '**/*.csv', want: [4, 1, 2, 3] },
     { pattern: '**/day=2/**/*', want: [2] },
     { pattern: 'old/*.csv', want: [4] },
-  ])('$pattern matches rows $want', async ({ pattern, want }) => {
+  ])('reads only the rows of matching files (pattern $pattern, rows $want)', async ({ pattern, want }) => {
     await write({ 'site=a/day=1/p.csv': row(1), 'site=a/day=2/p.csv': row(2), 'site=b/day=1/p.csv': row(3) })
     await write({ 'old/p.csv': row(4), '_temporary/site=a/p.csv': row(5), '.staging/p.csv': row(6) })
     expect([...(await read(pattern)).features]).toEqual(want)
@@ -93,10 +93,13 @@ describe('glob patterns', () => {
     { log: '_delta_log/0.json', pattern: '*.csv' },
     { log: 'metadata/v1.metadata.json', pattern: '**/*.csv' },
     { log: 'metadata/v1.metadata.json', pattern: 'data/*.csv' },
-  ])('adds a note when $pattern is read next to the table log $log', async ({ log, pattern }) => {
-    await write({ [log]: '{}', [pattern === '*.csv' ? 'a=1/p.csv' : 'data/a=1/p.csv']: row(1) })
-    expect((await read(pattern)).notes).toEqual([expect.stringContaining('whose log is not read')])
-  })
+  ])(
+    'adds a note when the directory contains a table log (pattern $pattern, log $log)',
+    async ({ log, pattern }) => {
+      await write({ [log]: '{}', [pattern === '*.csv' ? 'a=1/p.csv' : 'data/a=1/p.csv']: row(1) })
+      expect((await read(pattern)).notes).toEqual([expect.stringContaining('whose log is not read')])
+    },
+  )
 
   it('reads a symlinked directory once, under its real name', async () => {
     await write({ 'day=7/p.csv': row(1) })
@@ -155,7 +158,7 @@ describe('partition values', () => {
       skipped: { invalidTime: 1 },
     },
   ])(
-    'skips the rows of a null partition as $skipped, and fails above the bad-row limit',
+    'skips the rows of a null partition, and fails above the bad-row limit (skipped: $skipped)',
     async ({ label, options, skipped }) => {
       await write({ 'n=1/p.csv': row(1), [`n=${NULL}/p.csv`]: row(2) })
       expect(await read('*.csv', options, label)).toMatchObject({ rows: 1, skipped })
@@ -168,7 +171,7 @@ describe('partition values', () => {
     { featureColumns: ['n'] },
     { featureColumns: ['n'], featureCategories: { n: ['a', 'b'] } },
     { time: { column: 'n', format: 'Auto', timeZone: 'UTC' } },
-  ])('rejects a value that is invalid for %j, and does not quote the value', async (options) => {
+  ])('rejects an invalid partition value without quoting it (settings: %j)', async (options) => {
     await write({ 'n=Zoe/p.csv': row(1) })
     const message = await read('*.csv', options).then(() => '', String)
     expect(message).toContain('file 1 of 1 by name: the partition value of column "n" ')

@@ -48,7 +48,10 @@ function createColumns(faults: readonly Fault[]): Columns {
 
 const goodRows = (count: number): Fault[] => Array.from({ length: count }, () => undefined)
 
-/** Shuffled rows. Up to 10 % are bad, and any number have a label that is declared as missing. */
+/**
+ * Generates shuffled rows. Up to 10 % of the rows are bad. Any number of rows may have a label that is declared as a
+ * missing value.
+ */
 const files = fc
   .tuple(fc.array(fc.constantFrom(...FAULTS), { maxLength: 6 }), fc.nat(20), fc.nat(30))
   .chain(([bad, good, declared]) => {

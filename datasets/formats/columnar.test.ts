@@ -174,7 +174,7 @@ describe('Arrow', () => {
     )
   })
 
-  it('never leaks a library error for a corrupt file', async () => {
+  it('never exposes a raw library error when a file is corrupt', async () => {
     const bytes = await readFile(fixture('polars.arrow'))
     const failures: unknown[] = []
     for (let at = 11; at < bytes.length; at += 124)

@@ -87,7 +87,7 @@ function diagnoseValue(text: string, { key, classes }: ColumnRole): Diagnosis {
   return classes && !isMissing(text) ? diagnoseUnknownClass(classes) : diagnoseCell(text)
 }
 
-/** @param constants one per output column; undefined takes the next value from `fileValues` */
+/** @param constants a value per output column; an undefined entry is filled from `fileValues` */
 function interleave(
   fileValues: Float32Array,
   constants: readonly (number | undefined)[],

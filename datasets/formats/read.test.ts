@@ -44,7 +44,7 @@ it.each(['{a}', '{', '{}', ' {a', '[{a', 'PAR1', 'PAR1_mean', 'BZh', 'BZh91AY&SY
 )
 
 it.each(['a\0,b,y', 'a,b\0c,y', 'a\0\0,b\0\0,y', '\na,b\0,y', 'a,b\0\r,y', 'a,\0\0a,b,y'])(
-  'reads a CSV file with NUL bytes in its header %j',
+  'reads a CSV file whose header contains NUL bytes: %j',
   async (header) => {
     const path = join(folder, 'zeroBytes')
     await writeFile(path, `${header}\n1,2,0\n3,4,1\n`)
@@ -126,7 +126,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     expect(message).not.toMatch(/hot|mild/)
   })
 
-  it('warns about timestamps that lose precision in float32 without quoting them', async () => {
+  it('warns if timestamps lose precision in float32, but does not quote the timestamps', async () => {
     const columns = { at: [1772434800100, 1772434800200, 1772434800300], y: [0, 1, 0] }
     const { rows, notes } = await read(columns)
     expect(rows).toBe(3)

@@ -1,4 +1,4 @@
-// Reads the rows of a file in any format, which is detected from its first bytes.
+// Reads the rows of a file in any supported format. Detects the format from the file's first bytes.
 import { open, stat } from 'node:fs/promises'
 
 import type { ReadFile, Rows } from '../table/table.ts'

@@ -13,7 +13,7 @@ const START_BYTES = 64
 const GZIP = '\u001F\u008B'
 const ZSTD = '(\u00B5/\u00FD'
 
-/** Unsupported formats that often hold tables, by magic bytes. */
+/** Magic bytes of unsupported formats that often contain tables. */
 const UNSUPPORTED_FORMATS: readonly (readonly [start: RegExp, name: string])[] = [
   [/^\u00D0\u00CF\cQ\u00E0/, 'a legacy Excel spreadsheet'],
   // Also matches the first block's magic number or the end-of-stream marker, because a column name may start with BZh.
@@ -69,10 +69,10 @@ async function detectCompression(file: FileHandle): Promise<TextChunk['compressi
   return undefined
 }
 
-/** Resumes after NUL bytes that a power failure left between gzip members. Node.js would silently stop there. */
+/** Continues past NUL bytes that a power failure left between gzip members. Node.js silently stops at them. */
 async function* readGzip(file: FileHandle): AsyncGenerator<Buffer> {
   for (let start: number | undefined = 0; start !== undefined;) {
-    // Emit NUL bytes so that readers count the damage. UTF-16 needs two.
+    // Emit NUL bytes so that readers count the damage. In UTF-16, a NUL character takes two bytes.
     if (start > 0) yield Buffer.alloc(2)
     const unpack = createGunzip({ chunkSize: CHUNK_BYTES })
     yield* decompress(feedChunks(unpack, file, start), unpack, 'it is a truncated or corrupt gzip file')

@@ -40,7 +40,7 @@ export async function readText(path: string, settings: TableSettings, limits: Li
   return settings.extraKeys ? await read({}) : first
 }
 
-/** Retries with lenient options. Allows short rows last, because a stray carriage return also shortens rows. */
+/** Retries with lenient options. Short rows are allowed only as a last resort: a stray CR also shortens rows. */
 async function recover(error: unknown, read: Read, start: string): Promise<Rows> {
   const hasShortRows = error instanceof ManyShortRowsError
   if (!hasShortRows && !(error instanceof UnreadableError || error instanceof MismatchError)) throw error
@@ -86,7 +86,7 @@ function countBroken({ skipped }: Rows): number {
   return skipped?.brokenLine ?? 0
 }
 
-/** Log rotation can truncate the start of the first line, which then looks like CSV. */
+/** Log rotation can cut off the start of the first line. The rest of that line then looks like CSV. */
 function hasObjectInSecondLine(text: string): boolean {
   const [first = '', second = ''] = text.split('\n', 2)
   return !looksLikeJson(Buffer.from(first, 'latin1')) && /^\{\s*".*\}$/.test(second.trim())

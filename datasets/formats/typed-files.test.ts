@@ -191,7 +191,7 @@ describe('SQLite', () => {
     expect((await readdir(folder)).filter((name) => name.startsWith('logged'))).toEqual(['logged.db'])
   })
 
-  it('retries the read if a writer reopens the database meanwhile', async () => {
+  it('retries the read if a writer reopens the database during the read', async () => {
     const { path, database } = open(
       'returning.db',
       'PRAGMA journal_mode = WAL; CREATE TABLE t (x, y); INSERT INTO t VALUES (1, 0)',

@@ -20,12 +20,12 @@ import {
 } from './diagnosis.ts'
 
 /**
- * How to read 1.234 in a file without decimal commas. If other numbers suggest 1234, `decimal` warns and `usual` fails.
- * If not, both read a decimal. `unknown` fails unless other numbers confirm the decimal point.
+ * How to read 1.234 in a file without decimal commas. `decimal` and `usual` read a decimal; if other numbers suggest
+ * 1234, `decimal` warns and `usual` fails. `unknown` fails unless other numbers confirm the point.
  */
 export type PointMeaning = 'decimal' | 'usual' | 'unknown'
 
-/** Missing-value words that could also be class names. */
+/** These words usually mark a missing value, but they could also be class names. */
 const CLASS_WORDS = /^\s*(?:bad|none|nil)\s*$/i
 const MAYBE_CLASS: Diagnosis = {
   what: 'is a word that is treated as a missing label',
@@ -83,7 +83,7 @@ export class CellReader {
     return isLabel && (isMissing(cell) || this.form.missing.has(cell)) ? 'missingLabel' : undefined
   }
 
-  /** Skips the row if this invalid cell is a reason to. If it returns true, report no other problem for the row. */
+  /** Skips the row if this invalid cell justifies that. After a true result, report nothing else for the row. */
   skipRow(cell: string, role: ColumnRole, place: number): boolean {
     const reason = this.skipReason(cell, role)
     if (!reason) return false

@@ -5,7 +5,7 @@ import { UnreadableError } from './errors.ts'
 const MINUTE_MS = 60_000
 /** Added to the code to flag a number of three or four digits. */
 const LONG = 10_000
-/** Minimum share of 3- and 4-digit numbers in an hhmm column. Below it, they may be outliers among hours. */
+/** Minimum share of 3- and 4-digit numbers in an hhmm column. Rarer ones may be outliers in a column of hours. */
 const MIN_LONG_SHARE = 0.1
 
 /** Returns undefined if the number is neither a valid hour nor valid hhmm. */

@@ -17,7 +17,7 @@ export interface ModelColumns extends RowKeySettings {
   readonly featureCategories?: Readonly<Record<string, readonly string[]>> | undefined
   /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   readonly labelClasses?: readonly string[] | undefined
-  /** Partition keys. A file column named like one of them is a feature only if the model names that column. */
+  /** Partition keys. A file column that has a key's name is a feature only if the model names that column. */
   readonly partitionColumns?: readonly string[] | undefined
 }
 

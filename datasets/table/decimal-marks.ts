@@ -1,7 +1,7 @@
 // Infers a file's decimal mark. Most numbers are unambiguous (1.25, 1,25, 1.234,5), but 1.234 may also mean 1234. The
 // file's other numbers then decide. If they cannot, the reader warns or rejects the file.
 
-/** How a number uses its decimal mark. These are bit flags, combined across a row. */
+/** Bit flags for how a number uses its decimal mark. The flags of all numbers in a row are combined. */
 export const CERTAIN = 1
 export const AMBIGUOUS = 2
 
@@ -24,7 +24,7 @@ export interface Ambiguity {
 export class DecimalMarks {
   /** For each mark and usage flag, the line where it first occurred. */
   readonly #first = new Map<string, number>()
-  /** Columns with numbers like 1.234 (#grouped), and with numbers like 987 (#short). */
+  /** #grouped lists the columns with numbers like 1.234. #short lists the columns with numbers like 987. */
   readonly #grouped = new Set<number>()
   readonly #short = new Set<number>()
   #rows = 0

@@ -1,4 +1,4 @@
-// Error texts for invalid cells. They leave the node, so they may quote manifest names but never a cell.
+// Error messages for invalid cells. Messages leave the node, so they may quote manifest names but no cell.
 import { MISSING_MARKER } from './missing.ts'
 
 /** In all messages, "the data set" is the data set entry of the DeviceProfile. */

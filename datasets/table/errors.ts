@@ -5,7 +5,7 @@ export class UnreadableError extends Error {
   override readonly name: string = 'Unreadable'
 }
 
-/** The file ends before its first usable row, as after a power failure. It is skipped if other files have rows. */
+/** The file ends before its first usable row. Such a file is skipped if other files have rows. */
 export class NoRowsError extends UnreadableError {
   /** The skip count by reason. The file has at most one skipped row. */
   readonly skipped: Skipped

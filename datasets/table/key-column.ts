@@ -1,4 +1,4 @@
-// A column that is stored apart from features and labels, such as a time or group, with one float64 per row.
+// A time or group column. It is stored apart from features and labels, with one float64 per row.
 import type { Diagnosis } from './diagnosis.ts'
 
 const INITIAL_CAPACITY = 2 ** 12

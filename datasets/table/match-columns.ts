@@ -78,7 +78,7 @@ class ColumnIndex {
     this.#columns = columns
   }
 
-  /** Returns the first exact match, else the only approximate match, else -1. */
+  /** Returns the first exact match. Falls back to an approximate match if there is exactly one, otherwise -1. */
   find(name: string): number {
     // Usually only a label is looked up, and a linear search is cheaper than indexing all names.
     const searched = this.#searches++ < SEARCHES_WITHOUT_INDEX ? this.#columns.indexOf(name) : -1

@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises'
 const FIRST_BLOCK = 2 ** 14
 /** glibc returns a freed block to the OS if the block is larger than 32 MiB. */
 const OTHER_BLOCKS = 2 ** 23 + 2 ** 16
-/** Headroom for the estimate, because later rows may be shorter. */
+/** Headroom for the estimated row count, because later rows may be shorter. */
 const MARGIN = 1.25
 
 /** An output block: all features in row-major order, then all labels. Unused columns go to the last slot. */

@@ -11,7 +11,7 @@ export function isMissing(cell: string): boolean {
 /** The DeviceProfile's missing-value markers. -200 also matches -200.0, and Bad also matches BAD. */
 export class DeclaredMissing {
   readonly #words: ReadonlySet<string>
-  /** Rounded to float32. */
+  /** The numeric markers, rounded to float32. */
   readonly numbers: readonly number[]
 
   constructor(declared: readonly (string | number)[] = []) {

@@ -1,4 +1,4 @@
-// pandas writes its index as an unnamed first column. Drops the index if the model expects one feature fewer.
+// Drops the pandas index, an unnamed first column, if the table has one more feature than the model expects.
 
 interface Features {
   readonly featureColumns: readonly string[]

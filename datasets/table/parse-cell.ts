@@ -79,7 +79,7 @@ function parseAscii(text: string, mark?: DecimalMark): ParsedCell | undefined {
   )
 }
 
-/** Converts a number to plain ASCII. Handles Unicode and accounting negatives, full-width digits and grouping. */
+/** Converts a number to plain ASCII. Handles Unicode minus, accounting negatives, wide digits and grouping. */
 function normalizeNumber(text: string): string {
   const narrow = text
     .replace(/^\u2212/, '-')
@@ -102,7 +102,7 @@ function parseDecimal(text: string, mark: DecimalMark): ParsedCell | undefined {
   return parseFinite(text, { mark, use: THREE_DIGITS.test(text) ? AMBIGUOUS : CERTAIN })
 }
 
-/** @param text with commas as thousands separators */
+/** @param text a number that uses commas as thousands separators */
 function parseThousands(text: string, mark: DecimalMark): ParsedCell | undefined {
   return THOUSANDS.test(text) ? parseFinite(text.replaceAll(',', ''), { mark, use: CERTAIN }) : undefined
 }

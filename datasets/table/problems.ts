@@ -7,7 +7,7 @@ import { NoRowsError, UnreadableError } from './errors.ts'
 /** If the file is certain to be rejected, stop reading after this many lines with problems. */
 const MAX_PROBLEM_LINES = 100_000
 const MAX_SHOWN = 10
-/** The bad-row limit, rounded up. More bad rows indicate a systematic cause that the user must see. */
+/** The bad-row limit; the row count is rounded up. More bad rows suggest a systematic cause the user must see. */
 const TOLERATED_PERCENT = 10
 /** Exceeds the bad-row limit of the largest data set, which has 50 million usable rows. */
 const MAX_TOLERATED = 5_600_000
@@ -37,13 +37,13 @@ export class Problems {
     this.#unit = unit
   }
 
-  /** Records a problem that rejects the file. Problems of the same `kind` are counted together. */
+  /** Records a problem that makes the file invalid. Problems of the same `kind` are counted together. */
   add(kind: string, text: string, remedies: readonly string[]): void {
     this.#isFatal = true
     this.#record(kind, text, remedies)
   }
 
-  /** Records why a row was skipped. Call it once per skipped row. Too many skipped rows reject the file. */
+  /** Records why a row was skipped. Call it once per skipped row. The file is rejected if too many are skipped. */
   tolerate(kind: string, text: string, remedies: readonly string[]): void {
     this.#tolerated += 1
     this.#record(kind, text, remedies)

@@ -1,4 +1,4 @@
-// Reads each row's timestamp and group number. Stores them separately, because float32 is too imprecise.
+// Reads each row's timestamp and group number. Keeps both out of the matrix, as float32 is too imprecise.
 import { KeyColumn } from './key-column.ts'
 import { TimeColumns, type TimeKeys } from './time-columns.ts'
 import type { TimeSettings } from '../time/parse-time.ts'

@@ -27,7 +27,7 @@ export interface TableSettings extends ModelColumns {
   readonly collected?: boolean | undefined
   /** Whether the files may still be written to (`reread: EachRound`). */
   readonly grows?: boolean | undefined
-  /** Ignore rows after this one. Pass the `lastRow` of an earlier read to reproduce it. */
+  /** Rows after this row number are ignored. To reproduce an earlier read, pass that read's `lastRow`. */
   readonly lastRow?: number | undefined
   /** Called with a typed file's column names, which must not leave the node. */
   readonly onColumns?: ((names: readonly string[]) => void) | undefined
@@ -38,6 +38,6 @@ export interface TableSettings extends ModelColumns {
 export interface Limits {
   /** Limits each file's decompressed size and the size of the combined table. */
   readonly maximumBytes: number
-  /** Across all files. */
+  /** Limits the total number of rows across all files. */
   readonly maximumRows: number
 }

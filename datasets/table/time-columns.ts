@@ -17,7 +17,7 @@ export interface TimeKeys {
   readonly times: Float64Array
   /** The detected format, such as `ISO 8601` or `Unix seconds`. */
   readonly timeFormat: string
-  /** Rows whose local time occurred twice or never. Absent if there are none. */
+  /** Rows whose local time is ambiguous or nonexistent. Absent if there are no such rows. */
   readonly clockChanges?: readonly ClockChange[]
 }
 
@@ -25,7 +25,7 @@ export interface TimeKeys {
 export const CLOCK_NUMBERS = 'times of day as numbers'
 
 const DAY_MS = 86_400_000
-/** Encodes a clock change in the value as (index in #marked + 1) × MARK, because skipping rows shifts indices. */
+/** A marked time is stored as (index in #marked + 1) × MARK. Row indices would shift when rows are skipped. */
 const MARK = 2 ** 60
 
 const NO_DATE: Diagnosis = {

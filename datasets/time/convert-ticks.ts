@@ -1,4 +1,4 @@
-// Converts Parquet and Arrow time ticks to cell values that do not depend on the unit the writer chose.
+// Converts Parquet and Arrow time ticks to cell values. The result does not depend on the file's time unit.
 import { formatTime } from './format-time.ts'
 
 export interface TimeType {
@@ -17,7 +17,7 @@ export const NANOSECONDS = {
   Days: 86_400_000_000_000n,
 } as const
 
-/** fastparquet stores pandas' NaT as a value. */
+/** fastparquet stores a missing time (pandas' NaT) as this number, not as null. */
 const NOT_A_TIME = -(2n ** 63n)
 
 /** Converts timestamps to ISO 8601, and durations to the unit `form` (`Clock` gives a string like 13:00:00). */

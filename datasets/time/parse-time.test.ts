@@ -66,7 +66,7 @@ describe('TimeParser with format Auto', () => {
     { text: '2026-03-04 13:00 CEST', remedy: 'zone names' },
     { text: '12:00', remedy: 'time.timeOfDayColumn' },
     { text: '', remedy: '2026-12-31T23:59:00Z' },
-  ])('rejects the invalid or ambiguous time $text with a remedy', ({ text, remedy }) => {
+  ])('rejects an invalid or ambiguous time and suggests a remedy: $text', ({ text, remedy }) => {
     expect(reader().read(text)).toBeUndefined()
     expect(reader().diagnose(text).remedies.join()).toContain(remedy)
   })
@@ -82,7 +82,7 @@ it.each([
   { format: 'Minutes', text: '540', want: 540 * 60_000 },
   { format: 'Seconds', text: '0.25', want: 250 },
   { format: 'Milliseconds', text: '-5', want: -5 },
-] as const)('format $format parses $text', ({ format, text, want }) => {
+] as const)('parses a time in an explicit format (format $format, text $text)', ({ format, text, want }) => {
   expect(reader({ format }).read(text)).toBe(want)
 })
 

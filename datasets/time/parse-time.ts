@@ -38,7 +38,7 @@ const UNITS: Readonly<Record<string, (text: string) => number>> = {
 }
 const NUMBER = /^[+-]?\d+(?:[.,]\d+)?(?:[eE][+-]?\d+)?$/
 const DIGITS = /^(\d{10,19})(?:[.,]\d+)?$/
-/** Units of Unix time, keyed by the number of digits that a time between 2001 and 2286 has in that unit. */
+/** Units of Unix time by digit count. The digit counts apply to times between 2001 and 2286. */
 const UNIX_UNITS: Readonly<Record<number, string>> = {
   10: 'Seconds',
   13: 'Milliseconds',

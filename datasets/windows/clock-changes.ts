@@ -1,5 +1,5 @@
-// Uses row order to resolve ambiguous local times at a daylight saving change: times jump back exactly once in the
-// repeated hour. If order matters, rows that remain ambiguous are skipped, because they would scramble windows.
+// Resolves ambiguous local times by row order: when daylight saving ends, the times jump back exactly once. If order
+// matters, rows that remain ambiguous are skipped, because they would scramble windows.
 import type { Rows } from '../table/table.ts'
 import { dropRows } from './drop-rows.ts'
 import { withReport } from '../table/report.ts'

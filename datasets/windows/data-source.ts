@@ -66,7 +66,7 @@ export class DataSource {
     return await this.hasColumns([first], Object.fromEntries(others.map((name) => [name, first])))
   }
 
-  /** Whether the first file has these columns. Reads only up to their first cell. Call `read` first. */
+  /** Whether the first file has these columns. Stops reading at their first cell. Call `read` beforehand. */
   async hasColumns(names: readonly string[], aliases: TableSettings['rename'] = {}): Promise<boolean> {
     if (!this.#first) return false
     const { path, settings } = this.#first

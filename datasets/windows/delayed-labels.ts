@@ -1,5 +1,5 @@
-// Gives each sample its device's first label between the sample's end and the deadline. The newest row serves as the
-// current time. Labels can thus arrive after an outage, and a restarted pod gets the same result.
+// Gives each sample the first label that its device reported between the sample's end and the deadline. The newest
+// row's timestamp is the current time, so labels can arrive after an outage and a restart changes nothing.
 import type { Rows } from '../table/table.ts'
 import { sortRows } from './row-order.ts'
 
@@ -9,7 +9,7 @@ export interface DelayedLabelSettings {
   readonly otherwise?: number | undefined
 }
 
-/** Sorted by time. */
+/** The labels, sorted by time. */
 interface Labels {
   readonly times: Float64Array
   readonly values: Float32Array
@@ -22,7 +22,7 @@ export class DelayedLabels {
   readonly #groups: readonly Labels[]
   readonly #newest: number
 
-  /** @param rows one label each, NaN if missing, with the same group numbers as the samples */
+  /** @param rows each row has one label (NaN if missing) and uses the samples' group numbers */
   constructor(rows: Pick<Rows, 'rows' | 'labels' | 'times' | 'groups'>, settings: DelayedLabelSettings) {
     const { rows: numbers, times, ends } = sortRows(rows.rows, rows)
     this.#settings = settings

@@ -32,7 +32,7 @@ export function dropIncomplete(cut: WindowSet, table: Rows, optional: readonly s
   )
 }
 
-/** @param labels per sample, NaN if missing */
+/** @param labels one label per sample, or NaN if the sample has none */
 export function dropUnlabeled(
   cut: WindowSet,
   labels: Float32Array,

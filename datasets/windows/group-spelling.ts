@@ -39,7 +39,7 @@ function normalize(text: string): string {
     .replace(/^(-?\d+)\.0+$/, '$1')
 }
 
-/** Finds merged groups in which two spellings have the same timestamp. That suggests two different devices. */
+/** Finds merged groups that have rows with one timestamp but two spellings. These are probably two devices. */
 function findSimultaneous(
   { rows, times, groups = new Uint32Array() }: Rows,
   merged: Uint32Array,

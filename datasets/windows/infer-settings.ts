@@ -12,7 +12,7 @@ import type { RawTable, DataSource, SourceSettings } from './data-source.ts'
 import { CLOCK_NUMBERS } from '../table/time-columns.ts'
 import { TimeParser, UNIX_SECONDS } from '../time/parse-time.ts'
 
-/** Matched like manifest names: ignoring case, spaces, - and _. */
+/** These names are matched like manifest names, ignoring case, spaces, hyphens and underscores. */
 const TIME_OF_DAY_COLUMNS = ['time', 'time of day']
 const TAG_COLUMNS = [
   'tag',
@@ -31,7 +31,7 @@ const TAG_COLUMNS = [
 const VALUE_COLUMNS = ['value', 'val', 'reading', 'state']
 
 const HOUR_MS = 3_600_000
-/** Fewer than 1 % of Unix times look like yyyymmddhh. None of those times is before 2030. */
+/** Fewer than 1 % of Unix times look like yyyymmddhh, and all such Unix times are in 2030 or later. */
 const COMPACT_SHARE = 0.9
 const YEAR_1900_AS_UNIX_MS = 1_900_000_000_000
 /** 30,000 years. */

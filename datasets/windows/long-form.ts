@@ -69,7 +69,7 @@ export class LongCells {
     return [this.#tag, this.#value]
   }
 
-  /** @param file the rows read with `columns` as extra keys */
+  /** @param file the rows that were read with `columns` as extra key columns */
   interpret(file: Rows): Rows {
     const { indices, notes } = this.#matchTags()
     const [tags, codes] = [this.#tag.values(file.rows), this.#value.values(file.rows)]

@@ -104,11 +104,14 @@ describe('long form', () => {
   it.each([
     { origin: 0, stepSeconds: 0.01 },
     { origin: 1_772_323_200, stepSeconds: 0.0001 },
-  ])('assigns a time on a step boundary to the step that starts there (steps of $stepSeconds s)', async ({ origin, stepSeconds }) => {
-    const times = Array.from({ length: 500 }, (_, at) => (origin + at * stepSeconds).toFixed(4))
-    const rows = times.flatMap((time) => ['a', 'b', 'y'].map((tag) => `${time},${tag},1`))
-    expect((await readRows(rows.join(' '), { longForm: { ...LONG, stepSeconds } })).rows).toBe(500)
-  })
+  ])(
+    'assigns a time on a step boundary to the step that starts there (steps of $stepSeconds s)',
+    async ({ origin, stepSeconds }) => {
+      const times = Array.from({ length: 500 }, (_, at) => (origin + at * stepSeconds).toFixed(4))
+      const rows = times.flatMap((time) => ['a', 'b', 'y'].map((tag) => `${time},${tag},1`))
+      expect((await readRows(rows.join(' '), { longForm: { ...LONG, stepSeconds } })).rows).toBe(500)
+    },
+  )
 
   it.each([
     {
@@ -138,7 +141,7 @@ describe('long form', () => {
     expect((await readRows(rows.join(' '), { time })).x).toEqual([0, 0, 1, 1, 2, 2, 3, 3])
   })
 
-  it('reproduces an earlier read after the file has grown', async () => {
+  it('reproduces an earlier result after the file has grown', async () => {
     const first = await readRows(TWO_TIMES, { reread: 'EachRound' })
     await write('long.csv', `${TWO_TIMES} 3,a,30 3,b,31 3,y,0`)
     expect(await read('long.csv', { reread: 'EachRound' }, first.extent)).toMatchObject(BOTH)

@@ -16,7 +16,7 @@ export interface PivotSettings extends TableSettings {
   readonly ahead?: number | undefined
 }
 
-/** The sorted long-form rows, and the wide row that each maps to. */
+/** The sorted long-form rows. Each one is paired with its row in the wide table. */
 interface Placement {
   readonly sources: Uint32Array
   readonly targets: Uint32Array
@@ -132,7 +132,7 @@ function lastLabels({ labels, rows }: Rows, { sources, targets, times }: Placeme
   return values
 }
 
-/** Notes conflicting values in label columns at identical timestamps. Changes within a step are normal. */
+/** Returns a note if labels conflict at one timestamp. A label that changes within a time step is normal. */
 function noteOtherLabels({ labels, rows, times }: Rows, { sources, targets }: Placement): string[] {
   const width = labels.length / rows
   let count = 0

@@ -22,13 +22,13 @@ export interface SampleSettings {
   readonly window?: Window | undefined
   /** Forecast horizon: the label is taken this many rows after the last input row. */
   readonly ahead?: number | undefined
-  /** Thresholds that bin numeric labels: class 0 at or above the first, class 1 below it, and so on. */
+  /** Thresholds for numeric labels. Labels at or above the first threshold get class 0, then class 1, and so on. */
   readonly labelLimits?: readonly number[] | undefined
   /** True for sensor readings and pivoted rows, which may have NaN in required columns. */
   readonly mayLackValues?: boolean | undefined
   /** See size-limit.ts. */
   readonly maximumBytes?: number
-  /** The interval that each row covers, starting at its timestamp. */
+  /** The duration that each row covers. It begins at the row's timestamp. */
   readonly stepSeconds?: number | undefined
   readonly optionalColumns?: readonly string[] | undefined
 }
@@ -96,7 +96,7 @@ function checkWindows(
 }
 
 function toWindowSpec({ window, ahead = 0, stepSeconds }: SampleSettings): WindowSpec {
-  // A step without a row is a gap, and no sample spans a gap.
+  // A time step that has no row is a gap. No sample spans a gap.
   const { rows = 1, everySeconds, maximumGapSeconds = stepSeconds } = window ?? {}
   return {
     rows,

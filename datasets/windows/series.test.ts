@@ -72,7 +72,7 @@ describe('when the clocks go back', () => {
     { name: 'sorted by local time', clocks: '01:40 02:00:03 02:00:06 02:30:04 02:30:07 03:00' },
     { name: 'sorted, with equal times', clocks: '01:40 02:00 02:00 02:30 02:30 03:00' },
     { name: 'unordered', clocks: '01:40 02:30 02:10 02:40 02:00 03:00' },
-  ])('skips rows that are $name, unless each row is a sample', async ({ clocks }) => {
+  ])('skips ambiguous rows unless each row is a sample (rows are $name)', async ({ clocks }) => {
     expect(await read(pairs, night(clocks))).toMatchObject({
       x: ['0 5'],
       rowsRead: 2,
@@ -222,7 +222,7 @@ describe('rows with the same timestamp', () => {
     expect((await read({}, copies)).rows).toBe(40)
   })
 
-  it('keeps differing rows and counts the lost windows', async () => {
+  it('keeps rows whose values differ, and counts the lost windows', async () => {
     const table = await read({ window: createWindow(6) }, ['time,x,y', ...hours.map(rowAt)])
     expect(table).toMatchObject({ rows: 4, rowsRead: 40, skipped: { gap: 31 } })
     expect(table.notes).toMatch(/^16 rows have the same time as another row.*groupBy/)

@@ -26,7 +26,7 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
   const raw = await readWithGuesses(source, settings, hasWindows)
   const { longForm, groupNumbers, groupBy = [] } = raw.settings
   const needsOrder = hasWindows || longForm !== undefined
-  // Do not merge groups if their numbers are shared with delayed labels.
+  // Do not merge groups if delayed labels refer to the same group numbers.
   const mayMerge = needsOrder && !settings.groupNumbers
   const grouped = mayMerge ? mergeSpellings(raw.table, groupNumbers.listGroupCells(groupBy)) : raw.table
   const getSeries = longForm ? getTagSeries(grouped, settings) : (row: number) => grouped.groups?.[row] ?? 0

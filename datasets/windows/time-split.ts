@@ -9,8 +9,8 @@ export interface TimeSplit {
 }
 
 /**
- * `spans` has each sample's start and end time. Holds out the `newest` samples, plus any with the same start time. The
- * border is never before `earliest`.
+ * `spans` has each sample's start and end time. The `newest` samples are held out, as is any sample that starts at the
+ * same time as one of them. The border is never before `earliest`.
  */
 export function splitAtTime(spans: Float64Array, newest: number, earliest = -Infinity): TimeSplit {
   const count = spans.length / 2

@@ -40,7 +40,7 @@ export function cutWindows(times: Float64Array, form: WindowSpec, breaks = creat
   let unbroken = 0
   for (let row = 0; row < times.length; row++) {
     const gap = row > 0 ? at(times, row) - at(times, row - 1) : 1
-    // Present-day timestamps have a float64 resolution of about 0.25 µs, so regular steps can differ by that much.
+    // float64 resolves current timestamps to about 0.25 µs, so regular intervals can differ by that much.
     if (gap > maximumGap + 2 * Number.EPSILON * Math.abs(at(times, row)) || gap <= 0) {
       unbroken = row
       breaks[gap > 0 ? 'gaps' : 'sameTimes'] += 1

@@ -228,11 +228,11 @@ describe('import rules', () => {
     expect(violations.get(file) ?? []).toContain(rule)
   })
 
-  it.each(allowed)('allow $specifier in $file', ({ file }) => {
+  it.each(allowed)('allows $specifier in $file', ({ file }) => {
     expect(violations.get(file) ?? []).toEqual([])
   })
 
-  it('are each tested with a forbidden import', async () => {
+  it('tests every rule with a forbidden import', async () => {
     const file = new URL('../../.dependency-cruiser.mjs', import.meta.url).href
     const { default: configuration } = (await import(file)) as { default: { forbidden: { name: string }[] } }
     expect(configuration.forbidden.map(({ name }) => name).filter((name) => !(name in REJECTED))).toEqual([])

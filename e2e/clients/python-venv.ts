@@ -18,7 +18,7 @@ export const NO_TELEMETRY = {
   FLWR_DISABLE_UPDATE_CHECK: '1',
 }
 
-/** Returns a Python interpreter's path; the first install takes minutes. Disables telemetry in child processes. */
+/** Returns the path of a Python interpreter and disables telemetry. The first installation takes minutes. */
 export async function getBenchmarkPython(requirements: readonly string[]): Promise<string> {
   Object.assign(process.env, NO_TELEMETRY)
   return process.env['TRIBUTARY_BENCH_PYTHON'] ?? (await ensureVenv(requirements))

@@ -82,7 +82,7 @@ export class CertificateAuthority {
   }
 }
 
-/** Generates the service account token signing key. Kubernetes reads the public key from the same file. */
+/** Generates the key that signs service account tokens. Kubernetes derives the public key from it. */
 export function generateServiceAccountKey(): string {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' })
     .privateKey.export({ type: 'sec1', format: 'pem' })

@@ -17,9 +17,9 @@ export interface Cluster {
 
   /** Returns the API server's audit log: JSON lines, at level Metadata. */
   readAuditLog(): Promise<string>
-  /** The node's internal IP. Its hostPorts are reachable there, and so are NodePorts on a cloud node. */
+  /** The node's internal IP, which serves its hostPorts. On a cloud node, this IP also serves NodePorts. */
   nodeAddress(node: string): string
-  /** The host:port at which the host can reach the node's agent. */
+  /** The address (host:port) at which tests can reach the node's agent. */
   agentAddress(node: string): Promise<string>
   /** Copies a file from the host to the node, creating parent directories. */
   copyToNode(node: string, file: string, target: string): Promise<void>

@@ -100,7 +100,7 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     await execInPod('cloud-1', ['sh', '-c', connect])
   })
 
-  it('mounts tokens for the hub, and a TokenReview identifies their node and pod', async () => {
+  it('mounts hub tokens whose node and pod a TokenReview can identify', async () => {
     const token = await execInPod('edge-a1', ['cat', '/var/run/secrets/tributary/token'])
     const review = {
       apiVersion: 'authentication.k8s.io/v1',
@@ -125,7 +125,7 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     expect(await cluster.kubectl(['logs', await getPodName('edge-b1')])).toContain('serving edge-b1')
   })
 
-  it('marks a disconnected node Unknown, keeps its pods running, and recovers on reconnect', async () => {
+  it('keeps the pods of a disconnected node running while the node is Unknown, until it reconnects', async () => {
     const running = await listTasks('edge-a1')
     await cluster.disconnectNode('edge-a1')
     await waitForReadyStatus('edge-a1', 'Unknown')

@@ -1,5 +1,5 @@
-// Manages daemons that outlive their launcher. Each daemon records its boot ID, pid and start time before exec, so a
-// crash leaves no untracked process. The start time reveals a reused pid, which is never signaled.
+// Manages daemons that outlive their launcher. Each records its boot ID, pid and start time before exec, so a crash
+// leaves no untracked process. The start time prevents signaling another process that reuses the pid.
 import { spawn } from 'node:child_process'
 import { mkdir, open, readFile, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'

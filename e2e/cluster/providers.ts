@@ -1,4 +1,4 @@
-// Selects the provider: netns for root on Linux, else kind if Docker is running. CLUSTER overrides the choice.
+// Selects the provider. Root on Linux gets netns; other users get kind if Docker runs. CLUSTER overrides this.
 import type { Cluster, ClusterProvider, ProviderName } from './cluster.ts'
 import { kindProvider } from './kind/provider.ts'
 import { netnsProvider } from './netns/provider.ts'

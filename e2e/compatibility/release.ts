@@ -1,4 +1,4 @@
-// Extracts and builds a commit, using its lock file. Its programs can then run alongside the current ones.
+// Extracts a commit and builds it with its own lock file, so its programs can run alongside the current ones.
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -37,7 +37,7 @@ export async function hasCommit(commit: string): Promise<boolean> {
   )
 }
 
-/** Returns a cached directory with the commit's sources and the program bundles that its images would contain. */
+/** Returns a cached directory that contains the commit's sources and bundled programs. */
 export async function ensureSources(commit: string): Promise<string> {
   const folder = join(stateFolder, 'releases', commit)
   if (existsSync(folder)) return folder
@@ -59,7 +59,7 @@ export async function ensureSources(commit: string): Promise<string> {
   return folder
 }
 
-/** For a file that has moved since 0.2.0, returns whichever of the two paths exists in `sources`. */
+/** Finds a file that has moved since 0.2.0. Returns `current` if it exists in `sources`, otherwise `released`. */
 export function findPath(sources: string, current: string, released: string): string {
   return existsSync(join(sources, current)) ? current : released
 }

@@ -64,7 +64,7 @@ async function runReferenceRound(
 }
 
 describe('a campaign on one machine', () => {
-  it('serves the published model after every round has matched reference FedAvg', async () => {
+  it('matches reference FedAvg in every round and serves the published model', async () => {
     const pods = NODES.map(async (node) => await campaign.startPod(node))
     const compiled = await campaign.compileReference()
     let parameters: Float32Array = new Float32Array(compiled.initialParameters.slice().buffer)

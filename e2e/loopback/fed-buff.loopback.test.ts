@@ -59,7 +59,10 @@ async function readCommittedUpdates(round: number): Promise<Committed[]> {
   return (JSON.parse(await readFile(path, 'utf8')) as { updates: Committed[] }).updates
 }
 
-/** Reference implementation of the FedBuff paper's merge. A stale update is trained from its own round's parameters. */
+/**
+ * Reference implementation of the merge in the FedBuff paper. A stale update is based on the parameters of the round in
+ * which its training started.
+ */
 class ReferenceFedBuff {
   readonly #trainer: LocalTrainer
   readonly #channel: CodecChannel

@@ -129,7 +129,7 @@ describe('a personalized campaign', () => {
       strategy: { type: 'FedDyn', alpha: 0.5 },
       objective: { type: 'FedDyn', alpha: 0.5 },
     },
-  ])('keeps $name bit-identical when the hub and a pod restart in every round', async (variant) => {
+  ])('gives bit-identical results when the hub and a pod restart in every round: $name', async (variant) => {
     const [baseline, disturbed] = [await runBaseline(variant), await run(variant, true)]
     expect(toComparable(disturbed)).toEqual(toComparable(baseline))
     const name = variant.personalization === DITTO ? 'personalModel' : 'localParameters'
@@ -143,7 +143,7 @@ describe('a personalized campaign', () => {
     { name: 'FedAdam', strategy: { type: 'FedAdam' } },
     { name: 'Median', strategy: { type: 'Median' } },
     { name: 'GeometricMedian', strategy: { type: 'GeometricMedian' } },
-  ])('$name neither uploads local parameters nor changes their global values', async (variant) => {
+  ])('does not upload local parameters or change their global values: $name', async (variant) => {
     const { sent, initial, merged } = await runBaseline({ personalization: LOCAL, ...variant })
     for (const update of Object.values(sent)) {
       const values = new Float32Array(Uint8Array.from(update).buffer)

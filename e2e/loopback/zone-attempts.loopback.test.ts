@@ -64,7 +64,7 @@ const received = async (): Promise<unknown> => {
 const phase = async (): Promise<unknown> => (await zones.campaign.state()).current?.phase
 
 describe('a second attempt at a round', () => {
-  it("adds the updates that a zone's committed sum lacks, and merges no update twice", async () => {
+  it('adds the updates that are missing from a committed zone sum, and merges no update twice', async () => {
     await attempt(1)
     await zones.startPods(A, C)
     await expect.poll(received).toEqual({ east: 1, hub: 1 })

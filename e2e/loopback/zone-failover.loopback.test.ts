@@ -49,7 +49,7 @@ async function expectFlatModel(): Promise<void> {
 }
 
 describe('training pods of a zone', () => {
-  it('finish the round through the edge controllers that the hub redirects them to', async () => {
+  it('finish the round through an edge controller after the hub redirects them', async () => {
     await plan([east.node, west.node])
     await zones.startPods(A, B, C)
     await expectFlatModel()

@@ -52,7 +52,10 @@ async function startZones(changes: Partial<CampaignSettings> = {}): Promise<void
   zones = await Zones.begin({ ...SETTINGS, ...changes }, { clock: { now: () => Date.now() + aheadMs } })
 }
 
-/** Waits for `received` updates, then closes round 1 by advancing the hub's clock past the deadline. */
+/**
+ * Waits until the number of updates reaches `received`. Then closes round 1 by advancing the hub's clock past the
+ * deadline.
+ */
 async function closeFirstRound(received: number, changes: Partial<RoundPlan> = {}): Promise<void> {
   const arrived = async (): Promise<unknown> => (await zones.campaign.state()).current?.received
   await expect.poll(arrived).toBe(received)
@@ -117,8 +120,8 @@ describe('an update that arrives after its zone has closed the round', () => {
     await east.startProcess()
     await plan(2)
     expect(await waitForRound(2)).toMatchObject({ received: 3, late: { counted: 1, dropped: 0 } })
-    // The controller must delete forwarded updates before the hub finalizes their rounds. Otherwise they would fill the
-    // disk.
+    // The controller must delete forwarded updates without waiting for the hub to finalize their rounds. Otherwise the
+    // updates would fill the disk.
     await expect.poll(listStoredUpdates).toEqual([])
     expect(await uploadLate()).toEqual({ kind: 'accepted' })
     await plan(3, { participants: [FAST, OTHER] })
@@ -148,7 +151,7 @@ describe('an update that arrives after its zone has closed the round', () => {
   })
 })
 
-describe('an update that is only on a lost controller when the round closes', () => {
+describe('an update that only a lost controller has received when the round closes', () => {
   it("is resent to the hub and merged once, in addition to the node's next update", async () => {
     await startZones({ lateUpdates: LateUpdates.CARRY })
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 2, deadlineSeconds: DEADLINE_SECONDS })

@@ -67,7 +67,7 @@ async function receivedBy({ zones }: ZonedCampaign, tier: string): Promise<numbe
 
 // Each test either runs a campaign twice or kills and restarts processes.
 describe('a campaign in zones', () => {
-  it('produces the same model as a flat campaign while each zone downloads each blob only once', async () => {
+  it('produces the same model as a flat campaign, and downloads each blob only once per zone', async () => {
     const expected = await flatModel(3)
     const all = await startZoned()
     await startPods(all)
@@ -169,7 +169,7 @@ describe('a campaign in zones', () => {
     expect(await east.ended).toContain('another edge controller has replaced')
   })
 
-  it('stops a controller only after the controller has told its pods that the campaign is complete', async () => {
+  it('lets a controller tell its pods that the campaign is complete before the controller stops', async () => {
     const { zones, east } = await startZoned()
     const { campaign } = zones
     const over = { round: undefined, finished: true, finishedReason: 'RoundsDone' }

@@ -13,7 +13,7 @@ interface Stored {
 
 export interface FakeApiServer {
   readonly port: number
-  /** Returns the object seeded or written at an API path. */
+  /** Returns the object that is stored at an API path. */
   read(path: string): object | undefined
   close(): void
 }
@@ -60,7 +60,7 @@ export async function startFakeApiServer(options: {
   }
 }
 
-/** Returns an empty list for a collection path, or undefined for an object path (one more segment). */
+/** Returns an empty list if the path names a collection, and undefined if it names a single object. */
 function listAt(path: string): unknown {
   const parts = path.replace(/^\/(api|apis\/[^/]+)\/[^/]+\//, '').split('/')
   return parts.length % 2 === 1 ? { metadata: { resourceVersion: '1' }, items: [] } : undefined

@@ -9,7 +9,7 @@ import { checkoutFolder } from '#build/common/paths.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 
 export interface Traces {
-  /** Unique `address:port` destinations that the program connected or sent to. */
+  /** The distinct destinations (`address:port`) of the program's connections and datagrams. */
   readonly peers: readonly string[]
   readonly loadedOnnxRuntime: boolean
   /** Files that the program created or tried to create. */

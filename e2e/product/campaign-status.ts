@@ -29,7 +29,7 @@ export function getModel(cluster: Cluster, ref: Ref): Promise<ModelObject | unde
   return getObject<ModelObject>(cluster, 'edgemodels.tributary.dev', ref)
 }
 
-/** Waits until the status satisfies `when`. Throws at once if the campaign fails without satisfying it. */
+/** Waits until the status satisfies `when`. Throws immediately if the campaign fails first. */
 export async function waitForRound(
   cluster: Cluster,
   ref: Ref,

@@ -1,4 +1,4 @@
-// Device scenario: nodes collect simulated road sensor readings, train on them and drive traffic signals.
+// Device scenario: nodes read simulated road sensors, train on the readings and control traffic signals.
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { connectAsync, type MqttClient } from 'mqtt'
@@ -87,7 +87,7 @@ function withSignals(profile: Manifest, address: string): Manifest {
   return { ...profile, spec: { ...profile.spec, actuators: [signals] } }
 }
 
-/** Publishes readings that show a road first jammed and then free. Returns the commands sent to its signal. */
+/** Publishes readings of a jammed road, then of a free road. Returns the commands that the signal received. */
 async function collectSignalCommands(cluster: Cluster, client: MqttClient, ref: Ref): Promise<string[]> {
   const [node = ''] = edgeNodes(cluster)
   const daemonSets = ['rollout', 'status', 'daemonset', `--namespace=${ref.namespace}`, '--timeout=120s']

@@ -22,7 +22,7 @@ export function exampleFolder(name: ExampleName): string {
   return path.join(checkoutFolder, 'examples', name)
 }
 
-/** Copies each node's data file to that node. Returns the shared test set, which is on no node. */
+/** Copies each node's data file to that node. Returns the shared test set, which is not copied to any node. */
 export async function copyDataToNodes(
   cluster: Cluster,
   name: ExampleName,

@@ -1,4 +1,4 @@
-// GPU scenario: runs the same campaign on CPUs and on SwiftShader. A RuntimeClass gives pods that driver.
+// GPU scenario: runs one campaign on CPUs and again on the SwiftShader driver, which a RuntimeClass provides.
 import path from 'node:path'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'

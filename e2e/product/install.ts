@@ -19,7 +19,7 @@ const IMAGE_USER = 65532
 export interface Release {
   /** A chart directory or archive. */
   readonly chart: string
-  /** Image tag. Defaults to the chart's. */
+  /** The image tag. Defaults to the tag in the chart. */
   readonly tag?: string
   /** If true, running agents are not upgraded. */
   readonly keepAgents?: boolean
@@ -67,7 +67,7 @@ export function hubAddress(cluster: Cluster): string {
   return `${cluster.nodeAddress(cloudNode(cluster))}:${HUB_NODE_PORT}`
 }
 
-/** Uninstalls or rolls back an interrupted Helm operation, which would otherwise block the next one. */
+/** Cleans up after an interrupted Helm operation, which would otherwise block the next operation. */
 async function clearInterruptedInstall(cluster: Cluster): Promise<void> {
   const flags = [`--namespace=${NAMESPACE}`, `--kubeconfig=${cluster.kubeconfig}`]
   const text = await tryRun(toolPath('helm'), ['status', 'tributary', '--output=json', ...flags])

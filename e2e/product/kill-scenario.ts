@@ -1,4 +1,4 @@
-// Runs a campaign with and without random kills. The quorum is all nodes, so the models must be bit-identical.
+// Runs a campaign with and without random kills. Every node must take part, so the models must be identical.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { Random } from '#training/random.ts'

@@ -27,7 +27,7 @@ const MINUTE = 60_000
 let cluster: Cluster
 let test: LabelledSample[]
 let wasUp: boolean
-/** The digest published by the first test's campaign, which runs without faults. */
+/** The digest of the model that the first test publishes. That test injects no faults. */
 let baselineDigest: string | undefined
 
 beforeAll(async () => {
@@ -130,7 +130,7 @@ describe('a campaign', () => {
 })
 
 describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
-  it('report the GPU in the status, with the same metrics as a CPU run', ({ skip }) =>
+  it('report the GPU in the status and produce the same metrics as a CPU run', ({ skip }) =>
     withNamespace('e2e-gpu', async (ref) => {
       skip(cluster.provider !== 'netns', 'kind nodes have no container runtime that provides the GPU driver')
       const { cpu, gpu } = await trainOnCpuAndGpu(cluster, ref)
@@ -190,7 +190,7 @@ describe('a campaign with random kills', () => {
 })
 
 describe('the commands of docs/guides/backup.md', () => {
-  it('restore the volume and objects while the trained version keeps serving every request', () =>
+  it('restore the volume and objects while agents keep serving the trained version', () =>
     withNamespace('e2e-restore', async (ref) => {
       const result = await loseVolumeThenObjects(cluster, ref)
       expect(result.requests).toMatchObject({ older: 0, different: 0, failed: 0, examples: [] })

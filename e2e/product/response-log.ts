@@ -7,7 +7,7 @@ export interface ResponseCounts {
   older: number
   different: number
   failed: number
-  /** The first distinct problems. */
+  /** The first few distinct problems. */
   examples: string[]
 }
 

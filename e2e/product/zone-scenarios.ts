@@ -1,4 +1,4 @@
-// Scenarios that lose an edge controller's node or a zone's uplink. The assertions are in main.e2e.test.ts.
+// Scenarios in which a controller's node or a zone's uplink fails. The assertions are in main.e2e.test.ts.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { fetchOnNode } from '../cluster/fetch-on-node.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -25,7 +25,7 @@ export interface ControllerLossResult {
   serving: boolean
   /** The first round in which the node participated again. */
   again: RoundSummary
-  /** The most extra updates that any round received, compared with the number it expected. */
+  /** The largest number of updates that any round received beyond its expected count. */
   surplus: number
   /** Output of `kubectl describe` after the node returned. */
   described: string
@@ -99,9 +99,9 @@ export async function loseControllerNode(
 export interface ZonePartitionResult {
   /** The round that ran during the partition. */
   missed: RoundSummary
-  /** Late update totals from the first round that reports any. On slow machines, later rounds may report more. */
+  /** Counts of late updates, from the first round that has any. On slow machines, later rounds may have more. */
   late: { counted: number; dropped: number }
-  /** How many readiness probes the zone's agents were sent during the partition, and which probes failed. */
+  /** The number of readiness probes sent to the zone's agents during the partition, and the probes that failed. */
   served: { asked: number; failures: string[] }
 }
 

@@ -18,7 +18,7 @@ import type { AggregateOptions } from './options.ts'
 import { loadOrCreateCertificate } from './certificate.ts'
 import { PlanStore } from './plan-store.ts'
 
-/** Resolves with the reason once the campaign finishes or another controller takes over. Rejects on abort. */
+/** Resolves with an exit reason when the campaign ends or another controller takes over. Rejects on abort. */
 export async function runAggregation(options: AggregateOptions): Promise<string> {
   const { stateFolder, log, clock, signal } = options
   await makeDirectory(stateFolder)

@@ -38,7 +38,7 @@ export async function loadOrCreateBatches(campaign: Campaign, round: Round, nowM
   })
 }
 
-/** Moves these nodes' updates to the next batch. Does nothing and returns false if no update would remain. */
+/** Moves these nodes' updates to the next batch. Returns false instead if that would leave this batch empty. */
 export async function deferToNextBatch(
   { directory, commit }: Batch,
   nodes: readonly string[],
@@ -50,7 +50,7 @@ export async function deferToNextBatch(
   return true
 }
 
-/** Lists the updates that the hub has not counted yet, in record order so that the offer's digest is stable. */
+/** Lists the updates that the hub has not counted. Their order is fixed, so the offer's digest is stable. */
 export function toMembers(
   { updates }: Pick<CommitRecord, 'updates'>,
   counted: ReadonlySet<string>,

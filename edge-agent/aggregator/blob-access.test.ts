@@ -27,7 +27,7 @@ function plan(offered: typeof deltas): TierPlan {
 
 const names = (blobs: readonly { digest: string }[]) => blobs.map(({ digest }) => digest.slice(7))
 
-describe('blobs that an edge controller fetches', () => {
+describe('blob downloads by an edge controller', () => {
   it('prefetches the newest delta, or the full parameters if there are no deltas', () => {
     expect(names(listPrefetchBlobs(plan([])))).toEqual(['parameters'])
     expect(names(listPrefetchBlobs(plan(deltas)))).toEqual(['last step'])

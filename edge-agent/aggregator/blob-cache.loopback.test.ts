@@ -1,4 +1,4 @@
-// Tests the cache over real connections, between a client and a test hub that records its requests.
+// Tests the cache over real connections. The cache sits between a client and a test hub, which records the requests.
 import { mkdtemp, rm } from 'node:fs/promises'
 import type { AddressInfo } from 'node:net'
 import { createServer, get, type IncomingMessage, type Server } from 'node:http'
@@ -114,7 +114,7 @@ describe('BlobCache', () => {
     expect(body.equals(bytes.subarray(2_999_000))).toBe(true)
   })
 
-  it('always protects published models from garbage collection, but campaign blobs only while they are referenced', async () => {
+  it('protects published models from garbage collection, and protects campaign blobs only while they are referenced', async () => {
     const [named, model] = [hub.addBlob(bytes), hub.addBlob(Buffer.from('model'))]
     referenced.set(named.digest, named.size)
     await getBlob(named.digest)

@@ -81,7 +81,7 @@ export class BlobCache {
   /** Evicted models are downloaded again on demand. */
   async #evictModels(): Promise<void> {
     const referenced = this.#options.referenced()
-    // A blob that is still downloading stays indexed, so the next eviction removes it.
+    // A blob that is still downloading stays in the index, so that a later eviction can remove it.
     const isEvictable = (digest: string): boolean => !referenced.has(digest) && !this.#fetches.has(digest)
     for (const digest of [...this.#models.keys()].filter(isEvictable)) {
       this.#models.delete(digest)

@@ -1,5 +1,5 @@
-// Creates the controller's self-signed TLS certificate once per state directory. The nodes' copy therefore stays valid
-// across restarts and epochs.
+// Creates the controller's self-signed TLS certificate once per state directory. Nodes can therefore keep trusting the
+// same certificate across restarts and epochs.
 import { chmod, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 

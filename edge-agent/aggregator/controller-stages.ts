@@ -1,5 +1,5 @@
-// The round stages in which an edge controller differs from the hub. It uses the hub's compiled graphs and opens the
-// rounds in the hub's plan. It sends committed updates to the hub, and the hub returns the merged result.
+// The round stages that differ between an edge controller and the hub. The controller uses the hub's compiled graphs
+// and opens the rounds that the hub plans. It sends committed updates to the hub for merging.
 import type { Logger } from 'pino'
 
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'

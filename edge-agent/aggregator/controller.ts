@@ -1,5 +1,5 @@
-// Wires the edge controller together. The hub's plan configures the campaign, the shared coordinator runs rounds and
-// receives uploads, committed rounds are delivered to the hub, and blobs are cached for the zone's nodes.
+// Wires the edge controller together. The hub's plan configures the campaign. The shared coordinator runs the rounds.
+// The controller delivers committed rounds to the hub and caches blobs for the zone's nodes.
 import { join } from 'node:path'
 
 import type { Registry } from 'prom-client'

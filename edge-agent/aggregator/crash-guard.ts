@@ -1,5 +1,5 @@
-// Guards tasks that may get the edge controller OOM-killed. After two crashes, a task is not retried with the same
-// memory limit. The zone's updates stay on disk, and the controller tells the hub how to fix the problem.
+// Guards tasks that may exhaust the edge controller's memory. After two crashes, a task is not retried with the same
+// memory limit. The zone's updates stay on disk, and the controller reports the remedy to the hub.
 import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
 import { memoryLimit } from '#lib/process/memory.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'

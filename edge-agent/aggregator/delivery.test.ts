@@ -188,7 +188,7 @@ describe('delivery of a round sum', () => {
     expect(hub.bodies).toEqual([[30, 60]])
   })
 
-  it('makes a new offer that omits the updates that the hub counted during the upload', async () => {
+  it('makes a new offer without the updates that the hub counted during the upload', async () => {
     hub.replies = [{ status: 409, title: 'MembersCounted' }]
     hub.offerAnswers = [{}, { counted: ['b'] }]
     const outgoing = await deliver()
@@ -221,7 +221,7 @@ describe('delivery of a round sum', () => {
     expect(fenced).toEqual(['as the test wants'])
   })
 
-  it('resends the same bytes after a crash loses the response', async () => {
+  it('resends the same bytes if the response was lost in a crash', async () => {
     const refused = { status: 403, title: 'NotThisController' }
     hub.replies = [refused, refused]
     const outgoing = await deliver()
@@ -309,7 +309,7 @@ describe('failures while summing', () => {
     expect(delivery.problem).toBeUndefined()
   })
 
-  it('waits for a higher memory limit before retrying a sum that crashed the controller twice', async () => {
+  it('retries a sum that crashed the controller twice only after the memory limit is raised', async () => {
     for (let death = 1; death <= 2; death++) {
       const process = await startCrashGuard()
       await new Promise<void>((resolve, reject) => {
@@ -437,7 +437,7 @@ describe('updates that arrive after their round has closed', () => {
     expect([...round.dropped.keys()]).toEqual([])
   })
 
-  it('sends the updates of a round that missed its quorum as a single sum when the next round opens', async () => {
+  it('sends a single sum for a round that missed its quorum, once the next round opens', async () => {
     const second = await Round.create(campaign.roundDirectory(2), { ...round.attempt, round: 2 })
     campaign.add(second)
     round = second

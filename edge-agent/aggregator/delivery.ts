@@ -195,7 +195,7 @@ export class Delivery {
     return undefined
   }
 
-  /** Offers the batch, omitting updates the hub already has. Returns undefined if updates move to the next batch. */
+  /** Offers the updates that the hub still lacks. Returns undefined if some updates move to the next batch. */
   async #offer(batch: Batch): Promise<Offer | DeliveryResult | undefined> {
     const { number: round, commit, outgoing } = batch
     const { zone: tier, hub } = this.#context

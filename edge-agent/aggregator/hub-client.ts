@@ -22,7 +22,7 @@ import type { Hub } from './delivery.ts'
 
 export interface HubClientOptions {
   readonly hub: HubEndpoint
-  /** Rate limit. All uploads share it, but it applies to each download separately. Unlimited if undefined. */
+  /** Rate limit; unlimited if undefined. All uploads share one limit, and each download has its own. */
   readonly bytesPerSecond?: number | undefined
   readonly log: Logger
   /** Uniform in [0, 1). */

@@ -14,13 +14,13 @@ export interface AggregateOptions {
   readonly zone: string
   /** The address at which the zone's nodes reach this controller. */
   readonly nodeAddress: string
-  /** 0 reuses the previous port if it is free, and otherwise picks any free port. */
+  /** If 0, the controller reuses its previous port, or picks any free port if that port is taken. */
   readonly port: number
   /** Address to listen on. Defaults to all interfaces. */
   readonly host?: string | undefined
   /** Port for health checks and metrics on 127.0.0.1. Disabled if undefined. */
   readonly healthPort?: number | undefined
-  /** Rate limit toward the hub. All uploads share it; it applies to each download separately. Default: unlimited. */
+  /** Rate limit for hub traffic (default: none). All uploads share one limit, and each download has its own. */
   readonly bytesPerSecond?: number | undefined
   readonly stateFolder: string
   readonly softwareVersion: string

@@ -22,7 +22,7 @@ export type Offer = z.infer<typeof Offer>
 const Sum = z.object({ digest: z.string(), size: z.number() })
 export type Sum = z.infer<typeof Sum>
 const Delivered = z.object({
-  /** `diverged` is determined by the controller, not the hub: no sum could be computed. */
+  /** The controller itself sets `diverged` when it cannot compute a sum. */
   outcome: z.enum(['accepted', 'nothing', 'late', 'refused', 'settled', 'diverged']),
   detail: z.string(),
   /** The round's attempt number at the time of the outcome. */

@@ -89,7 +89,7 @@ describe('decideAttempt', () => {
     expect(far).toMatchObject({ round: 40, openedMs: NOW })
   })
 
-  it('excludes nodes whose update the hub already has, and lowers the quorum accordingly', () => {
+  it('excludes nodes whose updates have already reached the hub, and lowers the quorum accordingly', () => {
     const opened = decideAttempt(tierPlan({ counted: ['b'] }), campaign(), NOW)
     expect(opened).toMatchObject({ participants: ['a', 'c'], minimumUpdates: 1 })
     const shrunk = decideAttempt(tierPlan({ counted: ['b'] }), campaign({ current: current()! }), NOW + 5)
@@ -110,7 +110,7 @@ describe('decideAttempt', () => {
   })
 
   it.each(['counted', 'failed'])(
-    'keeps a node whose update is stored locally even if the hub lists the node as %s',
+    'keeps a node whose update is stored locally, whatever the hub reports (hub state: %s)',
     (how) => {
       const updates = new Map([['b', {}]]) as unknown as Round['updates']
       const known = campaign({ current: current({ updates })! })
@@ -156,7 +156,7 @@ describe('decideAttempt', () => {
     ],
     ['if a later round is open', tierPlan(), { current: current({ number: 3 })! }],
   ]
-  it.each(nothing)('opens nothing %s', (_when, plan, known) => {
+  it.each(nothing)('opens no attempt %s', (_when, plan, known) => {
     expect(decideAttempt(plan, campaign(known), NOW)).toBeUndefined()
   })
 })
@@ -167,7 +167,7 @@ describe('decideOvertakenEnd', () => {
     const known = new Map(accepted) as unknown as Round['updates']
     return { updates: known, commit, isCollecting: () => collecting }
   }
-  it('commits an open round that has updates, and closes an empty one as below quorum', () => {
+  it('commits an open round that has updates, and marks a round without updates as having missed its quorum', () => {
     expect(decideOvertakenEnd(round(true, 1))).toBe('commit')
     expect(decideOvertakenEnd(round(true, 0))).toBe('short')
   })

@@ -67,13 +67,13 @@ export function decideAttempt(
   return createAttempt(wanted, basis, { ...roster, nowMs })
 }
 
-/** A round is `over` once it is merged or superseded. A local commit is not final: the hub may reopen it. */
+/** A round is `over` once it is merged or superseded. The hub may still reopen a locally committed round. */
 function findLocalRound(current: Round | undefined, wanted: number): Round | undefined | 'over' {
   if (!current || current.number < wanted) return undefined
   return current.number > wanted || current.result ? 'over' : current
 }
 
-/** Lists nodes whose late update was counted in this round. The update they are training is for the next round. */
+/** Lists nodes whose late update was counted in this round. Their next update belongs to the next round. */
 function trackCountedNodes(
   { participants, askedBefore = [] }: AttemptRecord,
   { counted }: Pick<RoundBasis, 'counted'>,
@@ -156,7 +156,7 @@ function toDeltas(deltas: readonly ParameterDelta[]): Deltas {
   return complete.length === deltas.length ? complete : []
 }
 
-/** Decides how to close a round that the hub has left. Its updates are committed: the hub may accept them late. */
+/** Decides how to close a round after the hub moves on. Commits any updates, as the hub may still accept them. */
 export function decideOvertakenEnd(
   round: Pick<Round, 'updates' | 'commit' | 'isCollecting'>,
 ): 'commit' | 'short' | undefined {

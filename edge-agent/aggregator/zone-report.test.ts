@@ -56,7 +56,7 @@ const getRejections = (hub: Campaign): Pick<CampaignState, 'conflicts'> & { drop
   return { conflicts, dropped: [current?.late?.dropped, ...rounds] }
 }
 
-describe('updates that a controller rejects permanently', () => {
+describe('permanently rejected updates', () => {
   it('records each rejection once at the hub, despite restarts and resends', async () => {
     const [zone, hub] = [await createCampaign('zone'), await createCampaign('hub')]
     const first = zone.rounds.get(1)!
@@ -85,7 +85,7 @@ describe('updates that a controller rejects permanently', () => {
   })
 })
 
-it('reports failures of the two newest rounds, even after a restart in round 10', async () => {
+it('reports failures from the two newest rounds, even after a restart in round 10', async () => {
   const zone = await createCampaign('zone', 10)
   const failure = { attempt: 1, during: 'training', reason: 'DatasetUnreadable', message: '' } as const
   for (const round of zone.rounds.values()) await round.addFailure({ participant: 'a', ...failure })
@@ -163,7 +163,7 @@ describe('givenUp in the zone report', () => {
   })
 })
 
-it("forwards an evaluation to the hub with the node's columns digest and accelerator", async () => {
+it("forwards an evaluation to the hub, including the node's accelerator and the digest of its columns", async () => {
   const zone = await createCampaign('zone')
   const evaluation = {
     samples: 3,

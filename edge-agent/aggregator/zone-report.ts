@@ -41,7 +41,7 @@ function getQuorumProblem(round: Round | undefined): Problem | undefined {
   return { reason: 'QuorumNotReached', message: `${submitted}; the quorum of the zone is ${minimumUpdates}` }
 }
 
-/** Lists nodes from which no update is expected. If the hub accepts late updates, late nodes are still expected. */
+/** Lists nodes that are no longer expected to send an update. Omits late nodes if the hub accepts late updates. */
 function listAbandonedNodes({ current, hubRules }: Pick<Campaign, 'current' | 'hubRules'>): string[] {
   if (!current || current.isCollecting() || current.result) return []
   const isShort = hasMissedQuorum(current)

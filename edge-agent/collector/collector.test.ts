@@ -38,7 +38,7 @@ async function collect(second: number, value: number): Promise<void> {
   await collector.close()
 }
 
-it('continues an open step after a collector restart', async () => {
+it('resumes an unfinished time step after a collector restart', async () => {
   await collect(10, 2)
   await collect(40, 3)
   await collect(70, 100)
@@ -47,7 +47,7 @@ it('continues an open step after a collector restart', async () => {
   expect(rows.map((row) => ({ ...row }))).toEqual([{ time: NOON, device: 'a1', cars: 5 }])
 })
 
-it('imports the open steps of a 0.2.0 collector exactly once', async () => {
+it('imports the unfinished time steps of a 0.2.0 collector exactly once', async () => {
   const cars = { count: 2, total: 7, smallest: 3, largest: 4, last: 4 }
   const file = join(folder, 'begun-steps')
   writeFileSync(file, serialize({ segments: [{ device: 'a1', beginMs: NOON, totals: { cars } }] }))
@@ -73,7 +73,7 @@ it.each([
   },
   { edit: { aggregate: 'Last' }, carried: 20, logged: [{ properties: [], steps: true }] },
 ])(
-  'warns about the sensor edit $edit and stops carrying the affected values forward',
+  'warns and stops carrying the affected values forward after a sensor is edited: $edit',
   async ({ edit, carried, logged }) => {
     const lines: unknown[] = []
     const rows: unknown[] = []

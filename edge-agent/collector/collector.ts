@@ -26,7 +26,7 @@ export interface CollectorOptions {
   /** Worker entry module that dispatches to EDGE_ROLES. */
   readonly threadEntry: URL
   readonly log: Logger
-  /** Called for each new row, up to a second before it is persisted. Not called for rows revised by late readings. */
+  /** Called for each new row, up to a second before it is stored. Not called when a late reading revises a row. */
   readonly onRow?: (row: Row) => void
 }
 
@@ -89,7 +89,7 @@ export class Collector {
     }
   }
 
-  /** Writes pending rows between two `write` calls. Skips failing databases, which only `write` retries. */
+  /** Writes pending rows between two `write` calls. Skips failing databases; only `write` retries them. */
   async flush(nowMs: number): Promise<void> {
     await this.#commit(nowMs, (index) => !this.isFailing(index))
   }
@@ -112,7 +112,7 @@ export class Collector {
         this.#edited.add(index)
         this.#log.warn(
           { sensor: sensor.name, ...edits },
-          'sensor definition changed but stored rows are not converted; rename the sensor to start without them',
+          'sensor definition changed, but stored rows are not converted; to start empty, give the sensor a new name',
         )
       }
       this.#intakes[index]?.resume(nowMs, steps[sensor.name], edits.properties)

@@ -21,7 +21,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it('resolves concurrent commit requests with a single write that starts after them', async () => {
+it('resolves concurrent commit requests with one write, which starts after the last request', async () => {
   const resolved = vi.fn()
   const requests = [commits.request().then(resolved), commits.request().then(resolved)]
   writes[0]?.resolve()

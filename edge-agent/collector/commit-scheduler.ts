@@ -10,7 +10,7 @@ export interface CommitSchedulerOptions {
 
 /** Upper bound on the age of unpersisted data when the process is killed. */
 const COMMIT_MS = 1_000
-/** Timeout for commit requests. A broker pauses until it gets its acks, so a hung disk would starve actuators. */
+/** Timeout for commit requests. A broker waits for acks, so a hung disk would otherwise block actuator input. */
 const STALLED_MS = 5_000
 
 export class CommitScheduler {

@@ -5,7 +5,7 @@ export const PROBLEMS = [
   'SourceUnreachable',
   // The Secret's directory has no files.
   'SecretNotFound',
-  // Messages are not valid readings: they name no device, contain no number, or are too large.
+  // Messages are invalid: they are too large, or lack a device name or a number.
   'MessagesRefused',
   // A high share of the readings is late or invalid.
   'ReadingsDropped',

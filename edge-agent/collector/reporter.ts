@@ -1,5 +1,5 @@
-// Sends the collector's status to the hub every minute. A changed problem or fail-safe, or a sensor's first device,
-// triggers a report within seconds. Collection continues while the hub is unreachable.
+// Reports to the hub every minute, and within seconds when a problem or fail-safe state changes or a sensor sees its
+// first device. Collection continues while the hub is unreachable.
 import type { Logger } from 'pino'
 
 import { createHubClient } from '#federation/wire/channel.ts'

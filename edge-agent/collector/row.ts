@@ -8,7 +8,7 @@ export interface Row {
   readonly timeMs: number
   /** In the order of the sensor's properties; null is a missing value. */
   readonly values: readonly (number | null)[]
-  /** Set if the row comes from queued or retained messages with no timestamp. It then never drives an actuator. */
+  /** The row comes from queued or retained messages without timestamps. Such rows never drive an actuator. */
   readonly isQueued?: boolean
   /** Steps only: Unix time at which the newest reading arrived. Not stored with the row. */
   readonly heardMs?: number
@@ -24,7 +24,7 @@ export interface StepOrigin {
 
 export type RowListener = (row: Row, origin?: StepOrigin) => void
 
-/** Returns the row's end time. OPC UA rows end at their last reading, as a hung server cuts a step short. */
+/** Returns the row's end time. An OPC UA row ends at its last reading, because the server may hang mid-step. */
 export function getRowEndMs({ timeMs, heardMs }: Row, { opcua, stepSeconds = 0 }: Sensor): number {
   return opcua && heardMs !== undefined ? heardMs : timeMs + stepSeconds * 1000
 }

@@ -25,6 +25,6 @@ it.each([
   ['a/#', 'a', true],
   ['a/#', 'b/c', false],
   ['$share/g/a/#', 'a/b/c', true],
-])('matches filter %s against topic %s: %s', (filter, topic, matches) => {
+])('checks whether filter %s matches topic %s (expected: %s)', (filter, topic, matches) => {
   expect(matchesFilter(filter, topic)).toBe(matches)
 })

@@ -1,5 +1,5 @@
-// Downloads from an edge controller and the hub over real TLS. An edge controller that sends wrong bytes, stalls or is
-// down only delays the download.
+// Tests downloads from an edge controller and the hub over real TLS. A download must still succeed if the edge
+// controller sends wrong bytes, stalls or is down.
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -136,7 +136,7 @@ describe('BlobSource', () => {
     expect(asked[1]).toBeGreaterThan(0)
   })
 
-  it('resumes from the hub a download that the edge controller left incomplete', async () => {
+  it('downloads the rest from the hub when the edge controller sends only part of the blob', async () => {
     controller.faults = [{ silentAfter: 60_000 }]
     const fetching = fetchBlob()
     await expect.poll(bytesOnDisk).toBe(60_000)

@@ -12,7 +12,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 
 /** Few retries per download, because the whole sync is retried later. */
 const HUB_ATTEMPTS = 3
-/** Long timeouts: the mirror may be downloading over a slow uplink, which a fallback would use a second time. */
+/** Wait long: the mirror may be on a slow uplink, and a fallback would send the blob over that uplink again. */
 export const MIRROR_TIMEOUTS: MirrorTimeouts = {
   baseMs: 60_000,
   bytesPerSecond: 16 * 1024,
@@ -22,7 +22,7 @@ export const MIRROR_TIMEOUTS: MirrorTimeouts = {
 const HUB_TIMEOUTS = { baseMs: 600_000, bytesPerSecond: MIN_BYTES_PER_SECOND }
 /** Limit on cached mirror connections. This node may get models from several campaigns' edge controllers. */
 const MAX_MIRRORS = 8
-/** Limit on consecutive attempts without progress. Their backoff delays add up to less than `baseMs`. */
+/** Limit on consecutive attempts that make no progress. The total backoff delay stays below `baseMs`. */
 const MIRROR_ATTEMPTS = 6
 
 export interface MirrorTimeouts {

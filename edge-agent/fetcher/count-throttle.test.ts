@@ -39,7 +39,7 @@ it('refreshes inference counts once a minute or on a version change, but never d
   expect(report(served(2, 2))).toEqual(details(1, 2, 2))
 })
 
-it('does not change a report without details, as an older server sends it', () => {
+it("leaves an older server's report unchanged, because it has no details", () => {
   const { details: _, ...older } = served(1, 0)
   expect(new CountThrottle(() => 0).apply([older])).toEqual([older])
 })

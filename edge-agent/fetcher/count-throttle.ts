@@ -19,7 +19,7 @@ export class CountThrottle {
     this.#now = now
   }
 
-  /** Returns the models. Unless a refresh is due, they carry the counts that were last reported. */
+  /** Returns the models with their last reported inference counts, or with new counts if a refresh is due. */
   apply(models: readonly ServedModel[], isMeasuring = false): ServedModel[] {
     const loaded = JSON.stringify(models.map((model) => [modelKey(model), model.version, model.digest]))
     if (isMeasuring || loaded !== this.#loaded || this.#now() >= this.#refreshAtMs) {

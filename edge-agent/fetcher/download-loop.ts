@@ -70,7 +70,7 @@ async function catchFailure(
   }
 }
 
-/** The failure for a blob that is still missing after its download. Retrying would loop forever. */
+/** The failure reported if a blob is still missing after its download. A retry would loop forever. */
 function blobNotFoundFailure(): Omit<Failures[number], 'digest'> {
   const message =
     'the blob was downloaded but the server cannot find it; check that both use the same state directory'

@@ -30,7 +30,7 @@ const POLL_INTERVAL_MS = 5_000
 const RESYNC_INTERVAL_MS = 30_000
 const RETRY_BACKOFF = { initialMs: 2_000, maximumMs: 300_000 }
 
-/** The fetcher's interface to the server, in the same process or another. */
+/** The fetcher's interface to the server, which may run in a separate process. */
 export interface ModelServer {
   /** Resolves to true if every version from `desired()` is active or staged. Rejects on abort. */
   readonly install: (desired: () => readonly InstallTarget[], signal: AbortSignal) => Promise<boolean>
@@ -68,7 +68,7 @@ export class HubFollower {
   #send: (report: AgentReport) => void = () => {}
   /** The last report sent on this stream. Cleared periodically to force a resend. */
   #reported = ''
-  /** The versions that were loaded when the stored versions were last listed on this stream. */
+  /** The versions that were loaded the last time that this stream carried the list of stored versions. */
   #listedFor: string | undefined
   #pollsStarted = 0
   #lastCompletedPoll = 0
@@ -162,8 +162,8 @@ export class HubFollower {
   }
 
   /**
-   * Aborts the running install only if the desired state has changed. The hub resends the same state on every
-   * reconnect, and aborting each time would keep an install over a flaky link from ever finishing.
+   * Aborts the running install only if the desired state has changed. The hub resends the state on every reconnect. If
+   * each resend aborted the install, an install over a flaky link would never finish.
    */
   #setDesiredState(models: readonly DesiredModel[]): void {
     const { log, random, signal } = this.#options

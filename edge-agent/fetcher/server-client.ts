@@ -1,4 +1,4 @@
-// The fetcher's client for the server process. If the server does not respond, no model is reported as loaded.
+// The fetcher's client for the server process. If the server does not respond, all models count as failed.
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 

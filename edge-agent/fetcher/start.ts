@@ -30,7 +30,7 @@ export async function runFetcher(options: FetcherOptions): Promise<never> {
     log,
   })
   try {
-    // Wait for the server before connecting. Until then, another release's agent may be reporting for this node.
+    // Connect only once the server is ready. An agent of another release may still be reporting for this node.
     await node.ready(signal)
     return await new HubFollower({ ...options, node, uploads: new VersionUploads(options) }).run()
   } finally {

@@ -174,12 +174,12 @@ describe('server and fetcher as separate processes', () => {
     expect(distribution.reported).toMatchObject({ details: { counts } })
     const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()
     const silence = /^tributary_agent_hub_silence_seconds (.+)$/m.exec(metrics)?.[1]
-    // Only the fetcher talks to the hub. A silence this short proves that the fetcher told the server about the latest
-    // contact.
+    // Only the fetcher talks to the hub. The server's time since the last hub contact can be this short only if the
+    // fetcher reported that contact to the server.
     expect(Number(silence)).toBeLessThan((performance.now() - before) / 1000)
   })
 
-  it('shares its state directory format with the single-process agent', async () => {
+  it('uses the same state directory format as the single-process agent', async () => {
     const flags = ['agent', '--state-folder', stateFolder(), '--port', String(port)]
     const { endpoint } = distribution.hub
     const startAgent = async () =>

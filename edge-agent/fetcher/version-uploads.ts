@@ -1,5 +1,5 @@
-// Lets the hub recover lost versions from this node. Lists the stored signed manifests, and uploads the model file that
-// the hub requests. The hub verifies both. Only published models leave the node.
+// Lets the hub recover lost versions from this node. Lists the stored signed manifests, and uploads a model file on
+// request. The hub verifies the manifests and the file. Only published models leave the node.
 import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
 import type { Writable } from 'node:stream'
@@ -48,7 +48,7 @@ export class VersionUploads {
     this.#serial = undefined
   }
 
-  /** Starts the upload in the background. If the upload fails, the hub asks again, possibly another node. */
+  /** Starts the upload in the background. If the upload fails, the hub asks this node or another node again. */
   handle(request: UploadRequest | undefined): void {
     if (!request || request.serial === this.#serial) return
     this.#serial = request.serial

@@ -41,7 +41,7 @@ it.each([
   },
 )
 
-it('accepts owner.json with formatVersion 1 and rejects a higher one', async () => {
+it('accepts owner.json with formatVersion 1 and rejects a higher formatVersion', async () => {
   const store = new ModelStore(folder)
   const file = join(store.folder(manifest), 'owner.json')
   await mkdir(store.folder(manifest), { recursive: true })
@@ -68,7 +68,7 @@ it.each<{ file: string; content: string; read: (store: ModelStore) => Promise<un
     read: (store) => new CrashLoopGuard({ store, circumstances: '' }).assertAllowed(manifest, ''),
   },
 ])(
-  'warns about and ignores $file if the file is corrupt or comes from a newer release',
+  'logs a warning and ignores a state file that is corrupt or from a newer release: $file',
   async ({ file, content, read }) => {
     const warn = vi.fn()
     const store = new ModelStore(folder, { warn })

@@ -1,5 +1,5 @@
-// Makes the training user the owner of a campaign's directory, which the kubelet creates as root. Rejects an unexpected
-// owner or file type. Also removes the directories of deleted or long-unused campaigns, unless they are locked.
+// The kubelet creates a campaign's directory as root; this file gives it to the training user. An unexpected owner or
+// file type is an error. Unlocked directories of deleted or long-unused campaigns are removed.
 import type { Stats } from 'node:fs'
 import { chmod, chown, lstat, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'

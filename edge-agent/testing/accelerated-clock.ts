@@ -1,5 +1,5 @@
-// A test clock that runs in real time until a test speeds it up to shorten the 30 s failover timeout. If the clock
-// always ran fast, pods would also fail over from a hub or controller that is merely slow.
+// A test clock that runs in real time. A test can speed it up to shorten the 30 s failover timeout. If the clock always
+// ran fast, pods would also fail over from a hub or controller that is merely slow.
 export class AcceleratedClock {
   readonly #fastSpeed: number
   #speed = 1

@@ -63,7 +63,7 @@ export class CollectorFixture {
     return this.#reports.at(-1)
   }
 
-  /** @param more additional sensors besides the counter, in the format that the operator generates */
+  /** @param more sensors besides the counter, in the format that the operator generates */
   async startCollector(...more: object[]): Promise<EdgeProcess> {
     const mqtt = { address: `mqtt://127.0.0.1:${this.broker.port}`, topic: 'plant/{device}/count' }
     const sensors = [{ ...COUNTER, mqtt }, ...more]

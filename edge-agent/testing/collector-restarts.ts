@@ -69,7 +69,7 @@ export async function restartUnderTraffic(
 
 class Traffic {
   readonly #fixture: CollectorFixture
-  /** How many readings were sent: `#ids` counts them by ID, and `#steps` by device and step. */
+  /** Number of readings sent. `#ids` is keyed by reading ID, and `#steps` by device and step. */
   readonly #ids = new Map<string, number>()
   readonly #steps = new Map<string, number>()
 

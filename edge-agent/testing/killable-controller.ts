@@ -18,7 +18,7 @@ export class KillableController extends KillableProcess {
     this.settings = settings
   }
 
-  /** Resolves once the controller is serving, or has exited cleanly because another controller replaced it. */
+  /** Resolves once the controller is serving, or once it has been replaced and has exited cleanly. */
   async start(): Promise<void> {
     for (let starts = 1; ; starts++) {
       try {

@@ -95,7 +95,7 @@ export class ScriptedCampaign {
     return late.campaign
   }
 
-  /** Sends the assignment now, and as the first message on every later stream. */
+  /** Sends the assignment now. Every later stream also receives it as its first message. */
   assign(assignment: Assignment): void {
     this.#assignment = assignment
     this.#stream?.write(assignment)

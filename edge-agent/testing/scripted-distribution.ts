@@ -50,7 +50,7 @@ export class ScriptedDistribution {
     this.setDesired([{ ...wanted, rules }])
   }
 
-  /** Sends the desired models now, and as the first message on every later stream. */
+  /** Sends the desired models now. Every later stream also receives them as its first message. */
   setDesired(models: DesiredModel[]): void {
     this.#desired = { models }
     for (const stream of this.#streams) stream.write(this.#desired)
@@ -62,7 +62,7 @@ export class ScriptedDistribution {
   }
 }
 
-/** Infers from a prediction which model version is served on this port. Returns undefined if the request fails. */
+/** Requests a prediction to identify the model version on this port. Returns undefined if the request fails. */
 export async function probeServedVersion(port: number): Promise<number | undefined> {
   const inputs = [{ name: 'x', shape: [1, 3], datatype: 'FP32', data: [1, 1, 1] }]
   const url = `http://127.0.0.1:${port}/v2/models/traffic/infer`

@@ -91,7 +91,7 @@ async function waitForResponse(status: number): Promise<void> {
 }
 
 describe('local parameters and update acceptance', () => {
-  it('evaluates with the new local parameters even if the pod was killed before it learned that its update was accepted', async () => {
+  it('evaluates with the new local parameters even if the pod was killed before the acceptance arrived', async () => {
     startPod()
     const withGlobal = await evaluate()
     campaign.assignTraining()

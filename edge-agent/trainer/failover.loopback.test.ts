@@ -162,7 +162,7 @@ describe('a training pod with an edge controller', () => {
     expect(first?.method).toBe('HEAD')
   })
 
-  it('uploads nothing if the hub has already counted the update that the lost controller accepted', async () => {
+  it("uploads nothing after losing the controller if the hub has already counted the pod's update", async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
@@ -245,7 +245,7 @@ describe('an update accepted by an edge controller', () => {
     expect(hub.received('progress')).toEqual([])
   })
 
-  it('is listed in the hello message along with that controller, even after a pod restart', async () => {
+  it('is listed with its controller in the hello message, even after a pod restart', async () => {
     await twoRounds()
     await killPods()
     startPod()

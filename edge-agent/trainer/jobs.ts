@@ -1,4 +1,4 @@
-// Messages between the main thread and the training thread. They refer to already verified files by path.
+// Messages between the main thread and the training thread. They carry the paths of verified files.
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
@@ -46,7 +46,7 @@ export interface TrainJob extends GraphJob {
   readonly round: number
   readonly epochs: number
   readonly learningRate: number
-  /** Seeds sample order and Dropout for this round and node. */
+  /** The seed for sample order and Dropout. It is specific to this round and node. */
   readonly seed: number
   /** Path of SCAFFOLD's server control variate, if the hub has one yet. */
   readonly serverControl: string | undefined
@@ -123,7 +123,7 @@ export type ThreadReply =
   | { readonly kind: 'evaluated'; readonly result: EvaluateJobResult }
   | { readonly kind: 'surveyed'; readonly result: Summary }
 
-/** Sent whenever the thread has read a data set. It is not a reply. */
+/** The thread sends this notice, unprompted, whenever it has read a data set. */
 export interface ReadNotice {
   readonly kind: 'read'
   readonly data: DataReport

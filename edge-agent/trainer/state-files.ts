@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 const Epoch = z.int().min(0)
 
-/** The last edge controller, for hub outages, and each zone's highest epoch, for rejecting old controllers. */
+/** Stores the last controller for use in a hub outage, and each zone's highest epoch to reject old controllers. */
 export const ParentRecord = z.strictObject({
   parent: z
     .strictObject({ tier: z.string(), epoch: Epoch, address: z.string(), certificate: z.string() })
@@ -12,7 +12,7 @@ export const ParentRecord = z.strictObject({
 })
 export type ParentRecord = z.infer<typeof ParentRecord>
 
-/** The edge controller that accepted each round's update. If it is lost, the hub requests the update again. */
+/** The controller that accepted each round's update. The hub requests the update if that controller is lost. */
 export const AcceptancesRecord = z.array(
   z.tuple([z.int().min(0), z.strictObject({ tier: z.string(), epoch: Epoch })]),
 )

@@ -304,7 +304,7 @@ describe('a training pod', () => {
     await second
   })
 
-  it('does not retrain after a restart, but reports and uploads the finished update', async () => {
+  it('reports and uploads the finished update after a restart instead of retraining', async () => {
     campaign.assignTraining()
     campaign.hub.faults = Array.from({ length: 10_000 }, () => ({})).map((fault, index) =>
       index < 4 ? fault : { status: 503 },

@@ -26,7 +26,7 @@ import { type WorkContext, executeWork } from './participant/execute-work.ts'
 import { AcceptancesRecord, ParentRecord } from './state-files.ts'
 
 export interface TrainOptions {
-  /** Every pod connects to the hub first, and falls back to it when an edge controller fails. */
+  /** Every pod connects to the hub first, and falls back to the hub when an edge controller fails. */
   readonly hub: HubEndpoint
   readonly campaign: string
   readonly node: string

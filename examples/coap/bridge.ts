@@ -1,5 +1,5 @@
-// Bridges CoAP devices and an MQTT broker. Polls each resource and publishes its value to coap/<name>. Writes each
-// message on coap/<name>/set to the resource with a PUT. Keeps polling a device that does not respond.
+// Bridges CoAP devices and an MQTT broker. Polls each resource and publishes its value to coap/<name>. Messages on
+// coap/<name>/set are sent to the resource as PUT requests. Polling continues if a device does not respond.
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 

@@ -19,7 +19,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true })
 })
 
-it("turns the raw log into the same samples and labels as the traffic example's", async () => {
+it('turns the raw log into the samples and labels of the traffic example', async () => {
   const [counts, traffic] = [await openExample('counts'), await openExample('traffic')]
   const log = prepare({ nodes: NODES, outDir: join(folder, 'counts'), seed: 1 })
   const prepared = prepareTraffic({ nodes: NODES, outDir: join(folder, 'traffic'), seed: 1 })

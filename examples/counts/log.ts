@@ -1,6 +1,6 @@
 /*
- * Generates raw station logs, one row per minute and road segment, in everyday units and without preprocessing. Each
- * node gets three days of its district; the fourth day is the test set.
+ * Generates raw station logs in everyday units, with one row per minute and road segment. Each node gets three days of
+ * its district's data; the fourth day is the test set.
  */
 import { join } from 'node:path'
 

@@ -20,7 +20,7 @@ interface Road {
 }
 
 export interface Segment extends Road {
-  /** Indices of the adjacent segments in the same district. A segment without any lists its own index. */
+  /** Indices of the adjacent segments in the same district. If there are none, the segment's own index. */
   upstream: readonly number[]
   downstream: readonly number[]
 }

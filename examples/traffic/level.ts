@@ -2,7 +2,7 @@
 export const LEVELS = ['free', 'slow', 'jammed'] as const
 export const HISTORY_MINUTES = 10
 
-/** Speeds, as fractions of the limit, that separate the Highway Capacity Manual's levels A-B, C-D and E-F. */
+/** Speed thresholds between the Highway Capacity Manual's levels A-B, C-D and E-F, as fractions of the limit. */
 const FREE_FROM = 0.67
 const JAMMED_BELOW = 0.4
 

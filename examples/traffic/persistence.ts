@@ -1,4 +1,4 @@
-/* The persistence baseline: predicts that the congestion of the last five minutes is unchanged in ten minutes. */
+/* The persistence baseline predicts that congestion in ten minutes will equal that of the last five minutes. */
 import type { Samples } from '#training/index.ts'
 
 import { HISTORY_MINUTES, classifyCongestion } from './level.ts'

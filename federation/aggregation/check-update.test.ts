@@ -100,7 +100,7 @@ describe('UpdateCheck on a resumed upload', () => {
 })
 
 describe('Float32Scan', () => {
-  it('reports the first non-finite value, or else the norm, regardless of the bit patterns and chunk boundaries', () => {
+  it('reports the first non-finite value, or the norm if all values are finite, for any bit patterns and chunk boundaries', () => {
     const special = fc.constantFrom(0x7f800000, 0xff800000, 0x7fc00000)
     const patterns = fc.array(fc.oneof({ weight: 6, arbitrary: fc.nat(0xffffffff) }, special), {
       maxLength: 12,

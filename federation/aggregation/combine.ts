@@ -7,7 +7,7 @@ import type { Combination } from './strategy.ts'
 type WeightedSum = Extract<Combination, { how: 'WeightedSum' }>
 type Sorted = Exclude<Combination, WeightedSum>
 
-/** The nonzero terms of a weighted sum, in two forms: as one list, and split into one batch per pass. */
+/** The nonzero terms of a weighted sum, stored both as a single list and as one batch per pass. */
 interface Terms {
   readonly members: readonly number[]
   readonly weights: Float64Array

@@ -133,7 +133,7 @@ function testSet(strategy: Strategy, { minUpdates }: ContractCase): void {
     expect(strategy.precondition(minUpdates)).toBeUndefined()
   })
 
-  it('gives a different result when it merges per-zone means, unless the strategy supports zones', async () => {
+  it('gives a different result for per-zone means than for individual updates, unless the strategy supports zones', async () => {
     if (strategy.allowsTiers || strategy.precondition(2) !== undefined) return
     const updates = variedUpdates(strategy, minUpdates + 4, 20)
     const means = [updates.slice(0, 2), updates.slice(2)].map((group, k): TestUpdate => {

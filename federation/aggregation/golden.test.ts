@@ -86,23 +86,26 @@ const sameAs: Record<string, (byzantine: number, count: number) => StrategyConfi
 }
 
 describe('byzfl.json', () => {
-  it.each([...robust.aggregators.entries()])('%i: %s matches ByzFL in every case', async (position, name) => {
-    expect(robust.cases).toHaveLength(500)
-    const wrong: string[] = []
-    for (const [seed, , , byzantine, results] of robust.cases) {
-      const draw = new Lcg(seed)
-      const count = 3 + draw.below(13)
-      const length = 1 + draw.below(3)
-      draw.next()
-      const updates = generateUpdates(draw, count, length, byzantine)
-      const strategy = createStrategy(readStrategyConfiguration(sameAs[name]!(byzantine, count)))
-      const { parameters } = await mergeInMemory({ strategy, updates })
-      const difference = distance(parameters, results[position]!)
-      if (!(difference < 1e-6))
-        wrong.push(`seed ${seed}, ${count} updates, ${byzantine} byzantine: ${difference}`)
-    }
-    expect(wrong).toEqual([])
-  })
+  it.each([...robust.aggregators.entries()])(
+    'matches ByzFL in every case (aggregator %i: %s)',
+    async (position, name) => {
+      expect(robust.cases).toHaveLength(500)
+      const wrong: string[] = []
+      for (const [seed, , , byzantine, results] of robust.cases) {
+        const draw = new Lcg(seed)
+        const count = 3 + draw.below(13)
+        const length = 1 + draw.below(3)
+        draw.next()
+        const updates = generateUpdates(draw, count, length, byzantine)
+        const strategy = createStrategy(readStrategyConfiguration(sameAs[name]!(byzantine, count)))
+        const { parameters } = await mergeInMemory({ strategy, updates })
+        const difference = distance(parameters, results[position]!)
+        if (!(difference < 1e-6))
+          wrong.push(`seed ${seed}, ${count} updates, ${byzantine} byzantine: ${difference}`)
+      }
+      expect(wrong).toEqual([])
+    },
+  )
 
   it('matches the worked examples', async () => {
     const rows = [
@@ -130,7 +133,7 @@ describe('byzfl.json', () => {
       gram,
       rows.map((row) => Float32Array.from(row)),
     )
-    // ByzFL's defaults: three iterations, smoothed with 0.1.
+    // These are ByzFL's defaults: three iterations and a smoothing value of 0.1.
     const weights = weiszfeld(gram, 5, { maxIterations: 3, tolerance: 0, smoothing: 0.1 })
     const median = [0, 1, 2].map((i) => rows.reduce((sum, row, k) => sum + weights[k]! * row[i]!, 0))
     expect(distance(Float32Array.from(median), [3.088226, 2.654824, 3.834646])).toBeLessThan(1e-6)

@@ -103,7 +103,7 @@ describe('mergeUpdates', () => {
     expect(await merge(updates, 3)).toEqual(Float32Array.from(want))
   })
 
-  it('counts each of 500 updates exactly once, while open files and memory stay bounded', async () => {
+  it('counts each of 500 updates exactly once, with bounded memory and a bounded number of open files', async () => {
     // Participant i contributes 1 at coordinate i. Any result other than 1/n means a lost or duplicated update.
     const participants = 500
     const count = 2 ** 16

@@ -21,7 +21,7 @@ import type {
 /** The change in the parameters. Layout: trainable values, running state, then the strategy's extra sections. */
 export interface AcceptedUpdate extends UpdateDescription {
   readonly open: OpenReader
-  /** True if the values are a zone's Σ samples · update and `samples` is its total. Requires `allowsTiers`. */
+  /** Marks a zone's partial sum: values are Σ samples · update, and `samples` is Σ samples. Needs `allowsTiers`. */
   readonly summed?: boolean
 }
 
@@ -184,7 +184,7 @@ class Merge {
     for (let i = 0; i < into.length; i++) into[i] = (into[i] as number) / divisor
   }
 
-  /** Computes base + mean. Used for running state, and for trainable values if the strategy has no custom step. */
+  /** Computes base + mean. Applies to running state, and to trainable values if the strategy has no server step. */
   async #addMean(combination: Combination, slice: Slice, buffers: SliceBuffers): Promise<void> {
     const { kernels = referenceKernels, write } = this.#options
     const { base, aggregate, out } = buffers.view(slice.length)

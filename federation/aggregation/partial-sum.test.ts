@@ -66,7 +66,7 @@ function members(values: (member: number, place: number) => number): Member[] {
   }))
 }
 
-it('supports zones for exactly the strategies that need only the sample-weighted mean', () => {
+it('supports zones if and only if the strategy needs nothing but the sample-weighted mean', () => {
   const types = tiered.map(({ type }) => type)
   expect(types).toEqual(['FedAvg', 'FedProx', 'FedAvgM', 'FedAdagrad', 'FedAdam', 'FedYogi'])
 })
@@ -141,7 +141,7 @@ describe('sumUpdates', () => {
     await expect(sum).rejects.toThrow('participant node-00 has two updates; each counts once')
   })
 
-  it('produces a sum that a strategy rejects if it needs the individual updates', async () => {
+  it('produces a sum that is rejected by strategies that need individual updates', async () => {
     const strategy = createStrategy(readStrategyConfiguration({ type: 'Median' }))
     const sums = [{ ...updates[0]!, summed: true }]
     await expect(mergeInMemory({ strategy, updates: sums })).rejects.toThrow(

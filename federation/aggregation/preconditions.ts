@@ -1,4 +1,4 @@
-// Limits on how many updates a strategy can merge. Checked on apply, at round planning and at merge time.
+// Limits on how many updates a strategy can merge. Checked by validation, round planning and the merge.
 import { type CountBound, STRATEGIES, type StrategyConfiguration, type StrategyRow } from './configuration.ts'
 
 /** Pairwise strategies store a float64 per pair, which is 8 MiB at this limit. */

@@ -46,7 +46,7 @@ export interface Source {
   readonly open: OpenReader
 }
 
-/** Where the kernels can read a set of sources directly. With `Readers` they cannot, so call `read` instead. */
+/** Tells the kernels where to read the sources directly. If the location is `Readers`, call `read` instead. */
 export type ValueLocation =
   | { readonly in: 'Memory'; readonly values: readonly Float32Array[] }
   | { readonly in: 'Files'; readonly descriptors: Int32Array; readonly offset: number }

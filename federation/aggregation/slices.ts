@@ -2,7 +2,7 @@
 import { GRAM_BLOCK } from '#kernels/kernels.ts'
 import type { Combination, Combinations } from './strategy.ts'
 
-/** This value and MAX_SLICE were fastest on files. Larger reads save system calls but overflow the L2 cache. */
+/** This value and MAX_SLICE gave the fastest file merges. Larger reads save system calls but overflow L2 cache. */
 export const UPDATES_PER_PASS = 5
 
 const MAX_SLICE = 128 * 1024

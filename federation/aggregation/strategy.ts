@@ -24,7 +24,7 @@ export interface RoundContext {
   readonly learningRate: number
 }
 
-/** Data that follows an update's parameters. `control` has one control variate change per trainable value. */
+/** Extra data after an update's parameters. `control` is the control variate's change per trainable value. */
 export type Section = 'control'
 
 /** `Norms`: n squared norms of the trainable values. `Pairs`: the n × n Gram matrix over all parameters. */
@@ -66,7 +66,7 @@ export interface ServerSlice {
   readonly aggregate: Float64Array
   /** Aggregates of the sections, in their order. */
   readonly sections: readonly Float64Array[]
-  /** Server state, ordered like `serverState`. The step updates it in place. */
+  /** Server state, in the order of `serverState`. The server step updates this state in place. */
   readonly state: readonly Float32Array[]
   /** Receives the new parameters. */
   readonly out: Float32Array

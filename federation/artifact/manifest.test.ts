@@ -93,7 +93,7 @@ describe('signed version manifests', () => {
     }
   })
 
-  it('verifies with any of several trusted keys, which allows key rotation', () => {
+  it('accepts a signature from any of several trusted keys, so that keys can be rotated', () => {
     const envelope = signManifest(manifest, keys.privateKey)
     expect(verifyManifest(envelope, [others.publicKey, keys.publicKey])).toEqual(manifest)
   })

@@ -12,7 +12,7 @@ export const ModelVersionManifest = z.object({
   namespace: z.string().min(1).max(253),
   name: z.string().min(1).max(253),
   version: z.int().min(1),
-  /** The EdgeModel's UID: a recreated EdgeModel restarts at version 1. Absent in releases up to commit 9a42cf6. */
+  /** The EdgeModel's UID, as a recreated EdgeModel restarts at version 1. Builds up to commit 9a42cf6 omit it. */
   uid: z.string().min(1).max(64).optional(),
   /** The self-contained .onnx file. */
   model: z.object({ digest, size: z.int().min(1) }),

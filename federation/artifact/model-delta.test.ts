@@ -81,7 +81,7 @@ describe('model deltas', () => {
     ['from a newer release', Buffer.from('TRM2 and more'), next.length, /format version 2 .* newer release/],
     ['for a smaller file', delta, 1000, /out of bounds/],
     ['for a larger file', delta, next.length + 1, /ends at byte/],
-  ])('rejects a delta %s', async (_, bytes, size, reason) => {
+  ])('rejects an invalid delta (%s)', async (_, bytes, size, reason) => {
     await expect(applyModelDelta(base, bytes, size)).rejects.toThrow(reason)
   })
 })
@@ -114,7 +114,7 @@ describe('model deltas with quantized parameters', () => {
     ['Int4', 1, 0.2],
     ['Int4', 2, 0.4],
   ] as const)(
-    'reconstructs the exact file from %s deltas (%i steps) totaling less than %f of the file size',
+    'reconstructs the exact file from small deltas (codec: %s, steps: %i, maximum share of the file size: %f)',
     async (type, steps, share) => {
       const { deltas, next } = await quantizeSteps(type, steps)
       const delta = (await encodeModelDelta(base, next, { parameters, deltas }))!
@@ -158,7 +158,7 @@ describe('model deltas with quantized parameters', () => {
     expect(Buffer.from(await applyModelDelta(shared, delta, next.length)).equals(next)).toBe(true)
   })
 
-  it('falls back to a lossless delta when a parameter is not among the weights', async () => {
+  it("falls back to a lossless delta when a parameter is missing from the file's weights", async () => {
     const { deltas, next } = await quantizeSteps('Int4', 1)
     const others = parameters.map((parameter) => ({ ...parameter, name: `other-${parameter.name}` }))
     const delta = (await encodeModelDelta(base, next, { parameters: others, deltas }))!

@@ -1,5 +1,5 @@
-// The quantized part of a model delta. It reuses the hub's quantized parameter deltas: a few bits per weight, where a
-// lossless delta takes about 20. It covers only parameter tensors, in training order.
+// The quantized part of a model delta, which covers only the parameter tensors, in training order. It reuses the hub's
+// quantized deltas, which take a few bits per weight. A lossless delta takes about 20.
 import { applyDelta } from '../codecs/deltas/apply-delta.ts'
 import type { ByteReader, ByteWriter } from '../codecs/bytes.ts'
 import { EncodingError } from '../codecs/errors.ts'
@@ -15,7 +15,7 @@ export interface QuantizedSteps {
 }
 
 export interface QuantizedTensor {
-  /** Index among the weights common to both files. */
+  /** The weight's index in the list of weights that both files contain. */
   readonly weight: number
   readonly trainable: boolean
 }

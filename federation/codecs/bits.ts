@@ -46,7 +46,7 @@ export class BitReader {
     this.#bytes = bytes
   }
 
-  /** Reads `length` bits as an unsigned integer. Bits past the end read as 0, and `end` then throws. */
+  /** Reads `length` bits as an unsigned integer. Reading past the last byte yields zeros and makes `end()` throw. */
   take(length: number): number {
     if (length <= 16) return this.#takeShort(length)
     const low = this.#takeShort(16)

@@ -36,7 +36,7 @@ describe.each(named)('$name', ({ codec }) => {
     expect(bytes.length).toBeLessThanOrEqual(updateSizeBound(layout, codec))
   })
 
-  it('preserves running state exactly', async () => {
+  it('preserves the running-state values exactly', async () => {
     const got = await decode(bytes, codec)
     for (const { group, offset, length } of layout.matrices) {
       if (group !== EXACT) continue
@@ -170,7 +170,7 @@ describe('encoding error', () => {
     }
   })
 
-  it('keeps only the largest values with TopK, each with a relative error of at most 2^-11', async () => {
+  it('keeps only the largest values, each with a relative error of at most 2^-11 (TopK)', async () => {
     const codec = { type: 'TopK', fraction: 0.01 } as const
     const one = buildLayout([{ shape: [1000], group: 0 }])
     const update = randomUpdate(4, one)
@@ -183,7 +183,7 @@ describe('encoding error', () => {
     }
   })
 
-  it('keeps signs and the mean magnitude with SparseTernary', async () => {
+  it('preserves the signs and the mean magnitude (SparseTernary)', async () => {
     const codec = { type: 'SparseTernary', fraction: 0.4 } as const
     const one = buildLayout([{ shape: [5], group: 0 }])
     const got = await decode(encodeUpdate(Float32Array.of(-3, 0.1, 1, -0.2, 0.9), one, codec, 0), codec, one)
@@ -218,7 +218,7 @@ describe('quantization', () => {
 
 describe('error feedback', () => {
   it.each(named.filter(({ codec }) => codec.type !== 'Float32'))(
-    'keeps the sum of the sent values and the residual equal to the sum of the updates ($name)',
+    'loses nothing: the sent values plus the residual add up to the sum of the updates ($name)',
     async ({ codec }) => {
       let residual: Float32Array | undefined
       const sent = new Float64Array(layout.length)

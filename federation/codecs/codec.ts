@@ -12,10 +12,10 @@ import { encodeSparse, openSparse, sparseSizeBound } from './sparse.ts'
 
 /** Expected relative error: 0.0146. On real updates, 8-bit quantization in blocks of 4,096 has the same error. */
 const INT8_STEP = 0.0505
-/** Expected relative error 0.094: NF4 with a scale for every 64 values reaches 0.095 to 0.099 on real updates. */
+/** Expected relative error: 0.094. On real updates, NF4 in blocks of 64 has an error of 0.095 to 0.099. */
 const INT4_STEP = 0.325
 
-/** Shared by uploads and downloads. */
+/** Returns the quantization settings, which uploads and downloads share. */
 export function getQuantization(type: 'Int8' | 'Int4', rank: number): Quantization {
   return { step: type === 'Int8' ? INT8_STEP : INT4_STEP, rank }
 }

@@ -1,5 +1,6 @@
-// Checks that the native Int8 and Int4 decoder gives the same output and errors as the TypeScript decoder. TypeScript
-// decodes any input that the native decoder rejects, so the tests also check the native return value.
+// Checks that the native Int8 and Int4 decoder gives the same output and errors as the TypeScript decoder. Input that
+// the native decoder rejects falls back to TypeScript, which could hide a bug. The tests therefore also check the
+// native return value.
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -153,7 +154,7 @@ it.each([0, 2])('matches TypeScript when block boundaries fall inside rows, with
 })
 
 describe.each(loadCompiledKernels())('native decoder: $variant', (kernels) => {
-  it('decodes any integer in any magnitude class, but only at the correct length', async () => {
+  it('decodes any integer in any magnitude class, and rejects a wrong length', async () => {
     const integer = fc.oneof(fc.integer(), fc.integer({ min: -3, max: 3 }), fc.constant(-(2 ** 31)))
     await fc.assert(
       fc.asyncProperty(

@@ -3,7 +3,7 @@
 // and decoded as n - u. The error is uniform over [-1/2, 1/2] steps and independent of v: unbiased like stochastic
 // rounding, with at most half the variance.
 
-/** The offset for element `index`. It hashes index and seed (SplitMix32 finalizer), so any order of access works. */
+/** Returns the offset for element `index`. It is a SplitMix32 hash of index and seed, so access can be random. */
 export function ditherAt(seed: number, index: number): number {
   let z = (seed + Math.imul(index, 0x9e3779b9)) | 0
   z = Math.imul(z ^ (z >>> 16), 0x21f0aaad)

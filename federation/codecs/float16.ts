@@ -43,7 +43,7 @@ export async function openFloat16(source: ByteSource, layout: Layout): Promise<U
     length: layout.length,
     read: async (start, into) => {
       checkRange(start, into.length, layout.length)
-      // Decode in place: read into the upper half of `into`. Each float16 is consumed before it is overwritten.
+      // Decodes in place from the upper half of `into`. Each float16 is consumed before it is overwritten.
       const halves = new Float16Array(into.buffer, into.byteOffset + into.byteLength / 2, into.length)
       const bytes = new Uint8Array(halves.buffer, halves.byteOffset, halves.byteLength)
       await source.read(head.length + BYTES_PER_VALUE * start, bytes)

@@ -27,7 +27,7 @@ export interface Layout {
   readonly exactLength: number
 }
 
-/** Per-row and per-column scales pay off only with at least this many values per scale. */
+/** Per-row and per-column scales pay off only if each scale covers at least this many values. */
 const MIN_VALUES_PER_SCALE = 16
 
 /**

@@ -18,7 +18,7 @@ import { blockReader, checkFinite } from './reader.ts'
 import type { ByteSource } from './source.ts'
 
 export interface Quantization {
-  /** Step size relative to the group's RMS over nonzero rows and columns. Relative L2 error is about 0.289 × step. */
+  /** The step size divided by the RMS of the group's nonzero rows and columns. Relative L2 error ≈ 0.289 × step. */
   readonly step: number
   /** Maximum rank of the low-rank part, from 0 (disabled) to 32. */
   readonly rank: number

@@ -40,7 +40,7 @@ describe('reading a Float32 update from disk', () => {
   it.each([
     { length: 999, said: 'has 4000 bytes; 999 float32 values take 3996' },
     { length: 1001, said: 'has 4000 bytes; 1001 float32 values take 4004' },
-  ])('rejects 1000 values when $length are expected', async ({ length, said }) => {
+  ])('rejects a file of 1000 values when the expected length is $length', async ({ length, said }) => {
     await expect(openFloat32(path, length)).rejects.toThrow(said)
   })
 
@@ -48,7 +48,7 @@ describe('reading a Float32 update from disk', () => {
     { start: -1, count: 1 },
     { start: 999, count: 2 },
     { start: 0.5, count: 1 },
-  ])('rejects an out-of-range read of $count values at $start', async ({ start, count }) => {
+  ])('rejects an out-of-range read (count $count, start $start)', async ({ start, count }) => {
     const reader = await openFloat32(path, 1000)
     await expect(reader.read(start, new Float32Array(count))).rejects.toThrow(RangeError)
     await reader.close()

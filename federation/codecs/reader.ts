@@ -1,4 +1,4 @@
-// Random-access readers for updates. A corrupt size throws EncodingError on open, and a corrupt value on read.
+// Random-access update readers. Opening one checks the size; reading checks values. Both throw EncodingError.
 import type { UpdateReader } from '../aggregation/reader.ts'
 import { EncodingError } from './errors.ts'
 import type { ByteSource } from './source.ts'
@@ -21,7 +21,7 @@ export function float32Reader(source: ByteSource, length: number): UpdateReader 
   }
 }
 
-/** Maximum number of blocks decoded per call, enough to amortize the cost of reading them. */
+/** The maximum number of blocks decoded per call. It is large enough to amortize the cost of a read. */
 const MAX_BLOCKS_PER_CALL = 8
 
 /**

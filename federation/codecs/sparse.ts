@@ -102,7 +102,7 @@ async function readHeader(
 }
 
 interface Block {
-  /** The whole update when encoding; only this block's values when decoding. */
+  /** The encoder passes the whole update. The decoder passes only this block's values. */
   readonly values: Float32Array
   readonly scales: Float32Array
   readonly groups: (index: number) => number
@@ -149,7 +149,7 @@ function decodeBlock(block: Block, count: number, bytes: Uint8Array): void {
   bits.end()
 }
 
-/** Per-group scale. TopK: the power of two that maps the maximum to [1, 2). SparseTernary: the mean magnitude. */
+/** A group's scale is its mean magnitude (SparseTernary) or a power of 2 mapping its maximum to [1, 2) (TopK). */
 function computeScales(
   values: Float32Array,
   layout: Layout,

@@ -5,8 +5,8 @@ import type { Layout } from './layout.ts'
 const HALF = 1 << 16
 
 /**
- * Returns the ascending indices of the largest `fraction` of each group's values (rounded up, at least 1). Ties go to
- * the lower index. Zeros and EXACT tensors are never selected.
+ * Selects the largest `fraction` of each group's values (rounded up, at least 1) and returns their indices in ascending
+ * order. Ties go to the lower index. Zeros and EXACT tensors are never selected.
  */
 export function selectTopK(values: Float32Array, layout: Layout, fraction: number): Uint32Array {
   const bits = new Int32Array(values.buffer, values.byteOffset, values.length)

@@ -21,21 +21,24 @@ const CARRY: LateRule = { bufferSize: undefined, maxStaleness: 9, isDiscounted: 
 const FED_BUFF: LateRule = { bufferSize: 2, maxStaleness: 2, isDiscounted: false }
 
 interface Situation {
-  /** Undefined: late updates are dropped. */
+  /** If this is undefined, late updates are dropped. */
   readonly rule?: LateRule
   /** The newest round. Earlier rounds are merged. */
   readonly current?: number
   readonly is?: 'collecting' | 'short' | 'committed'
   readonly lastRound?: number
-  /** Maps each round to the nodes whose updates it merges. */
+  /** For each round, the nodes whose updates are merged in that round. */
   readonly counted?: Readonly<Record<number, readonly string[]>>
   /** Nodes selected in the newest round. Earlier rounds selected all nodes. */
   readonly asked?: readonly string[]
   /** Set to simulate an edge controller. */
   readonly hub?: CampaignView['hubRules']
-  /** The zone of all nodes, and whether its edge controller is available. */
+  /** The zone that all nodes belong to, and whether its edge controller is available. */
   readonly zone?: { readonly epoch: number; readonly isThere: boolean }
-  /** Maps the round of each update that the nodes still store to the epoch of the controller that accepted it. */
+  /**
+   * The updates that the nodes still store. The key is the update's round. The value is the epoch of the controller
+   * that accepted the update.
+   */
   readonly kept?: Readonly<Record<number, number>>
 }
 
@@ -369,7 +372,7 @@ describe('placeUpdate, for any arrival order', () => {
     return counted
   }
 
-  it('never overfills a buffer, counts a node twice in a round, or exceeds maxStaleness', () => {
+  it('never overfills a buffer, never counts a node twice in a round, and never exceeds maxStaleness', () => {
     fc.assert(
       fc.property(arrivals, (sent) => {
         const counted = arrive(sent, () => undefined)
@@ -417,7 +420,10 @@ describe('toLateRule', () => {
     { of: { type: 'FedAvg' } as const, late: LateUpdates.DROP, are: undefined },
     { of: { type: 'FedAvg' } as const, late: LateUpdates.CARRY, are: CARRY },
     { of: { type: 'FedAvg' } as const, late: LateUpdates.DISCOUNT, are: { ...CARRY, isDiscounted: true } },
-  ])('returns $are for strategy $of.type and late-update policy $late', ({ of, late, are }) => {
-    expect(toLateRule(of, late)).toEqual(are)
-  })
+  ])(
+    'returns the expected rule (rule: $are, strategy: $of.type, late-update policy: $late)',
+    ({ of, late, are }) => {
+      expect(toLateRule(of, late)).toEqual(are)
+    },
+  )
 })

@@ -18,7 +18,7 @@ export const RETAINED_ROUNDS = 10
 
 /** Allows a late update to be merged in a later round instead of being dropped. */
 export interface LateRule {
-  /** Number of updates that closes a round early. Undefined: wait for all selected participants. */
+  /** A round closes early once it has this many updates. If unset, it waits for all selected participants. */
   readonly bufferSize: number | undefined
   /** Maximum age of an update, in merges. */
   readonly maxStaleness: number
@@ -61,7 +61,7 @@ export interface CampaignView<R extends RoundView = RoundView> {
   readonly plan: { readonly round?: { readonly rounds: number } | undefined }
   readonly rounds: ReadonlyMap<number, R>
   readonly current: R | undefined
-  /** The nodes whose update is merged in a given round. */
+  /** For each round, the nodes whose updates are merged in that round. */
   readonly counted: { get(round: number): Pick<ReadonlyMap<string, unknown>, 'size' | 'has'> }
   /** Undefined if late updates are dropped. */
   readonly lateRule: LateRule | undefined
@@ -168,11 +168,11 @@ export function isLate(campaign: CampaignView, round: RoundView, node: string): 
 /** Members of a zone sum that cannot be merged in the same round as the other members. */
 export interface ExcludedMembers {
   readonly counted: string[]
-  /** The excluded members that fit into a later round and are offered separately. */
+  /** The excluded members that fit into a later round. They are offered in a separate sum. */
   readonly apart: string[]
 }
 
-/** Finds the earliest round that admits any member and returns the members it excludes. Undefined if no round does. */
+/** Returns the members excluded from the first round that admits any member, or undefined if no round does. */
 export function findExcludedMembers(
   campaign: CampaignView,
   round: RoundView,
@@ -216,7 +216,7 @@ export function findTrainingRound<R extends RoundView>(
   return findAwaitedRound(campaign, node, campaign.presence.trainsFrom(node))
 }
 
-/** Lists the rounds, ascending, for which the node must upload again because its controller lost the update. */
+/** Lists, in ascending order, the rounds whose updates the node must resend because its controller lost them. */
 export function findLostUpdates(campaign: CampaignView, node: string): number[] {
   if (campaign.hubRules) return []
   const { kept } = campaign.presence.get(node)
@@ -232,7 +232,7 @@ function isLost(campaign: CampaignView, node: string, { round: number, acceptedB
   return 'round' in placeDirectUpload(campaign, round, node)
 }
 
-/** Edge controller only. Finds a closed round whose update is still on the pod and never reached this controller. */
+/** On an edge controller, finds a closed round whose update is still on the pod and was never received. */
 export function findRetainedUpdateRound<R extends RoundView>(
   campaign: CampaignView<R>,
   node: string,
@@ -243,8 +243,8 @@ export function findRetainedUpdateRound<R extends RoundView>(
 }
 
 /**
- * Whether the node stores an update to the current round although its controller has not opened that round. If so, the
- * node must wait before connecting. If the round closed first, only the hub would request the update.
+ * Whether the node stores an update for the current round, which its controller has not opened yet. Such a node must
+ * wait before connecting: if the round closed first, only the hub would request the update.
  */
 export function isAheadOfController(campaign: CampaignView, node: string): boolean {
   const { current, lateRule, presence } = campaign
@@ -274,7 +274,7 @@ function isWithController(
   return zone?.name === by?.tier && zone?.epoch === by?.epoch && presence.hasController(node)
 }
 
-/** The last round whose updates nodes may delete. On the hub: the newest merged round minus `maxStaleness`. */
+/** Nodes may delete updates up to this round. On the hub, it is the newest merged round minus `maxStaleness`. */
 export function getSettledRound({ hubRules, rounds, lateRule }: CampaignView): number {
   if (hubRules) return hubRules.settledRound
   const merged = [...rounds.values()].filter(({ result }) => result).map(({ number }) => number)

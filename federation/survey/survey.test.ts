@@ -33,7 +33,7 @@ describe('data survey', () => {
     })
   })
 
-  it('withholds data sets and columns below the minimum count', () => {
+  it('omits data sets and columns that have too few samples', () => {
     const rows = [
       [1, 10, 0],
       [3, NaN, 1],

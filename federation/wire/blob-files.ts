@@ -1,4 +1,4 @@
-// Names and verifies downloaded blobs. It imports no HTTP code, so processes that have no hub token can use it.
+// Names and verifies downloaded blobs. This module imports no HTTP code, so it works without a hub token.
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -22,7 +22,7 @@ describe('parseHubAddress', () => {
     'https://hub:443',
     '2001:db8::1:443',
     'hub:44 3',
-  ])('rejects %j and shows the expected format', (given) => {
+  ])('rejects the address %j and shows the expected format', (given) => {
     expect(() => parseHubAddress(given)).toThrow(/expected host:port, such as 192\.0\.2\.10:30843/)
   })
 })

@@ -14,7 +14,7 @@ export interface HubEndpoint {
   readonly authority: string
   /** The name to verify in the server's certificate, whatever the address. Defaults to the hub's name. */
   readonly serverName?: string
-  /** If true, the server must present `authority` itself, not a certificate signed by it. */
+  /** If true, the server's certificate must equal `authority`. A certificate signed by `authority` is rejected. */
   readonly pinned?: boolean
   /** Called for every request, because tokens rotate. */
   readonly readToken: () => Promise<string>

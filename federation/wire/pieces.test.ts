@@ -25,11 +25,11 @@ it.each([
 it.each([
   { what: 'whose last piece is missing', sent: splitIntoPieces(Buffer.alloc(600 * KIB)).slice(0, -1) },
   { what: 'with no pieces', sent: [] },
-])('rejects a message $what', async ({ sent }) => {
+])('rejects an invalid message ($what)', async ({ sent }) => {
   await expect(joinPieces(toStream(sent))).rejects.toThrow('the message is incomplete')
 })
 
-it('rejects an oversized message at its first piece', async () => {
+it('rejects an oversized message as soon as its first piece arrives', async () => {
   const first = { bytes: Buffer.alloc(10), left: MAX_JOINED_BYTES }
   const taken: number[] = []
   const pieces = async function* (): AsyncGenerator<Piece> {

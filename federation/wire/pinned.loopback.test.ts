@@ -82,7 +82,7 @@ describe('certificate pinning', () => {
         return { shown, introduced: shown.certificate }
       },
     },
-  ])('sends no request or token to a server that presents $name', async ({ make }) => {
+  ])('sends no request or token to a server with the wrong certificate ($name)', async ({ make }) => {
     const { shown, introduced } = await make()
     expect(await connectPinned(shown, introduced)).toEqual(REFUSED)
     expect(controller?.requests).toEqual([])

@@ -11,7 +11,7 @@ export const HUB_SERVER_NAME = 'tributary-hub'
 /** The name in an edge controller's certificate. Clients pin the certificate that the controller's parent supplies. */
 export const CONTROLLER_SERVER_NAME = 'tributary-controller'
 
-/** If a pod is idle for one of these reasons, it keeps training and holds its update. Other reasons cancel its task. */
+/** These idle reasons let a pod keep training and keep its update. Any other idle reason cancels the task. */
 export const WAITING_IDLE_REASONS: ReadonlySet<string> = new Set([
   'WaitingForRound',
   'CompilingTraining',
@@ -47,7 +47,7 @@ export const UPLOAD_HEADERS = {
   offset: 'upload-offset',
   /** Total bytes of the update. */
   length: 'upload-length',
-  /** `?1` on the response once the update is accepted. */
+  /** The response sets this header to `?1` once the update is accepted. */
   complete: 'upload-complete',
   /** `sha256:<hex>` of the whole update. */
   digest: 'update-digest',
@@ -61,7 +61,7 @@ export const UPLOAD_HEADERS = {
   initialLoss: 'update-initial-loss',
   /** `sha256:<hex>` of the global parameters that training started from. */
   parameters: 'update-parameters',
-  /** For a partial sum: `sha256:<hex>` of the offer that lists its members and their samples, steps and losses. */
+  /** Set for a zone sum: `sha256:<hex>` of the offer. The offer lists each member's samples, steps and loss. */
   members: 'update-members',
 } as const
 

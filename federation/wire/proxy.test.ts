@@ -25,12 +25,12 @@ describe('proxyFor', () => {
       environment: { HTTPS_PROXY, https_proxy: 'http://other' },
       proxy: 'http://other/',
     },
-  ])('resolves the proxy from $name', ({ environment, proxy }) => {
+  ])('selects the proxy from the environment ($name)', ({ environment, proxy }) => {
     expect(proxyFor(HUB, environment)?.href).toBe(proxy)
   })
 
   it.each(['https://proxy.example', 'socks5://proxy.example', 'http://', 'a b'])(
-    'rejects %s and names the variable',
+    'rejects an invalid proxy (%s) and names the environment variable',
     (value) => {
       expect(() => proxyFor(HUB, { HTTPS_PROXY: value })).toThrow('HTTPS_PROXY: expected the address')
     },

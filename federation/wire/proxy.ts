@@ -29,7 +29,7 @@ function readVariable(environment: Environment, ...names: readonly [string, stri
   return [name, environment[name]?.trim() ?? '']
 }
 
-/** An entry is `*`, an IP, a CIDR range, or a domain with its subdomains. Only a range cannot have a port. */
+/** An entry is `*`, an IP, a CIDR range, or a domain with its subdomains. All but a range may include a port. */
 function matchesNoProxy({ host, port }: Target, exception: string): boolean {
   if (exception === '') return false
   const [, name = exception, onlyPort] = isIP(exception) ? [] : (/^(.*):(\d+)$/.exec(exception) ?? [])

@@ -23,6 +23,6 @@ it.each([
   ['a negative pushback, which is ignored', rejectedCall('-1'), 0, 250],
   ['a response without Retry-After', rejectedRequest(undefined), 0, 250],
   ['an unrelated error', new Error('reset'), 0, 250],
-])('chooses the retry delay after %s', (_what, error, random, waitMs) => {
+])('chooses the expected retry delay (%s)', (_what, error, random, waitMs) => {
   expect(new Backoff(() => random).next(pushbackMs(error))).toBe(waitMs)
 })

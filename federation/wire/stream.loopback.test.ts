@@ -116,7 +116,7 @@ describe('keepStreamOpen', () => {
     expect(observed.errors).toEqual(['7 PERMISSION_DENIED: NotThisPod', '7 PERMISSION_DENIED: NotThisPod'])
   })
 
-  it('reconnects when the first message times out', async () => {
+  it("reconnects when the hub's first message does not arrive in time", async () => {
     onCall = (call) => {
       if (metadata.length > 1) call.write(idle('WaitingForRound'))
     }
@@ -158,7 +158,7 @@ describe('keepStreamOpen', () => {
     await expect.poll(() => observed.errors[0]).toContain('must pass TCP through and not end TLS')
   })
 
-  it('retries while the token is unreadable and connects once it can be read', async () => {
+  it('retries while the token is unreadable, and connects once the token can be read', async () => {
     let readable = false
     const readToken = async () => {
       if (!readable) throw new Error('no such file')

@@ -99,12 +99,15 @@ describe('PodToken', () => {
     { name: "another pod's token", next: createToken({ pod: 'other', issued: 10 }), replaces: false },
     { name: 'an expired token', next: createToken({ issued: -2 * HOUR }), replaces: false },
     { name: 'a non-JWT token', next: 'a-word', replaces: false },
-  ])('decides whether $name replaces a valid cached token (expected: $replaces)', async ({ next, replaces }) => {
-    await writeFile(path, good)
-    expect(await token.read()).toBe(good)
-    await writeFile(path, next)
-    expect(await token.read()).toBe(replaces ? next : good)
-  })
+  ])(
+    'keeps or replaces a valid cached token (new token: $name, replaces: $replaces)',
+    async ({ next, replaces }) => {
+      await writeFile(path, good)
+      expect(await token.read()).toBe(good)
+      await writeFile(path, next)
+      expect(await token.read()).toBe(replaces ? next : good)
+    },
+  )
 
   it('returns the cached token while the file is missing', async () => {
     await expect(token.read()).rejects.toThrow('ENOENT')
@@ -121,7 +124,7 @@ describe('PodToken', () => {
     expect(await token.read()).toBe(good)
   })
 
-  it('requests an exit only while the token is expired and not renewed', async () => {
+  it('requests an exit only if the expired token was not renewed', async () => {
     await writeFile(path, good)
     await token.read()
     expect(await token.reasonToExit()).toBeUndefined()
@@ -131,7 +134,7 @@ describe('PodToken', () => {
     expect(await token.reasonToExit()).toBeUndefined()
   })
 
-  it('detects expiry from elapsed time when the wall clock is behind', async () => {
+  it('uses the elapsed time to detect expiry when the wall clock is behind', async () => {
     wrongBy = -100 * HOUR
     await writeFile(path, good)
     await token.read()
@@ -148,13 +151,16 @@ describe('PodToken', () => {
     },
     { name: 'a token without an audience', text: withoutAudience, want: 'not issued to this pod' },
     { name: 'a non-JWT token', text: 'a-word', want: undefined },
-  ])('does not request an exit during the first hour if it started with $name', async ({ text, want }) => {
-    await writeFile(path, text)
-    await token.read()
-    expect(await token.reasonToExit()).toBeUndefined()
-    passed = HOUR
-    const reason = await token.reasonToExit()
-    if (want === undefined) expect(reason).toBeUndefined()
-    else expect(reason).toContain(want)
-  })
+  ])(
+    'does not ask the process to exit in the first hour if the token was already invalid at startup ($name)',
+    async ({ text, want }) => {
+      await writeFile(path, text)
+      await token.read()
+      expect(await token.reasonToExit()).toBeUndefined()
+      passed = HOUR
+      const reason = await token.reasonToExit()
+      if (want === undefined) expect(reason).toBeUndefined()
+      else expect(reason).toContain(want)
+    },
+  )
 })

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { TOKEN_AUDIENCE } from './protocol.ts'
 
 const MAX_TOKEN_BYTES = 64 * 1024
-/** If the process started without a valid token, restarting did not help. It then waits this long before exiting. */
+/** A process that started without a valid token waits this long before exiting, since a restart may not help. */
 const RESTART_DELAY_MS = 3_600_000
 
 const Claims = z.object({
@@ -113,7 +113,7 @@ export function tokenFromFile(path: string): () => Promise<string> {
   return async () => await token.read()
 }
 
-/** Decodes the claims without verifying them; the hub does that. */
+/** Decodes the claims without verifying them. The hub verifies the token. */
 function decodeClaims(token: string): Token['claims'] {
   try {
     return Claims.parse(decodeJwt(token))

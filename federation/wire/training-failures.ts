@@ -34,7 +34,7 @@ export class TrainingFailure extends Error {
   }
 }
 
-/** @param describe a function from redact-errors.ts. The caller picks it according to how much may be revealed. */
+/** @param describe a function from redact-errors.ts, which determines how much of the error is revealed */
 export function toTrainingFailure(error: unknown, describe: (error: unknown) => string): TrainingFailure {
   if (error instanceof TrainingFailure) return error
   return new TrainingFailure(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', describe(error))

@@ -34,7 +34,7 @@ describe('VerifiedFiles', () => {
         await rename(join(dir, 'other'), path)
       },
     },
-  ])('invalidates the entry when the file $name', async ({ touch }) => {
+  ])('invalidates the entry after a change (the file $name)', async ({ touch }) => {
     await files.add(path)
     await touch()
     expect(await files.has(path)).toBe(false)

@@ -33,7 +33,7 @@ describe('authorization', () => {
   it.each([
     { name: 'no token', headers: {}, status: 401 },
     { name: 'a malformed token', headers: { authorization: 'Bearer !!' }, status: 401 },
-  ])('responds to $name with $status', async ({ headers, status }) => {
+  ])('answers with the expected status (request: $name, status: $status)', async ({ headers, status }) => {
     const path = `/v1alpha1/blobs/sha256/${'0'.repeat(64)}`
     expect((await http(scenario.endpoint, { path, headers })).status).toBe(status)
   })
@@ -65,7 +65,7 @@ describe('authorization', () => {
     }
   })
 
-  it("admits only the planned pod of a node, in the campaign's namespace", async () => {
+  it("admits a pod only if the plan names it for its node and it runs in the campaign's namespace", async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     const unauthorized = [

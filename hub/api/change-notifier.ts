@@ -25,7 +25,7 @@ export class ChangeNotifier {
     this.#onSubscribe = onSubscribe
   }
 
-  /** A new `stage`, such as a round's phase, is sent at once. Other notifications are `throttleMs` apart. */
+  /** Sends at once if `stage` (such as a round's phase) has changed. Other notifications are `throttleMs` apart. */
   notify(change: Change, stage: string, throttleMs = 0): void {
     const key = `${change.kind}/${change.uid}`
     const isNewStage = stage !== (this.#stages.get(key) ?? '')

@@ -161,7 +161,7 @@ export function toProfileChange({ namespace, uid }: ProfileKey): Change {
   return { kind: Change_Kind.PROFILE, namespace, name: '', uid }
 }
 
-/** Records a publish failure in the campaign's state, where the operator reads it before retrying. */
+/** Publishes a round. A failure is recorded in the campaign's state, which the operator reads before retrying. */
 async function publishRound(
   { models, campaigns }: ControlContext,
   request: PublishRequest,

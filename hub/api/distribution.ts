@@ -1,5 +1,5 @@
-// The gRPC Distribution service: agents report their loaded models and receive their desired models. The hub waits for
-// the first report. An earlier message could make the agent drop a version that the hub has lost.
+// The gRPC Distribution service: agents report their loaded models and receive their desired models. The hub sends
+// nothing before an agent's first report. Otherwise the agent could drop a version that the hub has lost.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type {
   AgentReport,

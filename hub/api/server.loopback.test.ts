@@ -60,9 +60,12 @@ describe('shared gRPC and HTTP port', () => {
     { offered: ['h2'], want: 'h2' },
     { offered: ['http/1.1'], want: 'http/1.1' },
     { offered: ['h2', 'http/1.1'], want: 'h2' },
-  ])('negotiates $want with a client that offers $offered', async ({ offered, want }) => {
-    expect(await negotiate({ ALPNProtocols: offered })).toBe(want)
-  })
+  ])(
+    'negotiates the expected protocol ($want) when the client offers $offered',
+    async ({ offered, want }) => {
+      expect(await negotiate({ ALPNProtocols: offered })).toBe(want)
+    },
+  )
 
   it('rejects other ALPN protocols', async () => {
     await expect(negotiate({ ALPNProtocols: ['imap'] })).rejects.toThrow()
@@ -120,7 +123,7 @@ describe('unresponsive peer', () => {
     link.close()
   })
 
-  it("keeps its newer stream when its old connection closes", async () => {
+  it('keeps its newer stream when its old connection closes', async () => {
     const link = await Link.open({ port: scenario.endpoint.port })
     const clients = createClients({ ...scenario.endpoint, port: link.port })
     await new TestParticipant(clients.participation, podToken('node-0'), CAMPAIGN).waitFor('train')
@@ -139,7 +142,7 @@ describe('unresponsive peer', () => {
 describe('campaign with many nodes', () => {
   beforeEach(async () => startScenario())
 
-  it('lists every participant in its state', async () => {
+  it("lists every participant in the campaign's state", async () => {
     expect((await scenario.campaign()).participants).toHaveLength(campaignPlan().participants.length + 28)
   })
 })

@@ -43,7 +43,7 @@ describe('StateDiffer', () => {
       name: 'the hub restarted',
       known: () => new StateDiffer('earlier').diff(MODEL, '', { states: [] }).version,
     },
-  ])('returns all nodes when $name', ({ known }) => {
+  ])('returns all nodes instead of a diff ($name)', ({ known }) => {
     const differ = new StateDiffer('hub')
     const first = differ.diff(MODEL, '', { states: [state('a')] })
     differ.diff(MODEL, first.version, { states: [state('a', 1)] })

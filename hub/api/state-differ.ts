@@ -1,5 +1,5 @@
-// Remembers the last state sent to the operator for each model and campaign, so that the next response contains only
-// changed nodes. If the operator has a different state (after a restart or a lost response), it gets all nodes.
+// Remembers the last state sent for each model and campaign, so that the next response contains only changed nodes.
+// After a restart or a lost response, the operator's state differs, so the operator gets all nodes.
 import type { StateChanges } from '#federation/wire/generated/tributary.ts'
 
 interface NodeState {

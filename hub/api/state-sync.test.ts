@@ -73,7 +73,7 @@ describe('state that the operator reassembles from diffs', () => {
         let operator = new StateCache(read)
         for (const [index, { participants, attempt, event }] of steps.entries()) {
           const current = attempt && RoundState.fromPartial({ ...attempt, attempt: index + 1 })
-          // Every second step continues the previous attempt.
+          // Every other iteration keeps the previous attempt.
           state = { ...state, participants, current: index % 2 === 0 ? current : state.current }
           if (event === 'hubRestarts') hub = createHub(() => state, `hub-${(restarts += 1)}`)
           if (event === 'operatorRestarts') operator = new StateCache(read)
@@ -115,7 +115,7 @@ describe('10,000 nodes', () => {
     return model
   }
 
-  it('sends the state of a fully failed fleet in chunks under 512 KiB, with only 50 failure messages', async () => {
+  it('sends chunks under 512 KiB and only 50 failure messages when every node has failed', async () => {
     const model = await failingModel()
     const models = { get: () => model } as Partial<Models> as Models
     const hub = new StateSync({
@@ -143,7 +143,7 @@ describe('10,000 nodes', () => {
     expect(StateChanges.encode(second).finish().byteLength).toBeLessThan(KIB)
   })
 
-  it('splits a plan that lists every node into chunks under 512 KiB', () => {
+  it('keeps each chunk under 512 KiB when a plan lists every node', () => {
     const round = {
       round: 1,
       attempt: 1,

@@ -50,7 +50,7 @@ export class StateSync {
       case Change_Kind.CAMPAIGN: {
         const changes = this.#diffCampaign(uid, version)
         if (!identity || !changes.campaign) return changes
-        // If there is no record, send an empty string. That tells the operator that this hub supports completions.
+        // Send an empty string if there is no record, so that the operator knows that this hub supports completions.
         const completion = this.#context.campaigns.completions.find(identity)
         return { ...changes, campaign: { ...changes.campaign, completion } }
       }

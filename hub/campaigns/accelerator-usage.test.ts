@@ -20,7 +20,7 @@ it("uses only each node's latest report", () => {
   ])
 })
 
-it('counts all nodes but names only 50', () => {
+it('counts all nodes but lists the names of only 50', () => {
   const nodes = Array.from({ length: 1000 }, (_, index) => `node-${index}`)
   expect(groupByAccelerator([round(1, nodes, GPU)])?.groups).toEqual([
     { ...GPU, count: 1000, nodes: nodes.toSorted().slice(0, 50) },

@@ -1,4 +1,4 @@
-// Groups nodes by the accelerator they last reported. Pure; the result does not grow with the fleet.
+// Groups nodes by the accelerator that they last reported. The result's size does not grow with the fleet.
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 import type { DeviceGroup, TrainedOn } from '#federation/wire/generated/tributary.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'

@@ -30,12 +30,12 @@ it.each([
   { asked: { namespace: 'village' }, found: '' },
   { asked: { name: 'b' }, found: '' },
   { asked: { specDigest: `sha256:${'b'.repeat(64)}` }, found: '' },
-])('returns "$found" after a restart when the lookup uses $asked', async ({ asked, found }) => {
+])('looks up a record after a restart (result: "$found", lookup: $asked)', async ({ asked, found }) => {
   await (await open()).save(plan('a'))
   expect((await open()).find({ ...plan('a'), ...asked })).toBe(found)
 })
 
-it('lets only the UID that last wrote a record delete it', async () => {
+it('deletes a record only for the UID that last wrote it', async () => {
   const completions = await open()
   await completions.save(plan('a'))
   await completions.save({ ...plan('a'), uid: 'restored' })

@@ -1,5 +1,5 @@
-// Persists the progress of the last campaign with each namespace and name. A FederatedRound restored with a new UID
-// then does not train again. A record outlives the campaign's data. Only the operator interprets the record's text.
+// Persists the progress of the latest campaign under each namespace and name, so that a restored FederatedRound with a
+// new UID does not train again. Records outlive the campaign's data. Only the operator parses them.
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -49,7 +49,7 @@ export class Completions {
     return record?.specDigest === identity.specDigest ? record.completion : ''
   }
 
-  /** Replaces the record of the same namespace and name. */
+  /** Saves a record. It replaces any existing record with the same namespace and name. */
   async save(plan: CheckedCompletionPlan): Promise<void> {
     const { now, onDropped, maxRecords = MAX_RECORDS } = this.#options
     await this.#writes.run(async () => {

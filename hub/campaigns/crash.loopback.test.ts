@@ -41,7 +41,7 @@ function createRng(seed: number): () => number {
   return () => createHash('sha256').update(`${seed}/${counter++}`).digest().readUInt32LE() / 2 ** 32
 }
 
-/** A node's update for a round. The first values one-hot encode the node; the rest are arbitrary. */
+/** Builds a node's update for a round. The first values are a one-hot encoding of the node. The rest are arbitrary. */
 function updateBytes(node: string, round: number): Buffer {
   const values = new Float32Array(PARAMETERS)
   for (let i = 0; i < PARAMETERS; i++) values[i] = Math.sin(i * 0.37 + node.charCodeAt(0) + round)

@@ -52,7 +52,7 @@ async function waitForMerge(): Promise<Float32Array> {
 }
 
 describe('full disk', () => {
-  it('rejects an update early enough to leave space for records, and reports the free and required space', async () => {
+  it('rejects an update while there is still space for records, and reports the free and required space', async () => {
     await scenario.applyCampaign(plan())
     const [a, b] = [await buildUpdate('a', 1), await buildUpdate('b', 3)]
     expect((await send(a)).status).toBe(201)
@@ -156,7 +156,7 @@ describe('chunked uploads that do not all fit on the disk', () => {
     expect([await sendPart(a, REST), await sendPart(b, REST)]).toEqual([201, 201])
   })
 
-  it('makes space for a new upload by evicting one that has been idle for a minute', async () => {
+  it('makes space for a new upload by evicting an upload that has been idle for a minute', async () => {
     const [a, b] = updates as [TestUpdate, TestUpdate, TestUpdate]
     await disk.fillLeaving(11.5 * MIB)
     expect([await sendPart(a, HALF), await sendPart(b, HALF)]).toEqual([204, 507])
@@ -168,7 +168,7 @@ describe('chunked uploads that do not all fit on the disk', () => {
   })
 })
 
-describe('disk on which only the files of merged updates can be reclaimed', () => {
+describe('full disk where deleting merged updates is the only way to free space', () => {
   beforeEach(async () => {
     await scenario.applyCampaign(plan())
     for (const update of [await buildUpdate('a', 1), await buildUpdate('b', 3)]) await send(update)

@@ -127,7 +127,7 @@ describe('round with two zones', () => {
     expect(parameters.status).toBe(200)
   })
 
-  it("treats messages that a controller forwards as if its pods had sent them", async () => {
+  it('treats a message that a controller forwards as if the pod had sent it directly', async () => {
     const { east, west } = await startZones()
     const failure = { round: 1, reason: 'DatasetUnreadable', message: 'no such file' }
     west.send({ kind: { $case: 'failure', value: { node: 'd', failure } } })
@@ -216,7 +216,7 @@ describe('round with two zones', () => {
   })
 })
 
-describe('training pod of a zone that connects to the hub', () => {
+describe('training pod that belongs to a zone but connects to the hub', () => {
   it("waits for the zone's controller and is redirected once the controller connects", async () => {
     await scenario.applyCampaign(plan(zones()))
     const pod = scenario.participant('a')
@@ -289,7 +289,7 @@ describe('training pod that cannot reach its controller', () => {
     for (const controller of [east, again]) controller.cancel()
   })
 
-  it('has its update counted once even if the controller had already accepted it', async () => {
+  it('does not get its update counted twice if the controller had already accepted that update', async () => {
     const { east } = await startZones()
     const sum = sumUpdates(updatesFrom('a', 'b'))
     const { offerDigest } = await east.offer(sum.members)
@@ -327,7 +327,7 @@ describe('agent in a zone', () => {
 })
 
 describe('update deduplication', () => {
-  it('counts an update once if the node uploads it before its zone offers it', async () => {
+  it('counts an update once if the node uploads it before the zone makes its offer', async () => {
     const { east } = await startZones()
     expect((await uploadDirectly('a')).status).toBe(201)
     const { members } = sumUpdates(updatesFrom('a', 'b'))
@@ -337,7 +337,7 @@ describe('update deduplication', () => {
     expect((await scenario.campaign()).current).toMatchObject({ received: 2, samples: 3 })
   })
 
-  it("counts an update once if the node uploads it between the zone's offer and upload", async () => {
+  it("counts an update once if the node uploads it between the zone's offer and the zone's upload", async () => {
     const { east } = await startZones()
     const sum = sumUpdates(updatesFrom('a', 'b'))
     const { offerDigest } = await east.offer(sum.members)
@@ -438,7 +438,7 @@ describe('zone sum that arrives after its round has closed', () => {
     { what: 'offered after the close', late: LateUpdates.DROP, rounds: 3, offers: true },
     { what: 'offered before the close', late: LateUpdates.DROP, rounds: 3, offers: false },
     { what: 'last round', late: LateUpdates.CARRY, rounds: 1, offers: true },
-  ])('is dropped, with each member reported once ($what)', async ({ late, rounds, offers }) => {
+  ])('is dropped, and each member is reported once ($what)', async ({ late, rounds, offers }) => {
     const { east, offered } = await closeWithoutEast(late, rounds)
     for (let turn = 0; turn < 2; turn++) {
       if (offers)
@@ -453,7 +453,7 @@ describe('zone sum that arrives after its round has closed', () => {
     expect((await scenario.campaign()).current).toMatchObject(dropped)
   })
 
-  it("causes a drop report only for members that belong to the zone", async () => {
+  it('is reported as dropped only for the members that belong to the zone', async () => {
     const { east } = await closeWithoutEast(LateUpdates.DROP, 3)
     expect((await east.offer(sumUpdates(updatesFrom('a', 'd')).members)).counted).toEqual(['d'])
     await expect(east.offer(sumUpdates(updatesFrom('a')).members).catch(getReason)).resolves.toBe(
@@ -477,7 +477,7 @@ describe('zone sum that arrives after its round has closed', () => {
     })
   })
 
-  it('is merged once in the next round with lateUpdates Carry, even across restarts', async () => {
+  it('is merged once in the next round, even across restarts (lateUpdates: Carry)', async () => {
     const { east, offered } = await closeWithoutEast(LateUpdates.CARRY, 3)
     expect((await east.patch(sumUpdates(updatesFrom('a', 'b')), offered)).status).toBe(201)
     const round = { ...plan([]).round!, round: 2 }
@@ -531,7 +531,7 @@ describe('zone sum validation', () => {
       members: [...updatesFrom('a'), { ...updatesFrom('b')[0]!, node: 'z' }],
       counted: ['z'],
     },
-  ])('asks the controller to exclude $what', async ({ members, counted }) => {
+  ])('asks the controller to exclude an ineligible member ($what)', async ({ members, counted }) => {
     const { east } = await startZones()
     expect((await east.offer(sumUpdates(members).members)).counted).toEqual(counted)
   })

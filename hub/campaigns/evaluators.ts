@@ -1,5 +1,5 @@
-// Selects the nodes that evaluate the merged parameters. Skips nodes that failed or are still training. With FedBuff, a
-// node is still training until its update is merged. Otherwise, it is still training if it missed this round.
+// Selects the nodes that evaluate the merged parameters, skipping nodes that failed or are still training. A node is
+// still training if it missed this round or, with FedBuff, if its update has not been merged yet.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'

@@ -112,7 +112,7 @@ async function firstRoundWithoutC(
 }
 
 describe('FedBuff round', () => {
-  it('merges as soon as the buffer is full, leaving a stale update to be discounted in a later round', async () => {
+  it('merges as soon as the buffer is full, and discounts a stale update in a later round', async () => {
     const { a, b, c } = await firstRoundWithoutC()
     expect(getTrainings(c)).toHaveLength(1)
     expect(c.assignments.at(-1)?.kind).toMatchObject({ $case: 'train', value: { round: 1 } })
@@ -170,7 +170,7 @@ describe('FedBuff round', () => {
     expect(await waitForMerge(3)).toEqual(Float32Array.of(third, third, third, third))
   })
 
-  it('drops an update beyond maxStaleness and restarts the node from the newest parameters', async () => {
+  it('drops an update that is older than maxStaleness, and restarts the node from the newest parameters', async () => {
     const { a, b, c } = await firstRoundWithoutC({ maxStaleness: 0 })
     await c.waitFor('idle')
     const [old] = getTrainings(c) as [TrainAssignment]
@@ -211,7 +211,7 @@ describe('FedBuff round', () => {
     c.cancel()
   })
 
-  it('stops all training and has every node evaluate in the last round', async () => {
+  it('stops all training in the last round and asks every node to evaluate', async () => {
     const { a, b, c } = await firstRoundWithoutC({ rounds: 2 })
     await scenario.applyCampaign(plan({ round: 2, rounds: 2 }))
     await submit('a', a, 2, 4)
@@ -222,7 +222,7 @@ describe('FedBuff round', () => {
     expect((await scenario.campaign()).current).toMatchObject({ evaluations: 3 })
   })
 
-  it('skips a node whose training failed until the next round', async () => {
+  it('skips a node for the rest of the round after its training fails', async () => {
     const { a, b, c } = await firstRoundWithoutC({ bufferSize: 2 })
     await scenario.applyCampaign(plan({ round: 2 }))
     await waitForTrain(b, 2)
@@ -266,7 +266,7 @@ it('keeps variances non-negative when it merges stale running statistics', async
 })
 
 describe('FedBuff after a hub restart', () => {
-  it('resends the old assignment to a training pod but assigns the newest round to an idle pod', async () => {
+  it('resends the old assignment to a pod that is still training, but assigns the newest round to an idle pod', async () => {
     await firstRoundWithoutC()
     await scenario.restart()
     await scenario.applyCampaign(plan({ round: 2 }))
@@ -282,7 +282,7 @@ describe('FedBuff after a hub restart', () => {
   it.each([
     { name: 'an unknown round', round: 7 },
     { name: 'a round that it has already delivered', round: 1 },
-  ])('assigns the newest round to a pod that reports $name', async ({ round }) => {
+  ])('assigns the newest round to a reconnecting pod (the pod reports $name)', async ({ round }) => {
     await firstRoundWithoutC()
     await scenario.restart()
     await scenario.applyCampaign(plan({ round: 2 }))

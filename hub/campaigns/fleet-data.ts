@@ -1,4 +1,4 @@
-// Aggregates each node's latest data set report. Pure; the result does not grow with the fleet.
+// Aggregates the latest data report of each node. The result's size does not grow with the fleet.
 import { type DataReport, MAX_NOTES, describeLoss, sumCounts } from '#federation/wire/reports/data-report.ts'
 import type { DataNote, FleetData } from '#federation/wire/generated/tributary.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'

@@ -101,7 +101,7 @@ export class HubStages implements Stages {
       })
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
-      // Merging is deterministic, so a retry would diverge too.
+      // Fail the campaign: merging is deterministic, so a retry would diverge too.
       logger.warn({ err: error, campaign: campaign.uid, round: round.number }, 'merge diverged')
       await campaign.locked(() => campaign.saveFailure({ reason: 'MergeDiverged', message: error.message }))
       return true
@@ -141,7 +141,7 @@ export class HubStages implements Stages {
     }
   }
 
-  /** Adds download deltas to the merged parameters. If that fails, the round continues without them. */
+  /** Adds download deltas to the merged parameters. If that fails, the round continues without deltas. */
   async #addDeltas(campaign: Campaign, merged: Merged, round: Round): Promise<MergedWithDeltas> {
     const { uid, start, signal, download } = campaign
     const origin = chooseDeltaBase(campaign, round, this.#context.published(campaign))

@@ -108,7 +108,7 @@ async function firstRoundWithoutC(late: LateUpdates): Promise<Pods> {
 }
 
 describe('lateUpdates Drop', () => {
-  it('rejects a late update permanently, discards its bytes and reports it once', async () => {
+  it('rejects a late update permanently, discards its bytes and reports the drop once', async () => {
     const { old } = await firstRoundWithoutC(LateUpdates.DROP)
     await scenario.applyCampaign(plan(LateUpdates.DROP, 2))
     for (let turn = 0; turn < 2; turn++) {

@@ -131,7 +131,7 @@ beforeAll(async () => {
 })
 afterAll(async () => scenario.stop())
 
-describe.each(TIERED)('zoned campaign with $type', (strategy) => {
+describe.each(TIERED)('zoned campaign (strategy $type)', (strategy) => {
   const both = async (kind: Kind): Promise<{ flat: Float32Array; tiered: Float32Array }> => {
     const runs = [false, true].map(async (isTiered) => new Run(scenario, strategy, isTiered).merged(kind))
     const [flat, tiered] = await Promise.all(runs)

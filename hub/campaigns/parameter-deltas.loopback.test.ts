@@ -1,5 +1,5 @@
-// Parameter deltas for downloads: which deltas pods are offered, how quantization affects a merge, and that a round
-// continues when no delta can be computed.
+// Tests parameter deltas for downloads: which deltas the hub offers to pods, and how quantization affects a merge. A
+// round must continue even if no delta can be computed.
 import { readFile } from 'node:fs/promises'
 import { afterEach, describe, expect, it } from 'vitest'
 import { RoundState_Phase } from '#federation/wire/generated/tributary.ts'
@@ -47,7 +47,7 @@ async function runRounds(compiler: Partial<ModelCompiler>, type: string, rounds 
 }
 
 describe('parameter deltas', () => {
-  it("offers pods a delta against the round's initial parameters when they evaluate and when they train next", async () => {
+  it("offers pods a delta from the round's initial parameters, both for evaluation and for the next round", async () => {
     const delta = async () => Promise.resolve(DELTA)
     const { a, plan, first, evaluate } = await runRounds({ delta }, 'Delta')
     expect(first.deltas).toEqual([])
@@ -63,7 +63,7 @@ describe('parameter deltas', () => {
   it.each([
     { name: 'computing it fails', delta: async () => Promise.reject(new RangeError('lengths differ')) },
     { name: 'it is no smaller than the parameters', delta: async () => Promise.resolve(Buffer.alloc(16)) },
-  ])('continues without a delta when $name', async ({ delta }) => {
+  ])('continues without a delta ($name)', async ({ delta }) => {
     const { evaluate } = await runRounds({ delta }, 'Delta')
     expect(evaluate.deltas).toEqual([])
     expect((await scenario.campaign()).failureReason).toBe('')
@@ -104,7 +104,7 @@ describe('quantized downloads', () => {
     expect(calls[0]?.seed).not.toBe(calls[1]?.seed)
   })
 
-  it('continues with unquantized parameters and keeps the residual when quantization fails', async () => {
+  it('falls back to unquantized parameters and keeps the residual if quantization fails', async () => {
     const carry = floats(0.5, 0, 0, 0)
     const carried: (Buffer | undefined)[] = []
     const quantize: ModelCompiler['quantize'] = async (parts) => {

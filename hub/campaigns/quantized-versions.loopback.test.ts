@@ -97,33 +97,30 @@ it.each([
   { name: 'that ends as planned', rounds: 2, published: [2], steps: 1 },
   { name: 'that ends early', rounds: 9, published: [2], steps: 2 },
   { name: 'that publishes every round', rounds: 2, published: [1, 2], steps: 1 },
-])(
-  'yields deltas that rebuild the evaluated model, for a campaign $name',
-  async (campaign) => {
-    const made = await runCampaign(campaign)
-    const base = (await scenario.model()).versions.at(-1)!
-    const { stream } = scenario.follow('a', [])
-    const before = [base, ...made.map(({ version }) => version)].at(-2)!
-    const names = {
-      namespace: 'city',
-      name: 'traffic',
-      failureReason: '',
-      failureMessage: '',
-      failedVersion: 0,
-    }
-    stream.write({
-      softwareVersion: 'test',
-      models: [{ ...names, version: before.version, digest: before.digest }],
-    })
-    await until(() => deltaRequests.length > 0)
-    stream.cancel()
-    const { version, evaluatedDigest } = made.at(-1)!
-    expect(version.digest).toBe(evaluatedDigest)
-    expect(version.metrics).toEqual({ loss: campaign.published.at(-1) })
-    expect(deltaRequests[0]?.rounding.deltas).toHaveLength(campaign.steps)
-    expect(computeDigest(await rebuildModel(deltaRequests[0]!))).toBe(version.digest)
-  },
-)
+])('produces deltas that rebuild the evaluated model (campaign $name)', async (campaign) => {
+  const made = await runCampaign(campaign)
+  const base = (await scenario.model()).versions.at(-1)!
+  const { stream } = scenario.follow('a', [])
+  const before = [base, ...made.map(({ version }) => version)].at(-2)!
+  const names = {
+    namespace: 'city',
+    name: 'traffic',
+    failureReason: '',
+    failureMessage: '',
+    failedVersion: 0,
+  }
+  stream.write({
+    softwareVersion: 'test',
+    models: [{ ...names, version: before.version, digest: before.digest }],
+  })
+  await until(() => deltaRequests.length > 0)
+  stream.cancel()
+  const { version, evaluatedDigest } = made.at(-1)!
+  expect(version.digest).toBe(evaluatedDigest)
+  expect(version.metrics).toEqual({ loss: campaign.published.at(-1) })
+  expect(deltaRequests[0]?.rounding.deltas).toHaveLength(campaign.steps)
+  expect(computeDigest(await rebuildModel(deltaRequests[0]!))).toBe(version.digest)
+})
 
 it('publishes the evaluated model even if the hub restarts before publishing', async () => {
   const [made] = await runCampaign({ rounds: 1, published: [1], evaluated: async () => scenario.restart() })

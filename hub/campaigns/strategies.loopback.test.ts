@@ -204,14 +204,14 @@ const named = STRATEGIES.map((strategy, index) => {
 })
 
 describe('hub killed between accepting updates and committing the round', () => {
-  it.each(named)('merges bit-identically with $name', ({ index }) => {
+  it.each(named)('produces the same bits as an undisturbed hub ($name)', ({ index }) => {
     const digests = (of: Merged): string[] => of[index]?.map(({ digest }) => digest) ?? []
     expect(digests(baseline)).toHaveLength(ROUNDS)
     expect(new Set(digests(baseline)).size).toBe(ROUNDS)
     expect(digests(disturbed)).toEqual(digests(baseline))
   })
 
-  it.each(named)('matches the reference formula of $name', ({ index, strategy }) => {
+  it.each(named)("matches the strategy's reference formula ($name)", ({ index, strategy }) => {
     const formula = createFormula(readStrategyConfiguration(strategy))
     let parameters: readonly number[] = Array<number>(PARAMETERS).fill(0)
     for (const [at, { parameters: merged }] of (disturbed[index] ?? []).entries()) {

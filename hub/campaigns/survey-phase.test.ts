@@ -149,7 +149,7 @@ describe('survey phase', () => {
     expect([assignmentKind('a'), assignmentKind('b')]).toEqual(['survey', 'survey'])
   })
 
-  it('fails a node for invalid statistics, and the whole campaign if no node has enough samples', async () => {
+  it('fails a node that sends invalid statistics, and fails the campaign if no node has enough samples', async () => {
     await recordSummary(campaign(), 'a', summary(NaN))
     expect(state().participants[0]).toMatchObject({ failureReason: 'SummaryRefused' })
     await hub.campaigns.delete(plan.uid)

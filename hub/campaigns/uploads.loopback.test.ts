@@ -1,4 +1,4 @@
-// The upload protocol over real TLS: accepting, resuming, re-acknowledging and rejecting updates.
+// Tests the upload protocol over real TLS: accepting, resuming, re-acknowledging and rejecting updates.
 import { appendFile, mkdir, readdir, stat, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connect, type TLSSocket } from 'node:tls'
@@ -187,7 +187,7 @@ describe('update upload', () => {
     expect(parseProblem(answer).detail).toContain(sha256(other))
   })
 
-  it('reports conflicting bytes to the operator once per node, also after a restart', async () => {
+  it('reports a conflicting update to the operator only once per node, even after a restart', async () => {
     await send()
     for (const seed of [2, 3]) expect((await send({ bytes: sampleUpdate(seed) })).status).toBe(409)
     const digests = { acceptedDigest: sha256(update.bytes), refusedDigest: sha256(sampleUpdate(2)) }
@@ -339,7 +339,7 @@ describe('upload validation', () => {
       status: 403,
       said: 'cannot send the update of b',
     },
-  ])('rejects an update $name', async ({ change, status, said: detail }) => {
+  ])('rejects an invalid update ($name)', async ({ change, status, said: detail }) => {
     const answer = await send(change)
     expect(answer.status).toBe(status)
     expect(parseProblem(answer).detail).toContain(detail)
@@ -380,7 +380,7 @@ describe('upload validation', () => {
     expect(parseProblem(answer).title).toBe('DiskFull')
   })
 
-  it('rejects an update after its round has closed, and deletes its file', async () => {
+  it("rejects an update that arrives after the round has closed, and deletes the update's file", async () => {
     const { round } = campaignPlan()
     if (!round) throw new Error('unreachable')
     await send()
@@ -452,7 +452,7 @@ describe('connection that never completes a request', () => {
   it.each([
     { name: 'nothing', sent: '' },
     { name: 'half a header', sent: 'GET / HTTP/1.1\r\nhost: hub\r\n' },
-  ])('is closed when the client has sent $name', async ({ sent }) => {
+  ])('is closed (the client has sent $name)', async ({ sent }) => {
     const socket = await openSocket()
     socket.write(sent)
     socket.resume()
@@ -465,7 +465,7 @@ describe('blob download', () => {
     { name: 'whole', range: undefined, status: 200, want: [0, BYTES] },
     { name: 'from an offset', range: 'bytes=79990-', status: 206, want: [79_990, BYTES] },
     { name: 'in full if the range is unsupported', range: 'bytes=0-5', status: 200, want: [0, BYTES] },
-  ])('is served $name', async ({ range, status, want }) => {
+  ])('returns the expected bytes ($name)', async ({ range, status, want }) => {
     const path = blobPath(update.parameters)
     const answer = await http(scenario.endpoint, { path, token, headers: range ? { range } : {} })
     expect(answer.status).toBe(status)

@@ -27,7 +27,7 @@ async function connect(): Promise<void> {
   await campaign.presence.controllers.connect(east!, introduction, { session: {}, sinceMs: 0 })
 }
 
-it("uses the hub's restart time as the last-seen time of a previously known controller", async () => {
+it('reports a known controller as last seen when the hub restarted', async () => {
   const lastSeen = (seen: Campaign) => buildZoneStates(seen).map(({ lastSeenUnixMs }) => lastSeenUnixMs)
   campaign.begin(500)
   expect(lastSeen(campaign)).toEqual([0])
@@ -38,7 +38,7 @@ it("uses the hub's restart time as the last-seen time of a previously known cont
   again.presence.controllers.stop()
 })
 
-it("uses the disconnect time as a quiet controller's last-seen time", async () => {
+it('reports a quiet controller as last seen when it disconnected', async () => {
   const [east] = campaign.plan.tiers
   const session = {}
   const introduction = { address: 'east.invalid:7443', certificate: 'certificate' }
@@ -48,7 +48,7 @@ it("uses the disconnect time as a quiet controller's last-seen time", async () =
   expect(buildZoneStates(campaign)[0]?.lastSeenUnixMs).toBe(90_000)
 })
 
-it('lists a node that cannot reach its controller only while the node is in the zone', async () => {
+it('stops listing a node as unable to reach its controller once the node leaves the zone', async () => {
   const problem = () => buildZoneStates(campaign)[0]?.problemMessage
   await connect()
   for (const node of ['a', 'b'])

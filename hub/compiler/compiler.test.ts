@@ -142,7 +142,7 @@ describe('model compiler', () => {
   it.each([
     { op: 'ArgMax', attributes: { axis: int(1) }, why: 'no gradient reaches a weight' },
     { op: 'ReduceMean', attributes: { keepdims: int(0) }, why: 'a single number for the whole batch' },
-  ])('admits a model that ends in $op but refuses to train it', async ({ op, attributes, why }) => {
+  ])('admits a model but refuses to train it (last operator: $op)', async ({ op, attributes, why }) => {
     const nodes = [node('MatMul', ['x', 'w'], 'z'), node(op, ['z'], 'y', attributes)]
     const model = await writeTemp(modelBytes({ nodes, initializers: { w: weight(3, 2) } }))
     expect(await compiler.admit(model)).toEqual({ parameterCount: 6 })
@@ -201,7 +201,7 @@ describe('model compiler', () => {
     expect(personal.trainingStep.byteLength).toBeGreaterThan(0)
   })
 
-  it('rejects a small file that expands beyond the memory limit, and names the limit to raise', async () => {
+  it('rejects a small file that expands beyond the memory limit, and says which limit to raise', async () => {
     const sides = { shape: [2], type: 'int64', data: BigInt64Array.of(22_000n, 22_000n) } as const
     const nodes = [
       node('ConstantOfShape', ['sides'], 'zeros'),

@@ -27,9 +27,9 @@ export interface ModelCompilerOptions {
 
 const MIB = 1024 * 1024
 const TIMEOUT_MS = 10 * 60_000
-/** How long a delta job may wait behind other jobs. Deltas are optional, so the round then continues without one. */
+/** How long a delta job may wait in the queue. After that, the round continues without the optional delta. */
 const DELTA_QUEUE_TIMEOUT_MS = 30_000
-/** Number of worker crashes after which the model is considered the cause. */
+/** After this many worker crashes, the model is assumed to be the cause. */
 const MAX_CRASHES = 2
 
 const TIMEOUT_REMEDY = 'use a smaller model, or give the hub more CPU (hub.resources.requests.cpu)'

@@ -1,4 +1,4 @@
-// The compiler's child process. It runs one job and writes the results to files. Inert if imported elsewhere.
+// The compiler's child process runs one job and writes the results to files. Importing this file runs nothing.
 import { readFile, writeFile } from 'node:fs/promises'
 import {
   assertLoadable,
@@ -95,7 +95,7 @@ function toBytes({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
   return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
-/** The rank of the low-rank approximation, equal to the upload default. A higher rank costs time, not bytes. */
+/** The rank of the low-rank part matches the upload default. A higher rank would cost time but no extra bytes. */
 const PUBLICATION_RANK = 16
 
 async function readFloats(path: string): Promise<Float32Array> {

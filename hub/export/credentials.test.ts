@@ -20,7 +20,7 @@ describe('registry credentials', () => {
     { address: 'https://registry.example/v2/', origin: 'https://registry.example' },
     { address: 'http://registry.example', origin: 'http://registry.example' },
     { address: 'registry.example/models', origin: 'https://registry.example' },
-  ])('match an entry written as $address', async ({ address, origin }) => {
+  ])('are found for a Docker config entry (address: $address)', async ({ address, origin }) => {
     await name({ [address]: { username: 'hub', password: 'secret' } })
     const found = await mountedCredentials(dir).registry('registry.example', 'models/city/digits')
     expect(found).toMatchObject({ origin, login: Buffer.from('hub:secret').toString('base64') })
@@ -28,7 +28,7 @@ describe('registry credentials', () => {
     expect(found.isAllowed('https://elsewhere.example/')).toBe(false)
   })
 
-  it('use the entry with the longest matching path', async () => {
+  it('come from the entry with the longest matching path', async () => {
     await name({ 'registry.example': { auth: 'all' }, 'registry.example/models': { auth: 'models' } })
     const credentials = mountedCredentials(dir)
     expect((await credentials.registry('registry.example', 'models/city/digits')).login).toBe('models')

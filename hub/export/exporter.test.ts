@@ -120,7 +120,7 @@ describe('export to a registry', () => {
       challenge: 'Bearer realm="https://registry.example/token",service="registry",scope="repository:x:pull"',
       authorization: `Bearer ${token}`,
     },
-  ])('authenticates with $name', async (options) => {
+  ])('authenticates to the registry ($name)', async (options) => {
     expect(await exportVersion(fakeRegistry(options).send, REGISTRY)).toMatch(/:v5$/)
   })
 

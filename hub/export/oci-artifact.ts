@@ -18,7 +18,7 @@ const TITLE = 'org.opencontainers.image.title'
 
 export interface Artifact {
   readonly manifest: Content
-  /** The blobs that the manifest references; push them first. */
+  /** The blobs that the manifest references. They must be pushed before the manifest. */
   readonly blobs: readonly Content[]
 }
 

@@ -1,4 +1,4 @@
-// Exports from a real hub to an in-memory registry, including a restart.
+// Tests exports from a real hub to an in-memory registry, including a hub restart.
 import { expect, it } from 'vitest'
 import { modelPlan, Scenario, until } from '../testing/scenario.ts'
 import { createExporter } from './exporter.ts'
@@ -6,7 +6,7 @@ import { fakeRegistry } from './testing/fake-servers.ts'
 
 const REGISTRY = 'oci://registry.example/models'
 
-it('exports a rolled-out version once to the registry in the plan', async () => {
+it('exports a rolled-out version to the planned registry exactly once', async () => {
   const registry = fakeRegistry()
   const login = { origin: 'https://registry.example', login: undefined, isAllowed: () => true }
   const credentials = {

@@ -83,7 +83,7 @@ async function startQueue(model: ExportedModel, exporter?: Exporter) {
 }
 
 describe('ExportQueue', () => {
-  it('rejects the record of a newer release', async () => {
+  it('rejects a record that a newer release wrote', async () => {
     await writeFile(join(directory, 'publishing.json'), JSON.stringify({ formatVersion: 2, places: [] }))
     await expect(startQueue(aModel(planned(0, REGISTRY)))).rejects.toThrow(
       /publishing\.json: format version 2 /,

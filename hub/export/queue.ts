@@ -206,8 +206,8 @@ export class ExportQueue {
 }
 
 /**
- * Keeps the previous `rolledOut` if the new plan has none. In a large fleet, some agent is always briefly behind.
- * Without this rule, each such lag would rewrite the plan.
+ * Keeps the previous `rolledOut` if the new plan has none. In a large fleet, some agent is always briefly out of date.
+ * Without this rule, the plan would be rewritten each time an agent lags.
  */
 export function withLastRolledOut(plan: CheckedModelPlan, before: CheckedModelPlan): CheckedModelPlan {
   const { publishing } = plan

@@ -17,7 +17,7 @@ describe('validateAgentReport', () => {
     { name: 'a loaded version', change: {} },
     { name: 'no loaded version', change: { version: 0, digest: '' } },
     { name: 'a failure', change: { failureReason: 'DigestMismatch', failureMessage: 'other bytes' } },
-  ])('accepts a report with $name', ({ change }) => {
+  ])('accepts a valid report ($name)', ({ change }) => {
     const report = { softwareVersion: '1', models: [{ ...served, ...change }] }
     expect(validateAgentReport(report)).toEqual(report)
   })

@@ -6,7 +6,7 @@ const loaded = (node: string, digest = 'sha256:2') => ({
   ...{ node, version: 2, digest, failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 },
 })
 
-it('counts a drifted node only if it serves the given version', () => {
+it('counts a node as drifted only if the node serves the given version', () => {
   const agents = new AgentStates('/nowhere')
   const driftByNode = { a: 0.01, b: 0.2, c: 0.21, d: 3 }
   for (const [node, drift] of Object.entries(driftByNode))
@@ -17,7 +17,7 @@ it('counts a drifted node only if it serves the given version', () => {
   expect(agents.drift('sha256:2')).toEqual({ judged: 4, drifted: 2 })
 })
 
-it('does not report a drift change as a state change, because the operator polls drift hourly', () => {
+it('does not treat a new drift value as a state change, because the operator polls drift hourly', () => {
   const agents = new AgentStates('/nowhere')
   const report = (drift?: number) => agents.report(loaded('a'), ServedDetails.fromPartial({ drift }))
   expect([undefined, 0.1, 0.3].map(report)).toEqual(['news', 'nothing', 'nothing'])

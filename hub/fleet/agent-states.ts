@@ -19,7 +19,7 @@ const VERSION_FAILURES = ['ModelUnusable', 'ModelSetAside', 'ModelFailing']
 
 export const isVersionFailure = (reason: string): boolean => VERSION_FAILURES.includes(reason)
 
-/** Below the size limit of a record file. Thousands of long failure messages could otherwise exceed that limit. */
+/** This stays below the size limit of a record file, which thousands of long failure messages could exceed. */
 const MAX_FILE_BYTES = 15 * 1024 * 1024
 
 export interface AgentView {
@@ -47,7 +47,7 @@ export class AgentStates {
   readonly #records = new Map<string, AgentRecord>()
   readonly #details = new Map<string, ServedDetails>()
   readonly #connected = new Set<string>()
-  /** Agents that have reported since they were last disconnected. */
+  /** Agents that have reported since their last disconnect. */
   readonly #reported = new Set<string>()
   readonly #unseen = new Set<string>()
   /** When each agent last connected or disconnected, or when this process loaded its record. */
@@ -105,7 +105,7 @@ export class AgentStates {
     const hasChanged = !previous || !COMPARED_FIELDS.every((field) => previous[field] === record[field])
     if (hasChanged) this.#isSaved = false
     if (hasChanged || getWaitKey(before) !== getWaitKey(details)) return 'news'
-    // A retried rollout waits for each connection's first report, so signal that report even if it is a duplicate.
+    // Signal a connection's first report even if it is a duplicate, because a retried rollout waits for it.
     return wasStale || JSON.stringify(before?.counts) !== JSON.stringify(details?.counts)
       ? 'counts'
       : 'nothing'
@@ -159,7 +159,7 @@ export class AgentStates {
     })
   }
 
-  /** Counts the nodes that measure a version's drift from its first day, and how many exceed the threshold. */
+  /** Counts the nodes that report drift since this version's first day, and how many are above the threshold. */
   drift(digest: string): Pick<DriftState, 'judged' | 'drifted'> {
     const indexes = [...this.#details].flatMap(([node, { drift }]) =>
       drift !== undefined && this.#records.get(node)?.digest === digest ? [drift] : [],

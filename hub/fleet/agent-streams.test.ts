@@ -27,7 +27,7 @@ it('updates each affected stream once, sending at most 100 messages per second',
   agents.stop()
 })
 
-it('reaches a canary within seconds when 10,000 unchanged nodes are queued first', () => {
+it('updates a canary node within seconds even if 10,000 unchanged nodes are queued ahead of it', () => {
   const agents = new AgentStreams()
   const nodes = Array.from({ length: 10_000 }, (_, index) => `edge-${index}`)
   for (const node of nodes) agents.add(node, { update: () => false })

@@ -9,7 +9,7 @@ const MAX_SOURCES = 16
 const MAX_MESSAGE_LENGTH = 512
 
 const count = z.int().min(0)
-/** If this release cannot parse the counts, it drops them and still accepts the rest of the report. */
+/** If this release cannot parse the skip counts, they are dropped and the rest of the report is accepted. */
 const byReason = SkipCounts.catch({})
 
 const commonFields = {

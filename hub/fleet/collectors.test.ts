@@ -54,7 +54,7 @@ describe('Collectors', () => {
     { name: 'a reworded problem', next: { ...unreachable, problemMessage: 'refused' }, want: false },
     { name: 'a new device', next: { ...unreachable, devices: 1 }, want: true },
     { name: 'a resolved problem', next: {}, want: true },
-  ])('returns $want for $name, where true means that the operator is notified', ({ next, want }) => {
+  ])('returns whether the operator must be notified (expected: $want, case: $name)', ({ next, want }) => {
     const { says: sendReport } = setUp()
     expect(sendReport('a', collectorReport(unreachable))).toBe(true)
     expect(sendReport('a', collectorReport(next))).toBe(want)

@@ -82,7 +82,7 @@ export class Collectors {
     }
   }
 
-  /** The number of readings per outcome, summed over all connected collectors. Each counts from its own start. */
+  /** Sums the readings per outcome over the connected collectors. Each collector has counted since it started. */
   counts(): ReadonlyMap<Outcome, number> {
     const all = this.#all()
     return new Map(
@@ -130,7 +130,7 @@ function sumReasons(all: readonly Partial<ByReason>[]): ByReason {
   return { skipped: sum('skipped'), guessed: sum('guessed'), ignored: sum('ignored') }
 }
 
-/** The operator is notified when this key changes. Message text is ignored; a count matters only when it doubles. */
+/** A change in this key notifies the operator. The key ignores message text and changes when a counter doubles. */
 function getChangeKey({ devices, failSafeDevices, problems, reasons }: ReportSummary): string {
   const magnitudes = Object.values(reasons).map((counts) =>
     Object.entries(counts).map(([reason, count]) => [reason, Math.floor(Math.log2(count))]),

@@ -61,7 +61,7 @@ describe('Fleet', () => {
     await fleet.stop()
   })
 
-  it('notifies once per agent change, and only for models that the node should serve', async () => {
+  it('notifies once per agent change, and ignores models that the node should not serve', async () => {
     let changes = 0
     const fleet = createFleet({ onAgentChange: () => (changes += 1) })
     const model = await createModel('a')

@@ -1,5 +1,5 @@
-// Desired and loaded models, indexed by node, so that handling one node never scans the others. Agent reports are
-// persisted at most every 10 s, and on shutdown.
+// Tracks desired and loaded models. They are indexed by node, so handling one node never scans other nodes. Agent
+// reports are persisted at most every 10 s, and on shutdown.
 import type { Logger } from 'pino'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { WallClock } from '#lib/clock.ts'
@@ -18,14 +18,14 @@ export interface FleetContext {
   readonly logger: Logger
   /** Called when an agent connects, disconnects or reports a change. The desired models are unaffected. */
   readonly onAgentChange: (model: Model) => void
-  /** Called when an agent rejects its desired version because the agent already has a manifest signed later. */
+  /** Called when an agent rejects its desired version because it already has a more recently signed manifest. */
   readonly onStaleManifest: (model: Model, node: string) => void
   /** Returns the edge controller from which the node can also download the model, if any. */
   readonly findMirror: (modelUid: string, node: string) => Parent | undefined
 }
 
 const SAVE_INTERVAL_MS = 10_000
-/** The failure reasons that an agent reports when it rejects a manifest as older than the one it has. */
+/** An agent reports one of these reasons when it rejects a manifest that is older than its current manifest. */
 const STALE_MANIFEST_REASONS = new Set(['VersionRollback', 'VersionConflict'])
 
 export class Fleet {

@@ -1,5 +1,5 @@
-// Agents prefetch a new version from their edge controller, because it stops ten minutes after the campaign, often
-// before the rollout ends. Nodes that started a prefetch keep the files after the controller stops.
+// Agents prefetch a new version from their edge controller. The controller stops ten minutes after the campaign ends,
+// often before the rollout is done. A node that has started a prefetch keeps the files afterwards.
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { ModelDelta, UpcomingVersion } from '#federation/wire/generated/tributary.ts'
 

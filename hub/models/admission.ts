@@ -66,7 +66,7 @@ export async function addVersion(
   const highest = getHighestVersion(model.known)
   const plausible = onAgents.filter((each) => each <= highest + MAX_VERSION_GAP)
   let version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
-  // Avoid numbers that an earlier EdgeModel left in skipVersions. Such a version could never be recovered.
+  // Skip numbers that an earlier EdgeModel left in skipVersions. A version with such a number is unrecoverable.
   while (model.known.reported.skipVersions.includes(version)) version += 1
   const createdMs = nextSigningTime(model, context.clock.now())
   const metadata = { createdMs, campaign, round, metrics, participants, samples }

@@ -1,9 +1,9 @@
-// Tests, over real TLS, which messages an agent receives about a version delta.
+// Tests which messages an agent receives about a version delta. The test uses real TLS.
 import { expect, it } from 'vitest'
 import { agentToken, tinyCompiler } from '../testing/fakes.ts'
 import { modelPlan, Scenario, until } from '../testing/scenario.ts'
 
-it('announces a new version at once and its delta later, and never sends a message just to withdraw the delta', async () => {
+it('announces a new version at once and its delta later, but sends no message just to withdraw the delta', async () => {
   const computing = Promise.withResolvers<Buffer>()
   const scenario = await Scenario.start({
     compiler: { ...tinyCompiler, modelDelta: async () => computing.promise },

@@ -84,7 +84,7 @@ it('computes one delta for all nodes on the same version and notifies them when 
   expect(deltas.getOffers('b')).toEqual([offer])
 })
 
-it('caches a delta for later nodes until another version is rolled out', async () => {
+it('keeps a delta cached for other nodes until the next version is rolled out', async () => {
   loaded = new Map([
     ['a', 1],
     ['b', 1],
@@ -150,7 +150,7 @@ it('computes no delta for a rollback, or for a version that no node needs anymor
 it.each([
   ['saves too little', async () => Promise.resolve(undefined)],
   ['fails', async () => Promise.reject(new Error('too little memory'))],
-])('falls back to the full file without retrying when a delta %s', async (_, modelDelta) => {
+])('falls back to the full file without retrying (the delta %s)', async (_, modelDelta) => {
   let tries = 0
   deltas = start(async () => {
     tries += 1

@@ -24,7 +24,7 @@ export interface VersionedModel {
   getTarget(node: string): NodeTarget | undefined
 }
 
-/** The limit is per model. Each delta is about half a version's size. Nodes without one download the full file. */
+/** The limit per model. A delta is about half a version's size. Nodes that get no delta fetch the full file. */
 const MAX_DELTAS = 8
 
 interface CachedDelta extends Pick<VersionRecord, 'rounding'> {

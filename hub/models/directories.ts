@@ -1,4 +1,4 @@
-// Model directories on the volume. Each is named after the UID in its plan.
+// Manages the model directories on the volume. Each directory is named after the UID in the model's plan.
 import { rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'

@@ -15,7 +15,7 @@ beforeEach(async () => {
 afterEach(async () => scenario.stop())
 
 describe('model lifecycle', () => {
-  it("rejects a model permanently with the compiler's message", async () => {
+  it("rejects an invalid model permanently and reports the compiler's message", async () => {
     scenario.test.files.set('configmap://bad/model.onnx', Buffer.from('BAD'))
     await scenario.applyModel(modelPlan({ storageUri: 'configmap://bad/model.onnx' }))
     await until(async () => (await scenario.model()).phase === ModelState_Phase.REFUSED)
@@ -92,7 +92,7 @@ describe('model lifecycle', () => {
 })
 
 describe('signing key rotation', () => {
-  it('re-signs published versions before the hub serves again', async () => {
+  it('re-signs published versions before the hub accepts requests again', async () => {
     const changes = { signingKey: generateKeyPairSync('ed25519').privateKey }
     const rotated = await Scenario.start(changes)
     try {
@@ -111,7 +111,7 @@ describe('signing key rotation', () => {
   })
 })
 
-describe('agent whose current manifest was signed in the future', () => {
+describe('agent whose current manifest has a signing time in the future', () => {
   it('receives a re-signed manifest that other agents do not get', async () => {
     await scenario.modelReady()
     const [ahead, other] = [scenario.follow('a'), scenario.follow('b')]

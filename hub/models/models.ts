@@ -1,5 +1,5 @@
-// Manages all models of the hub: loads them, applies plans, adopts and deletes them, one change at a time. A version is
-// a content-addressed .onnx file plus a signed manifest.
+// Loads, adopts and deletes the hub's models and applies their plans, one change at a time. A model version is a
+// content-addressed .onnx file plus a signed manifest.
 import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
@@ -37,7 +37,7 @@ export interface ModelsContext {
   readonly signingKey: KeyObject
   readonly clock: WallClock
   readonly logger: Logger
-  /** Called when a model changes, with the nodes whose desired version may have changed. */
+  /** Called when a model changes. `nodes` lists the nodes whose desired version may have changed. */
   readonly onChange: (model: Model, nodes: readonly string[]) => void
   /** Resends the desired models and upload requests to these nodes. If `nodes` is undefined, resends to all. */
   readonly updateNodes: (nodes?: readonly string[]) => void
@@ -131,7 +131,7 @@ export class Models {
     })
   }
 
-  /** Records that the EdgeModel has vanished without the operator handling its deletion. */
+  /** Records that the EdgeModel has vanished and that the operator did not handle its deletion. */
   async markOrphaned(uid: string): Promise<void> {
     await this.#changes.run(async () => {
       const model = this.#models.get(uid)
@@ -148,8 +148,8 @@ export class Models {
         this.#context.updateNodes()
         return
       }
-      // Also delete earlier models with this name, or the next EdgeModel would adopt their versions. Keep them if this
-      // model was itself still waiting to adopt their versions.
+      // Also delete earlier models with this name, so that the next EdgeModel cannot adopt their versions. The
+      // exception is when this model was itself still waiting to adopt those versions.
       const hasReplaced = model.planSerial > 0 && model.history.record.uid !== ''
       const replaced = this.all().filter(
         (other) => hasReplaced && other !== model && other.key === model.key && !other.isActive,
@@ -272,7 +272,7 @@ export class Models {
     if (!isRecorded) await this.deletions.save()
   }
 
-  /** Writing `later`'s plan into `earlier`'s directory commits the adoption. loadModels() finishes it after a crash. */
+  /** Commits the adoption by writing the later plan to the earlier directory. loadModels() recovers from a crash. */
   async #adopt(earlier: Model, later: Model): Promise<void> {
     const { clock, onChange, updateNodes, sweep } = this.#context
     earlier.history.update({ uid: earlier.signedUid, orphanedAtMs: undefined, isRetired: undefined })

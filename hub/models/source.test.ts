@@ -44,7 +44,7 @@ describe('model source', () => {
     { storageUri: https.storageUri, allowedSources: ['https://other.example'], says: 'hub.allowedSources' },
     { storageUri: 'https://169.254.1.1/model.onnx', allowedSources: ['*'], says: 'link-local' },
   ])(
-    'denies $storageUri with a reason, before any request is sent',
+    'denies a source and gives a reason, without sending a request ($storageUri)',
     async ({ storageUri, allowedSources, says }) => {
       const fetch = vi.fn()
       await expect(load({ ...https, storageUri }, { fetch, allowedSources })).rejects.toMatchObject({
@@ -65,7 +65,7 @@ describe('model source', () => {
       reason: 'StorageUriUnsupported',
     },
     { name: 'https without a digest', change: { ...https, digest: '' }, reason: 'DigestMissing' },
-  ])('permanently rejects $name', async ({ change, reason }) => {
+  ])('rejects an invalid source permanently ($name)', async ({ change, reason }) => {
     await expect(load(change)).rejects.toMatchObject({ name: 'ModelRefused', reason })
   })
 
@@ -91,7 +91,7 @@ describe('model source', () => {
       options: { fetch: async () => Promise.resolve(new Response('', { status: 503 })) },
       reason: 'DownloadFailed',
     },
-  ])('treats $name as a retryable error', async ({ change, options, reason }) => {
+  ])('treats a failure as retryable ($name)', async ({ change, options, reason }) => {
     await expect(load(change, options)).rejects.toMatchObject({ name: 'SourceUnreachableError', reason })
   })
 

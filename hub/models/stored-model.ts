@@ -42,7 +42,7 @@ export class Model {
   deltas: ModelDeltas | undefined
   exportQueue: ExportQueue | undefined
   readonly history: HistoryFile
-  /** Set if the hub may have lost data of this model. Nodes then keep their version; rollouts and campaigns pause. */
+  /** Set if the hub may have lost this model's data. Nodes then keep their version. Rollouts and campaigns pause. */
   isFrozen = false
   /** Why the model is frozen; shown in the status. */
   pending: PendingRecovery | undefined
@@ -62,7 +62,7 @@ export class Model {
   restores = 0
   /** The versions that were already rejected when the model was loaded. */
   rejectedAtStart: readonly number[] = []
-  /** Nodes that serve a version that the hub has lost and that cannot upload it. */
+  /** Nodes that serve a lost version but cannot upload it to the hub. */
   readonly strandedNodes = new Set<string>()
   /** Serializes manifest renewals. */
   readonly renewals = new SerialQueue()

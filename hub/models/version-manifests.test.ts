@@ -101,25 +101,28 @@ describe('signing time', () => {
       nowMs: signedMs,
       want: signedMs + 901,
     },
-  ])('is $name when a version is re-signed for a rollback', async ({ floorMs, nowMs, want }) => {
-    const { manifest, renewed } = await renew(floorMs, nowMs)
-    expect(renewed?.createdMs).toBe(want)
-    expect(manifest).toEqual(model.versions[0]?.manifest)
-    const payload = verifyManifest(await blobs.read(renewed?.manifest.digest ?? ''), [first.publicKey])
-    expect(payload).toMatchObject({ version: 1, created: new Date(want).toISOString() })
-    expect(model.referencedBlobs()).toContain(renewed?.manifest.digest)
-    expect(nextSigningTime(model, 0)).toBe(want + 1)
-    // The next agent gets the same renewed manifest. This also holds after a restart with a new key.
-    expect(await renew(floorMs, nowMs + 99)).toEqual(model.versions[0])
-    const again = (await reloadWithKey(second.privateKey)).versions[0]?.renewed
-    const signed = verifyManifest(await blobs.read(again?.manifest.digest ?? ''), [second.publicKey])
-    expect(signed.created).toBe(new Date(want).toISOString())
-  })
+  ])(
+    'is chosen correctly when a version is re-signed for a rollback ($name)',
+    async ({ floorMs, nowMs, want }) => {
+      const { manifest, renewed } = await renew(floorMs, nowMs)
+      expect(renewed?.createdMs).toBe(want)
+      expect(manifest).toEqual(model.versions[0]?.manifest)
+      const payload = verifyManifest(await blobs.read(renewed?.manifest.digest ?? ''), [first.publicKey])
+      expect(payload).toMatchObject({ version: 1, created: new Date(want).toISOString() })
+      expect(model.referencedBlobs()).toContain(renewed?.manifest.digest)
+      expect(nextSigningTime(model, 0)).toBe(want + 1)
+      // The next agent gets the same renewed manifest. This also holds after a restart with a new key.
+      expect(await renew(floorMs, nowMs + 99)).toEqual(model.versions[0])
+      const again = (await reloadWithKey(second.privateKey)).versions[0]?.renewed
+      const signed = verifyManifest(await blobs.read(again?.manifest.digest ?? ''), [second.publicKey])
+      expect(signed.created).toBe(new Date(want).toISOString())
+    },
+  )
 
   it.each([
     { name: 'the agent has no newer manifest', floorMs: signedMs - 1 },
     { name: 'the agent reports a time more than ten years ahead', floorMs: signedMs + 11 * 365 * 86_400_000 },
-  ])('is unchanged if $name', async ({ floorMs }) => {
+  ])('is unchanged ($name)', async ({ floorMs }) => {
     const before = model.versions[0]
     expect(await renew(floorMs, signedMs)).toBe(before)
   })

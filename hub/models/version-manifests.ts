@@ -51,8 +51,8 @@ export function nextSigningTime({ versions }: Pick<Model, 'versions'>, nowMs: nu
 }
 
 /**
- * Re-signs a version unless its manifest was signed after `floorMs`, the signing time of an agent's manifest. Only
- * agents that need it get `renewed.manifest`, because old agent releases reload a model when its manifest changes.
+ * Re-signs a version unless it was signed after `floorMs`, the signing time of an agent's manifest. Other agents do not
+ * get `renewed.manifest`, because old agent releases reload a model when its manifest changes.
  */
 export async function renewManifest(
   context: ManifestsContext & { readonly clock: WallClock },

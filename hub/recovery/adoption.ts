@@ -58,7 +58,7 @@ export async function advanceLineage(
   return decision
 }
 
-/** Records that nodes serve another EdgeModel's versions. This dispute stays open after the nodes disconnect. */
+/** Records that nodes serve another EdgeModel's versions. The record remains after those nodes disconnect. */
 function recordDispute(model: Model, onNodes: readonly StoredVersion[], deletions: Deletions): void {
   const { uid, disputedUid } = model.history.record
   if (uid === '' || disputedUid !== undefined) return
@@ -124,7 +124,7 @@ async function adoptFromNodes(
       await model.replaceVersion({ ...record, manifest, renewed: undefined })
     })
   }
-  // The volume and the status are lost, and so is the revision. A timestamp exceeds the revision of any backup.
+  // The revision was lost with the volume and the status. Use a timestamp, which exceeds any backup's revision.
   const revision = Math.max(model.history.record.revision, Math.floor(context.clock.now() / 1000))
   model.history.update({ uid, awaited, revision, disputedUid: undefined })
   context.logger.info({ ...model.identity, awaited }, 'adopting model versions stored on nodes')

@@ -1,9 +1,9 @@
-// Persists deliberate EdgeModel deletions. They tell the hub whether a version on a node is obsolete or lost.
+// Persists deliberate EdgeModel deletions, so that the hub can tell obsolete versions from lost versions.
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readRecord, writeRecord } from '#lib/files/records.ts'
 
-/** The oldest record is evicted first. A node that still has that model then keeps it for the grace period. */
+/** The oldest record is evicted first. A node that still has the evicted model keeps it for the grace period. */
 const MAX_DELETIONS = 1_000
 const MAX_DIGESTS = 50
 

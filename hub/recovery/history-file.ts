@@ -14,9 +14,9 @@ const HistoryRecord = z.object({
   highest: z.int(),
   /** Versions in the EdgeModel's status that the hub does not have. */
   lost: z.array(z.object({ version: z.int(), digest: z.string(), createdMs: z.number() })),
-  /** The lost version that the fleet serves. The model is frozen until it is recovered. */
+  /** The lost version that the fleet serves. The model is frozen until this version is recovered. */
   awaited: z.int().optional(),
-  /** Rejected versions that were adopted but that no status confirms. The user may have retried them since. */
+  /** Adopted versions whose rejection no status confirms. The user may have retried these versions since. */
   doubtfulRejections: z.array(z.int()).optional(),
   /** The last 20 versions recovered from nodes. */
   recovered: z.array(z.int()).optional(),

@@ -17,7 +17,7 @@ const list = (inventory: Inventory): unknown[] =>
     .listByModel('city/traffic')
     .map(({ manifest, nodes, currentOn }) => [manifest.version, [...nodes], [...currentOn]])
 
-it('reports how many manifests it ignored because the hub key did not sign them', () => {
+it("reports how many manifests it ignored because they were not signed with the hub's key", () => {
   const inventory = new Inventory(keys.publicKey)
   const foreign = sign(9, generateKeyPairSync('ed25519').privateKey)
   expect(inventory.set('a', [foreign, Buffer.from('{'), sign(2)])).toBe(2)

@@ -102,6 +102,6 @@ it.each<[string, Overrides, RegExp]>([
   ['discard', { reported: { discard: 'old' } }, /^discard old$/],
   ['a leftover spec.recovery.discard', { reported: { discard: 'older' } }, /^adoptRecord$/],
   ['trained versions on the nodes', { ...SETTLED, disputedUid: 'old' }, /^ask nodes serve trained versions/],
-])('decides the lineage given %s', (_name, overrides, expected) => {
+])('decides the lineage (%s)', (_name, overrides, expected) => {
   expect(decide(overrides)).toMatch(expected)
 })

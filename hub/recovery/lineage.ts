@@ -1,5 +1,5 @@
-// Decides which version history (lineage) an EdgeModel continues. Pure. An object gets a new UID whether it is restored
-// or recreated. Only the hub's deletion record distinguishes the two cases.
+// Decides which version history (lineage) an EdgeModel continues. Both a restored object and a recreated object get a
+// new UID. Only the hub's deletion record distinguishes the two cases.
 import type { ModelHistory } from '#federation/wire/reports/model-history.ts'
 
 /** The fields that must match for automatic adoption. Undefined means unknown. */
@@ -26,9 +26,9 @@ export interface LineageInput extends Spec {
   /** The UID that versions are signed for; empty until assigned. */
   readonly uid: string
   readonly hasTrainedVersions: boolean
-  /** Why admission of the source file failed; undefined while it is in progress or after it has succeeded. */
+  /** Why admission of the source file failed. Undefined if the admission is still running or has succeeded. */
   readonly sourceProblem: string | undefined
-  /** True once the operator has sent this process a plan, which proves that the object exists. */
+  /** True once this process has received a plan from the operator. A plan proves that the object exists. */
   readonly exists: boolean
   readonly reported: Pick<ModelHistory, 'uid' | 'versions' | 'adopt' | 'discard'>
   readonly earlier: EarlierRecord | undefined

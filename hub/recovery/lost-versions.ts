@@ -68,7 +68,7 @@ export function isRecoverable(known: KnownHistory, { manifest, currentOn }: Stor
   // Manifests from release 0.1.0 have no UID, so only the status can confirm that such a version belongs here.
   if (listed) return listed.digest === model.digest && (uid ?? record.uid) === record.uid
   if (uid !== record.uid) return false
-  // Skip a higher version that no node serves anymore: it was rolled back.
+  // Skip a higher version that no node serves anymore, because that version was rolled back.
   return currentOn.size > 0 || version < Math.max(record.awaited ?? 0, versions.at(-1)?.version ?? 0)
 }
 
@@ -89,8 +89,8 @@ export function listVersionsOnNodes({ record }: KnownHistory, onNodes: readonly 
 }
 
 /**
- * Returns a new version to await if the nodes have moved past the one that a restored status names. Picks the oldest of
- * the nodes' newer versions, because the later ones may have been canaries.
+ * Returns a new version to await if the nodes have moved past the version in a restored status. Picks the oldest of the
+ * nodes' newer versions, because the later versions may have been canaries.
  */
 export function findAwaitedReplacement(
   known: KnownHistory,

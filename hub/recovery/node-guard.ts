@@ -12,7 +12,7 @@ export interface Installed {
   readonly digest: string
   /** Undefined if the agent is release 0.2.0 or older, or the signature is invalid. */
   readonly stored: StoredVersion | undefined
-  /** Whether the version belongs to a deliberately deleted EdgeModel. Expensive, hence lazy. */
+  /** Whether the version belongs to a deliberately deleted EdgeModel. Computed lazily because it is expensive. */
   readonly isDeleted: () => boolean
 }
 

@@ -1,4 +1,4 @@
-// Ranks model records that share a name. This happens when a restored volume contains deleted models. Pure.
+// Ranks model records that share a name. Duplicates occur when a restored volume has deleted models. Pure.
 import type { Model } from '../models/stored-model.ts'
 
 /** Sorts by ascending precedence: plan order, then how recently the object existed, then the latest version. */
@@ -11,7 +11,7 @@ export function compareByPrecedence(a: Model, b: Model): number {
   )
 }
 
-/** Finds a record for the model to adopt: the one named in the EdgeModel, or else the highest-ranked one. */
+/** Finds a record to adopt: the record that the EdgeModel names, or else the highest-ranked record. */
 export function findEarlierRecord(model: Model, all: readonly Model[]): Model | undefined {
   const records = all.filter((each) => each.key === model.key && each !== model && each.latest)
   const { discard, uid, adopt } = model.known.reported

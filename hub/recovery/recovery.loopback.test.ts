@@ -132,7 +132,7 @@ describe('recovery from an older backup', () => {
     expect(served()).toEqual(before)
   })
 
-  it('lets agents keep a lost version that they cannot upload, even if the status and volume are stale', async () => {
+  it('lets agents keep a version that the hub lost and cannot recover, even if the status and volume are stale', async () => {
     fleet = await TestFleet.start()
     const [backup, status] = [await fleet.backUp(), fleet.history]
     await fleet.waitUntilServing(await fleet.train())
@@ -167,7 +167,7 @@ describe('recovery from a backup that predates an adoption', () => {
     await expect.poll(progress).toMatchObject({ stable: 2, refused: [3] })
   })
 
-  it('trusts the status over a backup taken before the model adopted versions from the nodes', async () => {
+  it('trusts the status over a backup that predates the adoption of versions from the nodes', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.waitUntilServing(await fleet.train())
     const backup = await fleet.backUp()
@@ -293,7 +293,7 @@ describe('recovery when both the volume and the object come from a backup', () =
     expect(served().map((each) => each.slice(-2))).toEqual(onBoth(1, 2))
   })
 
-  it('starts new campaigns from the served version while the hub repeats the rollout of that version', async () => {
+  it('starts new campaigns from the served version while that version is rolled out again', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     const backup = await fleet.backUp()
     await fleet.waitUntilServing(await fleet.train())
@@ -304,7 +304,7 @@ describe('recovery when both the volume and the object come from a backup', () =
     expect(next).toMatchObject({ version: 4, parentDigest: before?.digest })
   })
 
-  it('does not roll back a version that was rejected before the backup and retried after it', async () => {
+  it('keeps a retried version, although the backup lists it as rejected', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     const applyRequest = async (request: object, version: number): Promise<void> => {
       fleet.spec = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }], ...request })

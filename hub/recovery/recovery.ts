@@ -188,7 +188,7 @@ export class Recovery {
     await this.#finish(model, { isFrozen: pending !== undefined, pending })
   }
 
-  /** Skips a lost version only after nodes have uploaded their older versions, which include the rollback target. */
+  /** A lost version can be skipped only after the nodes upload older versions, including the rollback target. */
   #canSkip(model: Model, awaited: number): boolean {
     if (!model.known.reported.skipVersions.includes(awaited)) return false
     const hasReports =
@@ -267,7 +267,7 @@ export class Recovery {
     }
     for (const model of registry.all()) {
       const { orphanedAtMs, isRetired } = model.history.record
-      // The EdgeModel may be back, so retire only orphans that the operator has confirmed since the hub started.
+      // Retire an orphan only if the operator confirmed it since the hub started. Its EdgeModel may exist again.
       if (isRetired || !model.isOrphanConfirmed || !isOver(orphanedAtMs)) continue
       logger.warn(model.identity, 'grace period expired; removing orphaned model from nodes')
       model.history.update({ isRetired: true })

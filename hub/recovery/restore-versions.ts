@@ -57,7 +57,7 @@ export async function applyNodes(model: Model, onNodes: readonly StoredVersion[]
   if (model.latest) model.history.update({ highest })
 }
 
-/** Returns a recovered version that all connected nodes already serve while the hub repeats its rollout. */
+/** Returns a recovered version that is being rolled out again although all connected nodes already serve it. */
 export function findServedAhead(model: Model, onNodes: readonly StoredVersion[]): VersionRecord | undefined {
   const { known, base, rollout } = model
   const [lowest = 0] = listVersionsOnNodes(

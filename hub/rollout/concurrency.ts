@@ -22,7 +22,7 @@ export function getMaxConcurrent(concurrency: CountOrPercent, nodes: number): nu
   return Math.max(1, resolveCount(concurrency, nodes, Math.ceil))
 }
 
-/** `nodes` are all nodes that should eventually have the version. */
+/** `nodes` lists every node that should eventually have the version. */
 export function selectNodesToNotify(
   nodes: readonly FleetNode[],
   options: NotifyOptions,

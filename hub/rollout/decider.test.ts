@@ -49,7 +49,7 @@ describe('canary failures', () => {
     },
   )
 
-  it('rejects only the version that failed and does not start skipped versions', async () => {
+  it('rejects only the failed version and does not roll out skipped versions', async () => {
     const { hub, canary } = await start()
     for (const version of [3, 4]) hub.publish(version)
     hub.report(canary, { version: 1, failure: { reason: 'ModelUnusable', version: 2 } })
@@ -126,7 +126,7 @@ it.each([
 })
 
 describe('spec.rollout requests', () => {
-  it('reports a skipped version as lost and does not suggest promoting it again', async () => {
+  it('reports a skipped version as lost, without suggesting another promote request', async () => {
     const { hub, edit } = await start()
     edit({ promote: { version: 3 } })
     await hub.decider.restore({ stable: 2, refused: [3], skipped: [3] })
@@ -138,7 +138,7 @@ describe('spec.rollout requests', () => {
     { stable: 1, warnings: [expect.stringContaining('not repeated after the hub was restored')] },
     { stable: 2, warnings: [] },
   ])(
-    'after a restore, warns about an unapplied promote request only if version 2 is not stable (stable: $stable)',
+    'warns about an unapplied promote request after a restore, unless version 2 is stable (stable: $stable)',
     async ({ stable, warnings }) => {
       const { hub, edit } = await start()
       edit({ promote: { version: 2 } })
@@ -157,7 +157,7 @@ describe('spec.rollout requests', () => {
     expect(await syncAgents(hub)).toMatchObject({ candidate: 3, reason: 'Soaking', warnings: [] })
   })
 
-  it('rolls back to the previous stable version, not a skipped one, when the user rejects a version', async () => {
+  it('rolls back past skipped versions to the previous stable version when the user rejects a version', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
     for (const version of [3, 4]) hub.publish(version)
     await syncAgents(hub)
@@ -175,7 +175,7 @@ describe('spec.rollout requests', () => {
     expect(await syncAgents(hub)).toMatchObject({ stable: 3, reason: 'AllAgentsUpdated' })
   })
 
-  it('retries once per id without counting earlier failures', async () => {
+  it('applies each retry id once and ignores failures from before the retry', async () => {
     const { hub, edit, canary } = await start()
     const fail = () => hub.report(canary, { version: 1, failure: { reason: 'ModelFailing', version: 2 } })
     fail()
@@ -200,20 +200,23 @@ describe('spec.rollout requests', () => {
     { agent: 'keeps its counts', counts: errors(100, 1100), refused: [] },
     { agent: 'resets its counts', counts: errors(0, 1000), refused: [] },
     { agent: 'reports new errors', counts: errors(200, 200), refused: [2] },
-  ])('sets the rejected versions to $refused after a retry when the agent $agent', async ({ counts, refused }) => {
-    const { hub, edit, canary } = await start({ gates: ERROR_GATE })
-    hub.report(canary, { version: 2, counts: errors(100, 100) })
-    expect((await hub.decide()).refused).toEqual([2])
-    hub.report(canary, { version: 1, counts: errors(100, 100) })
-    edit({ retry: { version: 2 } })
-    await hub.decide()
-    hub.report(canary, { version: 2, counts })
-    const state = await hub.decide()
-    expect([state.refused, state.gates[0]?.verdict]).toEqual([
-      refused,
-      refused.length > 0 ? 'Failed' : 'Passed',
-    ])
-  })
+  ])(
+    'sets the rejected versions to $refused after a retry when the agent $agent',
+    async ({ counts, refused }) => {
+      const { hub, edit, canary } = await start({ gates: ERROR_GATE })
+      hub.report(canary, { version: 2, counts: errors(100, 100) })
+      expect((await hub.decide()).refused).toEqual([2])
+      hub.report(canary, { version: 1, counts: errors(100, 100) })
+      edit({ retry: { version: 2 } })
+      await hub.decide()
+      hub.report(canary, { version: 2, counts })
+      const state = await hub.decide()
+      expect([state.refused, state.gates[0]?.verdict]).toEqual([
+        refused,
+        refused.length > 0 ? 'Failed' : 'Passed',
+      ])
+    },
+  )
 
   it('applies a promote request once to the given step, or to the whole rollout if it names no step', async () => {
     const { hub, edit } = await start()
@@ -294,7 +297,7 @@ describe('downgrade protection', () => {
   it.each([
     { ahead: ['a'], want: { stable: 4 } },
     { ahead: NODES, want: { stable: 2, candidate: 7 } },
-  ])('does not let nodes that are ahead ($ahead) block the rollout', async ({ ahead, want }) => {
+  ])('does not let nodes with a newer version block the rollout (nodes: $ahead)', async ({ ahead, want }) => {
     const hub = await createRestoredHub([2, 4], [], [2, 2, 2, 2])
     await hub.decide()
     hub.publish(7)
@@ -304,7 +307,7 @@ describe('downgrade protection', () => {
     expect(nodesAssigned(hub, 7)).toEqual(ahead)
   })
 
-  it('still rolls back a node that was offline during a pin', async () => {
+  it('rolls back a node that was offline while a version was pinned', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
     await syncAgents(hub)
     hub.disconnect('a')
@@ -374,7 +377,7 @@ describe('rollout.json', () => {
     ...{ told: ['a', 'b'], back: { version: 1, nodes: ['a'] } },
   }
 
-  it('resumes a 0.2.0 file at its step and adds no formatVersion', async () => {
+  it('resumes from the step saved by release 0.2.0, without adding formatVersion to the file', async () => {
     const hub = new TestHub(NODES, { steps: STEPS })
     for (const version of [1, 2, 3]) hub.publish(version)
     hub.stored = RECORD_0_2_0

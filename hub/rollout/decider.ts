@@ -63,7 +63,7 @@ export class Decider {
     const { spec } = this.#getRules(plan.rollout)
     const input = { spec, versions: toNumbers(versions), nowMs: this.#context.clock.now() }
     const { progress } = applyRequests(input, stored)
-    // Without serving nodes no version becomes stable, but campaigns must still build on each other.
+    // If no node serves the model, no version becomes stable. Campaigns must still build on each other.
     const isUnserved = plan.servingNodes.length === 0 && spec.pin === undefined
     const newest = listQueuedVersions(input.versions, progress).at(-1) ?? progress.candidate?.version
     const base = (isUnserved ? newest : undefined) ?? progress.stable
@@ -116,7 +116,7 @@ export class Decider {
     const { stable, candidate } = progress
     const isNotified = candidate !== undefined && this.#decision?.notified.has(node) === true
     const wanted = this.#resolveVersion(node, isNotified ? candidate.version : stable, progress)
-    // If the hub has lost the node's version, use the stable one. The newest may not have finished its rollout.
+    // If the hub lost the node's version, use the stable version. The newest version may still be a canary.
     const find = (number: number) => versions.find((each) => each.version === number)
     const version = find(wanted) ?? find(stable) ?? latest
     if (!version) return undefined
@@ -158,7 +158,7 @@ export class Decider {
       this.#decision = undefined
       this.#initialStable = undefined
       onDecided(modelPlan.servingNodes)
-      // All nodes get the newest version now. Drop the progress so that a later rollout starts from that version.
+      // All nodes get the newest version now. Delete the saved progress so that a later rollout starts from there.
       await this.#file.remove()
       return Number.POSITIVE_INFINITY
     }

@@ -69,7 +69,7 @@ export function buildDecision(
 
 /**
  * Returns the chosen nodes that can receive the candidate now. Disconnected nodes wait, because each notification must
- * be persisted first. Nodes that report an old failure get the stable version first to clear the failure.
+ * be persisted first. A node that reports an old failure first gets the stable version, which clears it.
  */
 function listReachable({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
   const isReachable = (node: FleetNode): boolean => {

@@ -28,7 +28,7 @@ export class FleetView {
     this.#order = new SelectionOrder(model.plan.uid)
   }
 
-  /** The version that the node serves, or served before its agent restarted. 0 if the model has no such version. */
+  /** The version that the node serves, or served before its agent restarted. 0 if the hub does not know it. */
   getVersion(node: string): number {
     const { record } = this.#model.agents.of(node)
     const loaded = record?.lastLoaded ?? record
@@ -79,7 +79,7 @@ export class FleetView {
     })
   }
 
-  /** Returns prediction counts: for both versions on `nodes`, and for the stable version on all other nodes. */
+  /** Returns prediction counts. `nodes` contribute counts for both versions, other nodes only for the stable one. */
   counts(
     metric: string,
     { version, before, baselines }: { version: number; before: number; baselines: Baselines },

@@ -39,7 +39,7 @@ it('stalls the rollout with reason DiskFull and resumes once space is freed', as
   await until(async () => (await rollout())?.reason === 'DiskFull')
   const message = 'the rollout is stalled: the disk of the hub is full'
   expect(await rollout()).toMatchObject({ stable: 1, candidate: 2, step: 1, message })
-  // The hub sends the version to no node until it has persisted that decision.
+  // The hub must persist its decision before it sends the version to any node.
   expect(versions()).not.toContain('2')
   await disk.removeBallast()
   await until(async () => (await rollout())?.reason === 'AllAgentsUpdated')

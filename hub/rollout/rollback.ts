@@ -14,7 +14,7 @@ export interface RollbackInput {
   readonly renew: (version: VersionRecord, floorMs: number) => Promise<unknown>
 }
 
-/** Re-signs the stable version if needed and adds the nodes to the record. Reuses the record if no node is new. */
+/** Re-signs the stable version if needed and records the nodes. Returns the old record if it has them all. */
 export async function prepareRollback(
   before: RollbackRecord | undefined,
   input: RollbackInput,
@@ -23,7 +23,7 @@ export async function prepareRollback(
   const known = before?.version === stable ? before : undefined
   const version = versions.find((each) => each.version === stable)
   if (nodes.length === 0 || !version) return known
-  // Also re-sign for nodes that rolled back before: their current version was signed after that rollback.
+  // Also re-sign if a node has rolled back before. Its current version was signed after that earlier rollback.
   const higher = versions.filter((each) => each.version > stable)
   const signedMs = higher.map(({ createdMs, renewed }) => renewed?.createdMs ?? createdMs)
   await renew(version, Math.max(0, ...signedMs, ...nodes.map(({ name }) => getSignedAtMs(name))))

@@ -14,7 +14,7 @@ export const RolloutRecord = z.object({
   progress: Progress,
   /** Nodes that were sent the candidate. */
   told: z.array(z.string()).optional(),
-  /** Nodes rolled back to this version. They need its re-signed manifest. */
+  /** The rollback target, and the nodes that were rolled back to it. These nodes need the re-signed manifest. */
   back: RollbackRecord.optional(),
   /** Only set while the candidate is being retried. */
   baselines: Baselines.optional(),
@@ -59,7 +59,7 @@ export class RolloutFile {
     return this.#record?.back
   }
 
-  /** Uses a set because this runs for every message to an agent. */
+  /** This method runs for every message to an agent, so it looks the node up in a Set. */
   wasRolledBack(node: string, version: number): boolean {
     return this.#record?.back?.version === version && this.#rolledBackNodes.has(node)
   }

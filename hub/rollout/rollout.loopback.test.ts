@@ -28,7 +28,7 @@ const reasonIs = (reason: string) => async (): Promise<boolean> =>
   (await scenario.model()).rollout?.reason === reason
 const versions = (): string => agents.map(({ version }) => version).join('')
 
-it('updates one node, then all nodes once the gate passes', async () => {
+it('updates a single node first and updates the others after the gate passes', async () => {
   const steps = [
     { nodes: 1, minReadySeconds: 1 },
     { nodes: '100%', minReadySeconds: 0 },

@@ -27,7 +27,7 @@ const MAX_SLEEP_MS = 60_000
 
 interface ReconcileFailure {
   readonly cause: string
-  /** Shown in the status, unlike `cause`, which only deduplicates log lines. */
+  /** The status shows `reason`. `cause` is used only to deduplicate log lines. */
   readonly reason: string
   readonly message: string
 }

@@ -14,7 +14,7 @@ export const INITIAL_STATE = RolloutState.fromPartial({})
 const MAX_STEP_NODES = 50
 const MAX_LISTED = 20
 
-/** In the order in which the status lists them. */
+/** The status lists nodes in this order of states. */
 const NODE_STATES = ['Failed', 'Disconnected', 'Held', 'Pending', 'Serving'] as const
 
 export interface StatusInput {

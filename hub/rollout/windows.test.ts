@@ -11,11 +11,11 @@ it.each([
   { now: '2026-01-10T04:00:00Z', opens: '2026-01-11T01:00:00Z', closes: '2026-01-11T04:00:00Z' },
   // With daylight saving time, the same local time is an hour earlier in UTC.
   { now: '2026-07-10T00:30:00Z', opens: '2026-07-10T00:00:00Z', closes: '2026-07-10T03:00:00Z' },
-])('finds the 02:00 Vienna window that opens at $opens when the time is $now', ({ now, opens, closes }) => {
+])('finds the window for 02:00 Vienna time (opens: $opens, now: $now)', ({ now, opens, closes }) => {
   expect(findWindow([AT_TWO], at(now))).toEqual({ opensMs: at(opens), closesMs: at(closes) })
 })
 
-it('picks the open window that closes last, or else the next one to open', () => {
+it('picks the open window that closes last, or the next window if none is open', () => {
   const noon = { schedule: '0 12 * * *', durationSeconds: 600, timeZone: 'UTC' }
   const lunch = { schedule: '30 11 * * *', durationSeconds: 7_200, timeZone: 'UTC' }
   expect(findWindow([noon, lunch], at('2026-01-10T12:05:00Z'))?.closesMs).toBe(at('2026-01-10T13:30:00Z'))

@@ -139,7 +139,7 @@ export class TestParticipant {
     }
   }
 
-  /** Waits until the latest assignment is `idle` with this reason. */
+  /** Waits until the latest assignment is `idle` with the given reason. */
   async waitForIdle(reason: string): Promise<void> {
     while ((await this.waitFor('idle')).reason !== reason) await this.#next()
   }

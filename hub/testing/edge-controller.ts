@@ -105,7 +105,7 @@ export class TestEdgeController {
     return call<IntermediateOffer, OfferAnswer>(aggregation.offer.bind(aggregation), offer, this.token)
   }
 
-  /** Sends bytes [from, to) of a sum that was offered. */
+  /** Uploads bytes [from, to) of a sum that this controller has already offered to the hub. */
   async patch(
     sum: Sum,
     offer: string,

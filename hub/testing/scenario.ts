@@ -124,7 +124,7 @@ export class Scenario {
     return this.campaign()
   }
 
-  /** `kept` lists the rounds for which the pod still has its update, as a backup if the edge controller is lost. */
+  /** `kept` lists the rounds whose updates the pod still stores in case the edge controller is lost. */
   participant(node: string, round = 0, kept: number[] = []): TestParticipant {
     const hello = { round, kept: { updates: kept.map((number) => ({ round: number })) } }
     return new TestParticipant(this.#clients.participation, podToken(node), CAMPAIGN, hello)
@@ -177,7 +177,7 @@ export class Scenario {
   }
 }
 
-/** Polls with backoff, so that the awaited work gets CPU time. Waits until the test itself times out. */
+/** Polls with backoff, so that the awaited work gets CPU time. The only time limit is the test's timeout. */
 export async function until(condition: () => Promise<boolean> | boolean): Promise<void> {
   for (let pauseMs = 5; !(await condition()); pauseMs = Math.min(2 * pauseMs, MAX_POLL_MS))
     await new Promise((resolve) => setTimeout(resolve, pauseMs))

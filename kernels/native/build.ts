@@ -1,4 +1,4 @@
-// Builds the native add-on (Linux only). As a script, it rebuilds this machine's add-on if that is outdated.
+// Builds the native add-on (Linux only). Run as a script, this file rebuilds the local add-on if outdated.
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -90,7 +90,7 @@ export async function buildAddon(
   }
 }
 
-/** Builds the add-on for this machine unless it is newer than all its sources. */
+/** Builds the add-on for this machine, unless the existing build is newer than all source files. */
 export async function ensureAddon(): Promise<void> {
   const architecture = process.arch
   if (process.platform !== 'linux' || (architecture !== 'x64' && architecture !== 'arm64')) return

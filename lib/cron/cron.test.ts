@@ -14,7 +14,7 @@ it.each([
   { after: '2026-03-28T12:00:00Z', next: '2026-03-29T01:00:00Z' },
   // 02:00 occurs twice on this night.
   { after: '2026-10-25T00:00:00Z', next: '2026-10-26T01:00:00Z' },
-])('after $after, the next 02:00 in Vienna is at $next', ({ after, next }) => {
+])('finds the next 02:00 in Vienna (after: $after, next: $next)', ({ after, next }) => {
   expect(nextRunAfter(AT_TWO, Date.parse(after))).toBe(Date.parse(next))
 })
 
@@ -61,10 +61,10 @@ it.each([
   { schedule: '*/90 * * * *', want: ['01-01T01:00', '01-01T02:00'] },
   { schedule: '@every 1h30m', want: ['01-01T01:30', '01-01T03:00'] },
   { schedule: '@every 168h', want: ['01-05T00:00', '01-12T00:00'] },
-  // A CronJob rejects these two, but release 0.2.0 accepted them.
+  // A CronJob rejects these two schedules, but release 0.2.0 accepted them.
   { schedule: '0 0 * * 7', want: ['01-04T00:00', '01-11T00:00'] },
   { schedule: '0 0 * * SAT-SUN', want: ['01-03T00:00', '01-04T00:00'] },
-])('runs $schedule at $want in 2026', ({ schedule, want }) => {
+])('computes the run times in 2026 (schedule: $schedule, times: $want)', ({ schedule, want }) => {
   const times = want.map((time) => Date.parse(`2026-${time}Z`))
   expect(nextTimes(schedule, Date.UTC(2026, 0), 2)).toEqual(times)
 })

@@ -37,7 +37,7 @@ const DESCRIPTORS = new Map([
 
 const PART = /^(?:[*?]|(?<from>\w+)(?:-(?<to>\w+))?)(?:\/(?<step>0*[1-9]\d*))?$/
 
-/** Returns five fields, each `*` or a list of numbers. If both day fields are lists, a day need only match one. */
+/** Returns five fields, each `*` or a list of numbers. If both day fields are lists, either field may match. */
 export function expandSchedule(schedule: string): string {
   const texts = (DESCRIPTORS.get(schedule) ?? schedule).trim().split(/\s+/)
   if (texts.length !== FIELDS.length) throw new Error(`it has ${texts.length} fields, expected 5`)

@@ -1,5 +1,4 @@
-
-/** Full, read-only, faulty or inaccessible storage. Retrying does not help. */
+/** Error codes that mean the storage is full, read-only, faulty or inaccessible. Retrying does not help. */
 const UNUSABLE = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EPERM', 'EIO', 'EISDIR', 'ENOTDIR'])
 
 export function isDiskUnusable(error: unknown): boolean {

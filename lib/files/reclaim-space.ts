@@ -21,7 +21,7 @@ export async function retryOnFullDisk<T>(write: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Runs all reclaimers. For callers that check free space before writing. */
+/** Runs all reclaim callbacks. Use this if you check the free space before writing. */
 export async function reclaimSpace(): Promise<void> {
   for (const reclaim of reclaimers) await reclaim()
 }

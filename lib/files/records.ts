@@ -56,7 +56,7 @@ export async function readRecord<T>(
   if (bytes === undefined) return undefined
   const result = schema.safeParse(parseJson(bytes.toString(), path))
   if (result.success) return result.data
-  // If a newer release wrote the record, say so instead of calling it damaged, even if other fields are invalid.
+  // Report a record from a newer release as too new rather than damaged, even if other fields are invalid.
   const newer = result.error.issues.find(
     (each) => each.code === 'too_big' && each.path.at(-1) === 'formatVersion',
   )

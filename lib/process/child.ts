@@ -7,7 +7,7 @@ import { CHILD_ARGUMENT } from './role.ts'
 import type { Reply } from './serve-parent.ts'
 
 export interface ChildOptions {
-  /** The module that calls serveParent() when started with this role, such as the program's bundle. */
+  /** The module to start, such as the program's bundle. When started with `role`, it must call serveParent(). */
   readonly entry: URL
   readonly role: string
   /** Limit on private memory; file-backed pages do not count. */

@@ -66,7 +66,7 @@ describe('CrashJournal', () => {
     await expect(next.run('greedy', done)).rejects.toThrow(QuarantinedError)
   })
 
-  it('ignores crashes without an OOM kill when given an OOM counter', async () => {
+  it('counts only crashes with an OOM kill when the journal has an OOM counter', async () => {
     let memoryKills = 7
     const countKills = async (): Promise<number> => Promise.resolve(memoryKills)
     const openCounting = async (): Promise<CrashJournal> => CrashJournal.open(dir, () => nowMs, countKills)
@@ -89,7 +89,7 @@ describe('CrashJournal', () => {
     { when: 'an hour later', laterMs: DAY_MS / 24 },
     { when: 'a month later', laterMs: 30 * DAY_MS },
     { when: 'after the clock moves back', laterMs: -DAY_MS },
-  ])('still blocks a quarantined key $when, but allows the same task under a new key', async ({ laterMs }) => {
+  ])('blocks a quarantined task until its key changes ($when)', async ({ laterMs }) => {
     await crashDuring('greedy')
     nowMs += DAY_MS / 2
     await crashDuring('greedy')

@@ -118,7 +118,7 @@ export class CrashJournal {
     return memoryKills === undefined || memoryKills !== (await this.#memoryKills())
   }
 
-  /** The number of unexpired crashes. A single crash is ignored if its timestamp is in the future. */
+  /** Returns the number of unexpired crashes. If the only crash has a timestamp in the future, it is ignored. */
   #countCrashes(entry: Entry | undefined): number {
     if (!entry) return 0
     const age = this.#now() - entry.diedMs

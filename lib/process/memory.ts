@@ -23,7 +23,7 @@ export function privateMemory(): number {
 
 let collect: (() => void) | undefined
 
-/** Forces GC on this thread, because V8 does not see how close native allocations are to the limit. */
+/** Forces garbage collection on this thread. V8 cannot tell when native allocations approach the memory limit. */
 export function collectGarbage(): void {
   if (!collect) {
     setFlagsFromString('--expose-gc')

@@ -1,4 +1,4 @@
-// Workers and child processes start from the main entry file, so one bundle suffices. A role selects the code.
+// Workers and child processes share the main entry file, so one bundle suffices. Their role selects what runs.
 import { isMainThread, workerData } from 'node:worker_threads'
 
 /** The marker argument that precedes the role on a child's command line. */

@@ -61,7 +61,7 @@ describe('readCampaignFolder', () => {
     expect((await readCampaignFolder(folder)).models).toHaveLength(1)
   })
 
-  it('uses Node and ConfigMap manifests and lists the ignored kinds', async () => {
+  it('uses Node and ConfigMap manifests, and reports which kinds it ignores', async () => {
     const objects = [
       { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a', labels: { zone: 'north' } } },
       { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'digits-model' }, binaryData: {} },

@@ -2,7 +2,7 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
 
-/** Returns the EdgeModel that a campaign trains. Folder validation guarantees that it exists. */
+/** Returns the EdgeModel that a campaign trains. Folder validation guarantees that the EdgeModel exists. */
 export function getCampaignModel(
   { models }: Pick<CampaignFolder, 'models'>,
   { metadata: { namespace }, spec }: Manifest<FederatedRoundSpec>,

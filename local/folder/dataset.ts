@@ -1,4 +1,4 @@
-// Resolves the data set configuration that a campaign's nodes receive: its location and the model's columns.
+// Resolves the data set's location and the model's columns for the nodes of a campaign.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
 import {

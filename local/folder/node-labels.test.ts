@@ -31,7 +31,7 @@ describe('generateLabels', () => {
       selectors: [edge, { matchExpressions: [{ key: 'edge', operator: 'DoesNotExist' }] }],
       labels: undefined,
     },
-  ])('handles selectors that require $asks', ({ selectors, labels }) => {
+  ])('handles a selector requirement: $asks', ({ selectors, labels }) => {
     const expected = labels && { 'kubernetes.io/hostname': 'device-1', ...labels }
     expect(generateLabels('device-1', selectors)).toEqual(expected)
   })

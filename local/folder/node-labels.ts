@@ -1,4 +1,4 @@
-// Generates labels for a device that has no Node manifest, so that it matches the folder's node selectors.
+// Generates labels that make a device without a Node manifest match the folder's node selectors.
 import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 

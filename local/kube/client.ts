@@ -83,7 +83,7 @@ function throwUnsupported(what: string): never {
   throw unsupported(what)
 }
 
-/** A page resumes after the last path. All pages report the first resourceVersion, so a watch misses nothing. */
+/** Each page starts after the previous one. All report page 1's resourceVersion, so a watch misses nothing. */
 function listPage(store: ObjectStore, type: Type, options: ListOptions): ListPage<KubeObject> {
   const [version = '', last = ''] = options.continueToken?.split(' ') ?? [String(store.history.version)]
   const filter = createFilter(options)

@@ -107,7 +107,7 @@ function isSameType(a: Type, b: Type): boolean {
   return a.plural === b.plural && a.apiVersion === b.apiVersion
 }
 
-/** An object that stops matching the filter is reported as DELETED, and one that starts matching as ADDED. */
+/** Reports DELETED when an object stops matching the filter, and ADDED when an object starts matching. */
 function toWatchEvent(
   { version, before, after }: Change,
   filter: Filter,

@@ -86,7 +86,7 @@ function buildEnvironment(
   )
 }
 
-/** Maps each path in the JSON through its innermost mount. Maps only once, as the result may match again. */
+/** Rewrites each path in the JSON using its innermost mount. Runs once, because a result could match again. */
 function rewritePaths(json: string, mounts: readonly Mount[]): string {
   const innermostFirst = mounts.toSorted((a, b) => b.mountPath.length - a.mountPath.length)
   return json.replaceAll(/"((?:[^"\\]|\\.)*)"/g, (string, text: string) => {

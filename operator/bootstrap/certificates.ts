@@ -1,4 +1,4 @@
-// Generates the hub's CA and TLS certificate. The certificate works at any address: its server name is fixed.
+// Generates the hub's CA and TLS certificate. A fixed server name makes the certificate valid at any address.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'

@@ -95,7 +95,7 @@ function checkActuators({ namespace, spec }: DeviceProfile, models: Models): Con
   return undefined
 }
 
-/** Ignores pods on nodes that are not Ready, where no pod is expected to run. */
+/** Ignores nodes that are not Ready, because pods are not expected to run there. */
 function checkPods(nodes: readonly NodeView[], { pods }: CollectionView): ConditionState | undefined {
   const ready = new Set(nodes.filter((node) => node.ready === 'True').map(({ name }) => name))
   const failing = pods.filter(({ node, reason, deleting }) => ready.has(node) && reason !== '' && !deleting)

@@ -50,7 +50,7 @@ describe('collector configuration', () => {
     ])
   })
 
-  it('includes only the name of a model that does not exist yet', () => {
+  it('includes only the model name if the model does not exist yet', () => {
     const [actuator] = parseConfig({}, new Map()).actuators
     expect([actuator?.model, actuator?.input]).toEqual(['city.traffic', undefined])
   })

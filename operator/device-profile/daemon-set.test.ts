@@ -99,7 +99,7 @@ it.each([
   { priorityClassName: 'sensors', want: 'sensors' },
   { priorityClassName: '', want: undefined },
 ])(
-  'applies the priorityClassName setting "$priorityClassName" to collector pods',
+  'applies the priorityClassName setting to collector pods: "$priorityClassName"',
   ({ priorityClassName, want }) => {
     const collector = { ...settings.collector, priorityClassName }
     const { spec } = buildDaemonSet(aSensorProfile(), '{}', { ...settings, collector })

@@ -139,7 +139,7 @@ function buildContainer(
       { name: 'TRIBUTARY_NODE_ADDRESS', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
       { name: 'TRIBUTARY_AGENT_PORT', value: String(agentPort) },
       { name: 'TRIBUTARY_COLLECTION', value: collection },
-      // Each message creates short-lived garbage; by default Node.js lets it grow to about 100 MB.
+      // Each message creates short-lived garbage. By default, Node.js lets about 100 MB of garbage accumulate.
       { name: 'NODE_OPTIONS', value: '--max-semi-space-size=1' },
     ],
     resources: collector.resources,

@@ -9,7 +9,7 @@ import { decide, deriveEvents } from './decide.ts'
 import type { Observation } from './observe.ts'
 import { aCollection, aSensorProfile, aModelSpec, settings } from './testing/builders.ts'
 
-describe('DeviceProfile decide', () => {
+describe('decide() for a DeviceProfile', () => {
   it('counts matching nodes and Ready nodes', () => {
     const nodes = [
       aNode('a'),
@@ -41,7 +41,7 @@ describe('DeviceProfile decide', () => {
     expect(corrected.conditions?.map(({ type }) => type)).toEqual(['Ready', 'Collecting'])
   })
 
-  it('returns the same status when nothing has changed', () => {
+  it('leaves the status unchanged when nothing else has changed', () => {
     const first = decide({ now: T0, profile: aProfile(), nodes: [aNode('a')] }).status
     const again = decide({
       now: T0 + 9 * SECOND,
@@ -80,7 +80,7 @@ describe('DeviceProfile collectors', () => {
     },
     { name: 'not created for a profile without sensors', change: { profile: aProfile() }, want: [] },
     { name: 'not created when collection is disabled', change: { collection: undefined }, want: [] },
-  ])('collectors are $name', ({ change, want }) => {
+  ])('decides what happens to the collectors: $name', ({ change, want }) => {
     expect(decide(seen(change)).actions).toMatchObject(want)
   })
 
@@ -152,7 +152,7 @@ describe('DeviceProfile collectors', () => {
       want: ['False', 'NoReadings', 'no device has sent readings'],
     },
   ])(
-    'sets Collecting to $want.0 with reason $want.1: $want.2',
+    'sets the Collecting condition (status: $want.0, reason: $want.1, message: $want.2)',
     ({ change, want: [status, reason, message] }) => {
       const { conditions } = decide(seen(change)).status
       expect(conditions?.[1]).toMatchObject({ type: 'Collecting', status, reason })
@@ -189,7 +189,7 @@ describe('DeviceProfile collectors', () => {
     expect(decide(seen()).status).not.toHaveProperty('skipped')
   })
 
-  it('reports collector and device counts, and keeps them while the hub is unreachable', () => {
+  it('reports the number of collectors and devices, even while the hub is unreachable', () => {
     const { status } = decide(seen())
     expect(status).toMatchObject({ collectors: 1, devices: 3 })
     const unreachable = aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } })

@@ -96,7 +96,7 @@ function planActions(observed: Observation): Action[] {
   const existing = collection?.daemonSet
   const isOwn = existing?.metadata.ownerReferences?.some(({ uid }) => uid === profile.uid)
   const desired = getDesiredCollection(observed)
-  // The DaemonSet may belong to a deleted profile of the same name. Its removal requeues this profile.
+  // The DaemonSet may belong to a deleted profile with this name. Deleting the DaemonSet requeues this profile.
   if (existing && !(isOwn && desired)) {
     const { name, uid } = existing.metadata
     return [{ kind: 'delete', name, uid }]

@@ -67,7 +67,7 @@ describe('disconnected agent', () => {
     })
   })
 
-  it('is reported as NotConnected, not with its earlier failure reason', () => {
+  it('is reported as NotConnected, even if it reported another failure earlier', () => {
     const failure = { failureReason: 'DownloadFailed', failureMessage: '401', failedVersion: 2 }
     const { row, agents } = summarize([
       connectedAgent('a'),
@@ -79,7 +79,7 @@ describe('disconnected agent', () => {
     ])
   })
 
-  it('counts as serving during a two-minute grace period, which triggers a later reconcile', () => {
+  it('counts as serving for a two-minute grace period and causes a later reconcile', () => {
     const now = T0 + MINUTE
     expect(summarize([connectedAgent('a'), disconnectedAgent('b')], { now })).toMatchObject({
       row: 'Ready 2/2 True AllAgentsUpdated',
@@ -186,7 +186,7 @@ describe('kstatus', () => {
     { name: 'a model that is being read', phase: Phase.ADMITTING, want: 'InProgress' },
     { name: 'an unreachable source', phase: Phase.UNREACHABLE, want: 'InProgress' },
     { name: 'a model that is served', phase: Phase.READY, want: 'Current' },
-  ])('classifies $name as $want', ({ phase, want }) => {
+  ])('classifies an agent (case: $name, expected: $want)', ({ phase, want }) => {
     const state = ModelState.fromPartial({ phase, versions: [V2], agents: [connectedAgent('a')] })
     const { status } = decide({
       ...{ now: T0, model, nodes: [aNode('a')], campaigns: [], agentPods: NONE },

@@ -36,7 +36,7 @@ export interface RolloutTarget {
   heldByLabel: readonly string[]
 }
 
-/** A disconnected agent is reported only after this long, which leaves time for a hub or node restart. */
+/** Wait this long before reporting a disconnected agent, so that a hub or node has time to restart. */
 const DISCONNECT_GRACE_MS = 120_000
 
 export function summarizeAgents(

@@ -1,4 +1,4 @@
-// Copies a finished campaign for retraining. The name includes the due time, so retries create no duplicate.
+// Copies a finished campaign for retraining. The copy's name has the due time, so retries cannot duplicate it.
 import { hash } from 'node:crypto'
 import { API_VERSION, COPY_OF_LABEL, REASON_ANNOTATION } from '#crds/common/names.ts'
 import type { Applied } from '#operator/kube/types.ts'

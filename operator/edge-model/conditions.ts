@@ -113,7 +113,7 @@ const HUB_OUTDATED: ConditionState = {
 
 const NOT_CONNECTED_HINT = 'the others are not connected to the hub, see status.agents'
 
-/** Offline nodes leave the model Ready. A disconnected agent on a Ready node may have crashed, giving Unknown. */
+/** Ignores offline nodes. Returns Unknown if an agent on a Ready node is disconnected, as it may have crashed. */
 function evaluateReady(condition: ConditionState, rollout: AgentSummary | undefined): ConditionState {
   // After a rollback the fleet serves the previous version, so the model is Ready.
   const rolledOut: ConditionState =

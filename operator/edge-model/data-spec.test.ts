@@ -50,6 +50,6 @@ it.each([
     spec: { outputs: [{ classes: ['free', 'jammed'] }] },
     data: '{"classes":["free","jammed"]}',
   },
-])('serializes a spec that declares $what to stable JSON', ({ spec, data }) => {
+])('serializes a spec to stable JSON (declared: $what)', ({ spec, data }) => {
   expect(serializeDataSpec(EdgeModelSpec.parse({ source, ...spec }))).toBe(data)
 })

@@ -71,7 +71,7 @@ function anObservation(
 const loaded = (node: string, version: ModelVersion) =>
   AgentState.fromPartial({ node, version: version.version, digest: version.digest, connected: true })
 
-describe('EdgeModel decide', () => {
+describe('decide() for an EdgeModel', () => {
   it.each([
     {
       name: 'is Admitting while the hub reads the model file',

@@ -1,4 +1,4 @@
-// Decides an EdgeModel's hub plan, its other actions and its status. A pure function of one observation.
+// Decides the hub plan, the other actions and the status for an EdgeModel. A pure function of the observation.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { FINALIZER } from '#crds/common/names.ts'
 import type { ModelPlan } from '#federation/wire/generated/tributary.ts'

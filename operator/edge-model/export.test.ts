@@ -58,7 +58,7 @@ describe('spec.publishTo', () => {
     expect(getPlan(anObservation(model, [], []))?.publishing?.rolledOut).toBe(0)
   })
 
-  it('adds no export plan or Published condition when unset', () => {
+  it('adds no export plan or Published condition without spec.publishTo', () => {
     const observed = anObservation(aModel([]), [])
     expect(getPlan(observed)).not.toHaveProperty('publishing')
     expect(findPublished(decide(observed).status)).toBeUndefined()

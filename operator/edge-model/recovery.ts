@@ -55,7 +55,7 @@ export function evaluateRecovery({ hub, model }: Observation): ConditionState | 
   return { status: 'False', reason: 'HubDataLost', message }
 }
 
-/** Compares the hub with the status. Needed only until the hub gets the plan and can report losses itself. */
+/** Compares the hub's state with the status. Once the hub has the plan, it reports lost versions itself. */
 function isHubBehind({ phase, history }: ModelState, status: EdgeModelStatus | undefined): boolean {
   if (phase === Phase.UNKNOWN) return true
   if (!history?.awaitsPlan) return false

@@ -62,7 +62,7 @@ describe('scheduled retraining', () => {
     expect(requeueAfterMs).toBe(HOUR / 2)
   })
 
-  it('creates a due copy with the original spec, a reason annotation and an owner reference', () => {
+  it('creates a copy when it is due, with the original spec, a reason annotation and an owner reference', () => {
     const original = campaign('digits', {
       spec: FederatedRoundSpec.parse(minimalRound({ rounds: 7, suspend: true }).spec),
     })
@@ -254,7 +254,7 @@ describe('drift-triggered retraining', () => {
     expect(createdCampaigns(actions)).toHaveLength(copies)
   })
 
-  it('records the drifted node count on the copy, in an event and in the status', () => {
+  it('records the number of drifted nodes in the copy, an event and the status', () => {
     const [copy] = createdCampaigns(decide(drifting(enough)).actions)
     expect(copy?.metadata).toMatchObject({
       name: TODAY,
@@ -284,14 +284,14 @@ describe('drift-triggered retraining', () => {
       other: campaign('digits-20260109-0000', { copiedFor: DRIFT_MESSAGE }),
       copies: 1,
     },
-  ])('starts $copies campaigns $name', ({ other, copies }) => {
+  ])('starts the expected number of campaigns ($copies): $name', ({ other, copies }) => {
     expect(createdCampaigns(decide(drifting(enough, [campaign('digits'), other])).actions)).toHaveLength(
       copies,
     )
   })
 })
 
-it('shortens long campaign names to unique copy names of at most 63 characters', () => {
+it('shortens a long campaign name so that copy names are unique and at most 63 characters long', () => {
   const names = ['a', 'b'].map((last) => getCopyName(`${'long-'.repeat(12)}${last}`, T0))
   for (const name of names) expect(name).toMatch(/^(long-)+[0-9a-f]{8}-20260101-0000$/)
   expect(new Set(names.map((name) => name.length <= 63 && name)).size).toBe(2)

@@ -14,7 +14,7 @@ import { evaluateDrift } from './drift.ts'
 const MAX_FINISHED_COPIES = 3
 
 const DAY_MS = 86_400_000
-/** `least` gives a new copy time to reach the cache. `most` bounds the delay in noticing clock jumps and drift. */
+/** `least` gives a new copy time to reach the cache. `most` limits how long clock jumps and drift go unnoticed. */
 const REQUEUE_MS = { least: 1_000, most: 3_600_000 }
 
 export interface Retraining {

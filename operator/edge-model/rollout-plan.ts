@@ -1,4 +1,4 @@
-// Builds the hub's plan for spec.rollout. The operator resolves node selectors, because the hub has no labels.
+// Builds the hub's plan for spec.rollout. Resolves node selectors, because the hub cannot see node labels.
 import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
 import { selectNodes } from '../runtime/nodes.ts'

@@ -130,7 +130,7 @@ describe('staged rollout status', () => {
     ['VersionNotFound', 'Waiting'],
     ['DiskFull', 'Waiting'],
     ['AReasonOfALaterHub', 'RollingOut'],
-  ])('is not Ready and maps hub reason %s to phase %s', (reason, phase) => {
+  ])('maps hub reason %s to phase %s and reports the model as not Ready', (reason, phase) => {
     const { row, ready } = summarize(anObservation({ ...MEASURING, reason }))
     expect({ phase: row.split(' ')[1], ready }).toEqual({ phase, ready: 'False' })
   })
@@ -151,7 +151,7 @@ describe('staged rollout status', () => {
     })
   })
 
-  it('lists and counts the nodes that are on hold, with the cause', () => {
+  it('reports how many nodes are on hold, which ones, and why', () => {
     const observed = anObservation(MEASURING, {
       nodes: ['a', 'b', 'c', 'd'].map((name) => aNode(name, { labels: name === 'd' ? HELD : EDGE })),
     })
@@ -295,7 +295,7 @@ describe('spec.rollout requests', () => {
   })
 })
 
-it('still reports the cause of a rejection after the next rollout starts, with a single warning', () => {
+it('keeps reporting why a version was rejected after the next rollout starts', () => {
   const lastRejection = 'version 3 failed accuracy on a'
   const before = decide(anObservation(MEASURING)).status
   const after = decide(anObservation({ ...MEASURING, refused: [3], lastRejection })).status!

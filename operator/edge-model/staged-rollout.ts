@@ -60,7 +60,7 @@ export function isHubOutdated(observed: Observation): boolean {
   )
 }
 
-/** The versions that agents may serve, in order: candidate, stable, and the versions of nodes that are ahead. */
+/** The versions that agents may serve: the candidate, the stable version, then any newer versions on nodes. */
 export function listAllowedVersions(
   { versions }: ModelState,
   staged: RolloutState | undefined,

@@ -140,7 +140,7 @@ function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelSta
   ]
 }
 
-/** Warns about a rejected version. If the next rollout starts at once, no condition shows the rejection. */
+/** Warns about a rejected version, because no condition shows the rejection if the next rollout starts at once. */
 function rejectionEvents(before: EdgeModelStatus | undefined, { rollout }: EdgeModelStatus): StatusEvent[] {
   const { lastRejection, candidateVersion, refusedVersions = [] } = rollout ?? {}
   const isNew = refusedVersions.some((version) => !before?.rollout?.refusedVersions?.includes(version))

@@ -325,7 +325,7 @@ const ROWS: Row[] = [
   },
 ]
 
-describe('FederatedRound decide', () => {
+describe('decide() for a FederatedRound', () => {
   it.each(ROWS)('$name', ({ given, wantPhase, wantReason, wantActions }) => {
     const observed = anObservation(given)
     const { actions, status } = decide(observed)

@@ -97,7 +97,7 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
   }
 }
 
-/** Cancels the planned first round. Otherwise the hub would open the round once it has compiled the model. */
+/** Cancels the planned first round. Otherwise the hub would open that round after compiling the model. */
 function withdrawFirstRound(observation: Observation, placed: Placement[]): Action[] {
   const { hub, model, pods } = observation
   if (!model || hub.kind !== 'known' || !hub.state.known || hub.state.current) return []

@@ -88,7 +88,7 @@ describe('FederatedRound deletion', () => {
     expect(decide(given).requeueAfterMs).toBe(15_000)
   })
 
-  it('reports HubUnreachable when it waits only for the hub', () => {
+  it('reports HubUnreachable when only the hub delays the deletion', () => {
     const given = observe({ pods: [], hub: { kind: 'unreachable', message: 'no answer' } })
     expect(progressing(given)).toMatchObject({
       reason: 'HubUnreachable',
@@ -113,7 +113,7 @@ describe('FederatedRound deletion', () => {
     expect(decide(later).status).toEqual(status)
   })
 
-  it('lists ten pods by name and gives only the number of the remaining ones', () => {
+  it('names the first ten pods and reports how many more remain', () => {
     const pods = Array.from({ length: 12 }, (_, i) => aPod(`n${i}`, { deleting: true }))
     expect(progressing(observe({ pods }))?.message).toMatch(
       /(\S+ \(node n\d+\), ){9}\S+ \(node n\d+\) and 2 more$/,

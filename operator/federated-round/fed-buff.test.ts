@@ -119,7 +119,7 @@ describe('FedBuff status', () => {
     expect(status?.participants?.map(({ node, reason }) => [node, reason])).toEqual([['c', 'NotConnected']])
   })
 
-  it('reports how many updates close the round', () => {
+  it('reports how many updates are needed to close the round', () => {
     const hub = aHubState({ current: aRoundState({ wanted: 2, minimumUpdates: 1 }) })
     const { status } = decide(anObservation({ now: T0 + SECOND, campaign: buffered(3), hub, pods }))
     expect(status?.updatesProgress).toBe('0/2')

@@ -12,7 +12,7 @@ export function planNextRound(observed: Observation): RoundPlan {
   const attempt = (failed?.attempt ?? 0) + 1
   const { minUpdates, deadlineSeconds } = observed.campaign.spec.completion
   const usable = getUsableNodes(observed)
-  // Nodes that are training for a failed attempt continue, but the retry may not select them.
+  // A node may still be training for the failed attempt, but that does not guarantee it a place in the retry.
   const isRepeated = failed !== undefined && !isBuffered(observed.campaign.spec)
   const training = isRepeated ? [] : listTrainingNodes(usable, getParticipantStates(observed))
   const keep = [...new Set([...listCarriedNodes(observed), ...training])]

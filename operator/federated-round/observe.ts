@@ -74,7 +74,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     : observed
 }
 
-/** Treats a failed lookup as an unreachable hub. The campaign must not start, since it may already be complete. */
+/** Treats a failed lookup as an unreachable hub. The campaign may already be complete, so it must not start. */
 async function fetchCampaignRecord(
   { hub, deletedCampaigns }: Sources,
   campaign: FederatedRound,
@@ -120,7 +120,7 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
   }
 }
 
-/** Explains why the model's history is unverified. Until it is verified, a campaign must not start or publish. */
+/** Explains why the model's history is unverified. Campaigns need a verified history to start or publish. */
 function describeRecovery({ status }: EdgeModelResource, { history }: ModelState): string | undefined {
   if (history?.reason) return `${history.reason}: ${history.message}`
   const stalled = status?.conditions?.find(

@@ -21,7 +21,7 @@ function buildPlan(spec: object) {
   return { ...training, training: TrainingConfiguration.parse(JSON.parse(training.training)) }
 }
 
-describe('plan aggregation strategy', () => {
+describe('aggregation strategy in the plan', () => {
   it.each([
     { strategy: {}, want: { type: 'FedAvg' }, objective: { type: 'Plain' } },
     {
@@ -49,7 +49,7 @@ describe('plan aggregation strategy', () => {
       want: { type: 'FedBuff', bufferSize: 4, maxStaleness: 20, serverLearningRate: 1 },
       objective: { type: 'Plain' },
     },
-  ])('passes $want.type with its local objective', ({ strategy, want, objective }) => {
+  ])('includes the strategy and its local objective: $want.type', ({ strategy, want, objective }) => {
     const plan = buildPlan({ aggregation: { strategy } })
     expect(readStrategyConfiguration(JSON.parse(plan.strategy))).toEqual(want)
     expect(plan.training.objective).toEqual(objective)
@@ -60,7 +60,7 @@ it.each([
   { spec: {}, want: LateUpdates.DROP },
   { spec: { lateUpdates: 'Carry' }, want: LateUpdates.CARRY },
   { spec: { lateUpdates: 'Discount' }, want: LateUpdates.DISCOUNT },
-])('maps the lateUpdates setting of $spec to $want', ({ spec, want }) => {
+])('maps the lateUpdates setting (spec: $spec, expected: $want)', ({ spec, want }) => {
   const { lateUpdates } = buildCampaignPlan(anObservation({ campaign: aCampaign(spec) }), {
     round: undefined,
     nodes: [],
@@ -69,7 +69,7 @@ it.each([
   expect(lateUpdates).toBe(want)
 })
 
-describe('plan transfer settings', () => {
+describe('transfer settings in the plan', () => {
   it.each([
     { upload: {}, want: { codec: { type: 'Float32' }, errorFeedback: false } },
     {
@@ -86,14 +86,14 @@ describe('plan transfer settings', () => {
   })
 })
 
-describe('plan personalization', () => {
+describe('personalization in the plan', () => {
   it.each([
     {
       personalization: { type: 'LocalParameters', localParameters: { names: ['head.*', '*bn*'] } },
       want: { type: 'LocalParameters', names: ['head.*', '*bn*'] },
     },
     { personalization: { type: 'Ditto', ditto: { lambda: 0.1 } }, want: { type: 'Ditto', lambda: 0.1 } },
-  ])('passes $want.type with its parameters', ({ personalization, want }) => {
+  ])('includes the method and its parameters: $want.type', ({ personalization, want }) => {
     const plan = buildPlan({ personalization })
     expect(Personalization.parse(JSON.parse(plan.personalization ?? ''))).toEqual(want)
   })
@@ -111,7 +111,7 @@ describe('plan personalization', () => {
   })
 })
 
-describe('plan learning rate schedule', () => {
+describe('learning rate schedule in the plan', () => {
   it.each([
     { schedule: {}, want: { type: 'Constant', warmupRounds: 0 } },
     {
@@ -119,13 +119,13 @@ describe('plan learning rate schedule', () => {
       want: { type: 'Step', warmupRounds: 2, everyRounds: 3, factor: 0.5 },
     },
     { schedule: { type: 'Cosine' }, want: { type: 'Cosine', warmupRounds: 0, minimumFactor: 0 } },
-  ])('passes $want.type with its parameters', ({ schedule, want }) => {
+  ])('includes the schedule and its parameters: $want.type', ({ schedule, want }) => {
     const plan = buildPlan({ training: { ...regression, schedule } })
     expect(LearningRateSchedule.parse(JSON.parse(plan.schedule))).toEqual(want)
   })
 })
 
-describe('plan training configuration', () => {
+describe('training configuration in the plan', () => {
   it.each([
     {
       name: 'the optimizer parameters',

@@ -58,7 +58,7 @@ describe('round retry', () => {
     { attempt: 3, received: 2, want: 'Training' },
     { attempt: 4, received: 2, want: 'Failed' },
   ])(
-    'sets phase $want when attempt $attempt of 3 has $received of 2 updates, including late ones',
+    'sets the phase to $want, counting late updates (attempt: $attempt of 3, updates: $received of 2)',
     (row) => {
       const { attempt, received, want } = row
       const current = aRoundState({ phase: Phase.SHORT, attempt, received })

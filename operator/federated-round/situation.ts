@@ -188,7 +188,7 @@ function checkAttemptsExhausted(observed: Observation): Situation | undefined {
   const short = findRoundBelowQuorum(observed)
   const { maxAttempts, minUpdates } = observed.campaign.spec.completion
   if (!short) return undefined
-  // Updates that arrived after the attempt closed may complete the quorum; allow one extra attempt to merge them.
+  // Late updates may complete the quorum after the attempt has closed. Allow one extra attempt to merge them.
   const attempts = short.received < minUpdates ? maxAttempts : maxAttempts + 1
   if (short.attempt < attempts) return undefined
   return toFailed(

@@ -1,4 +1,4 @@
-// Client of the hub's Control service. Its change stream carries only object names and always reconnects.
+// Client for the hub's Control service. The change stream carries only object names and reconnects by itself.
 import { Backoff } from '#lib/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'

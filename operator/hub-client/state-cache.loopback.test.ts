@@ -44,7 +44,7 @@ async function startHub(): Promise<{ test: TestHub; client: HubClient }> {
 const identity = { namespace: 'city', name: 'digits', specDigest: computeDigest(Buffer.from('spec')) }
 
 describe('hub client against a real hub', () => {
-  it('keeps a completion record through orphan cleanup and hub restarts, until the campaign is deleted', async () => {
+  it('keeps a completion record until the campaign is deleted, despite orphan cleanup and hub restarts', async () => {
     const { test, client } = await startHub()
     expect(await client.getCompletion(identity)).toBe('')
     await client.applyCampaign(CampaignPlan.fromPartial({ uid: CAMPAIGN, ...identity, completion: '{}' }))

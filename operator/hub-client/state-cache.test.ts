@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { StateChanges } from '#federation/wire/generated/tributary.ts'
 import { StateCache } from './state-cache.ts'
 
-it('shares one follow-up request among callers that arrive while a request is in flight', async () => {
+it('sends a single follow-up request for all callers that arrive during a running request', async () => {
   const requests: PromiseWithResolvers<StateChanges>[] = []
   const states = new StateCache(() => {
     const request = Promise.withResolvers<StateChanges>()

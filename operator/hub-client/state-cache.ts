@@ -1,4 +1,4 @@
-// Caches the hub's model and campaign states and updates them incrementally, one request per object at a time.
+// Caches the hub's model and campaign states and fetches only changes. Requests for an object run serially.
 import { SerialQueue } from '#lib/serial-queue.ts'
 import {
   Change_Kind as Kind,
@@ -22,7 +22,7 @@ class Entry {
     this.#read = read
   }
 
-  /** Callers that arrive during a request share the next request, so that none gets a state older than its call. */
+  /** Callers that arrive during a request share the next request. No caller gets a state from before its call. */
   latest(): Promise<CachedState> {
     this.#next ??= this.#requests.run(async () => {
       this.#next = undefined

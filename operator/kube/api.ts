@@ -60,7 +60,7 @@ export interface TokenReviewStatus {
 }
 
 export interface TokenIssuer {
-  /** The tokens' `iss`. */
+  /** The `iss` claim of the tokens. */
   issuer: string
   /** Public keys, as a JSON Web Key Set (RFC 7517). */
   keySet: { keys: unknown[] }

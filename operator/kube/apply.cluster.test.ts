@@ -114,7 +114,7 @@ describe('idempotent writes', () => {
     expect(await ensureObject(cluster.client, deployments, { desired, observed })).toBe('unchanged')
   })
 
-  it('removes omitted fields and corrects drift without touching fields that other managers own', async () => {
+  it("removes omitted fields and corrects drift, but leaves other managers' fields alone", async () => {
     const ref = { namespace, name: 'web' }
     const ensure = async (desired: KubeObject & { spec: object }): Promise<string> =>
       ensureObject(cluster.client, deployments, {

@@ -20,7 +20,7 @@ export interface EnsureOptions<T extends KubeObject> {
   compare?: 'fields' | 'digest' | undefined
 }
 
-/** Server-side applies `desired` unless `observed` already matches it. */
+/** Writes `desired` with server-side apply, unless `observed` already matches. */
 export async function ensureObject<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

@@ -25,7 +25,7 @@ export interface ReadonlyCache<T extends KubeObject> {
   whenSynced(signal: AbortSignal): Promise<void>
 }
 
-/** Returns the form to cache: undefined to exclude the object, or `cached` if nothing relevant changed. */
+/** Returns the object to cache. Returns undefined to exclude it, or `cached` if nothing relevant changed. */
 export type Transform<T> = (object: T, cached: T | undefined) => T | undefined
 
 export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
@@ -35,7 +35,7 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
   readonly #onListenerError: (error: unknown) => void
   readonly #waiting = new Set<() => void>()
   #isSynced = false
-  /** Keys returned so far by the list in progress. */
+  /** The keys that the running list request has returned so far. */
   #seen = new Set<Key>()
 
   constructor(onListenerError: (error: unknown) => void) {

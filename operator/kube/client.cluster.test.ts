@@ -113,7 +113,7 @@ describe('KubeClient against a real API server', () => {
     expect(rejection.isConflict).toBe(true)
   })
 
-  it('lists in pages and fills in the kind', async () => {
+  it('lists objects page by page and sets the kind of each item', async () => {
     const scope = await cluster.namespace()
     for (const name of ['a', 'b', 'c', 'd', 'e']) {
       await cluster.direct.create(configMaps, { ...aMap(name), metadata: { name, namespace: scope } })
@@ -173,7 +173,7 @@ describe('KubeClient against a real API server', () => {
       want: { status: 429, reason: 'TooManyRequests', retryAfterMs: 3000 },
     },
     { name: 'a timeout', fault: { kind: 'hang' }, want: { status: 0, reason: 'Timeout' } },
-  ] as const)('maps $name to an ApiError', async ({ fault, want }) => {
+  ] as const)('maps a failure to an ApiError: $name', async ({ fault, want }) => {
     cluster.proxy.add({ match: { method: 'GET' }, fault, times: 1 })
     const client = cluster.client.withTimeout(fault.kind === 'hang' ? 300 : 30_000)
     const error = await expectApiError(client.get(configMaps, { namespace, name: 'a' }))

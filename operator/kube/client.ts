@@ -218,7 +218,7 @@ async function deleteObject(
   }
 }
 
-/** The name now belongs to a different object, so the one to delete is already gone. */
+/** The name now belongs to a different object, so the object that we meant to delete is already gone. */
 function isDeleteUidMismatch(error: ApiError): boolean {
   return error.isConflict && /\bUID in (the )?precondition\b/.test(error.message)
 }

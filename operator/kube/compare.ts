@@ -8,7 +8,7 @@ export function equalValues(a: unknown, b: unknown): boolean {
   return toSortedJson(a) === toSortedJson(b)
 }
 
-/** Returns the path of the first desired field that differs. Ignores extra fields and extra keyed list items. */
+/** Returns the path of the first desired field that differs. Extra fields and extra named list items are OK. */
 export function findDifference(desired: unknown, observed: unknown, path = ''): string | undefined {
   if (desired === undefined) return undefined
   if (Array.isArray(desired)) return findListDifference(desired, observed, path)

@@ -41,7 +41,7 @@ describe('runController', () => {
     { delayMs: 5_000, wantAt: [0, 5_000, 10_000] },
     { delayMs: 0, wantAt: [0, 100, 200] },
     { delayMs: -7, wantAt: [0, 100, 200] },
-  ])('requeues after $delayMs ms, with a minimum delay of 100 ms', async ({ delayMs, wantAt }) => {
+  ])('waits at least 100 ms before a requeue (requested delay: $delayMs ms)', async ({ delayMs, wantAt }) => {
     const at: number[] = []
     const { queue, clock } = run(async () => {
       at.push(clock.monotonic())
@@ -52,7 +52,7 @@ describe('runController', () => {
     expect(at).toEqual(wantAt)
   })
 
-  it('records the error of a failing key and retries it with backoff while other keys proceed', async () => {
+  it('records the error of a failing key and retries the key with backoff, without blocking other keys', async () => {
     const at: number[] = []
     const others: string[] = []
     const { queue, clock, lines, registry } = run(async (key) => {

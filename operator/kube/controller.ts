@@ -1,4 +1,4 @@
-// Workers that reconcile queued keys and retry errors with backoff. Lasting problems belong in conditions.
+// Workers that reconcile queued keys and retry errors with backoff. Report lasting problems as conditions.
 
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { Clock } from '#lib/clock.ts'

@@ -136,7 +136,7 @@ describe('EventRecorder', () => {
     expect(all.some(({ regarding }) => regarding?.uid === namespace)).toBe(true)
   })
 
-  it('drops an Event that cannot be written and counts the drop instead of throwing', async () => {
+  it('drops an Event that cannot be written, records the drop in a metric, and does not throw', async () => {
     cluster.proxy.add({ match: { path: /events/ }, fault: { kind: 'status', status: 500 } })
     const recorder = aRecorder()
     recorder.record(subject, started)

@@ -70,7 +70,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 class Recorder implements EventRecorder {
   readonly #options: EventRecorderOptions
   readonly #pending = new Map<string, Occurrence>()
-  /** A timer's cancel function for each Event being written or just written. Repeats wait for that timer. */
+  /** Cancel functions of the cooldown timers, by Event. A repeated Event is written only after its cooldown. */
   readonly #cooldowns = new Map<string, () => void>()
   readonly #maxPending: number
   readonly #writes = new SerialQueue()

@@ -34,7 +34,7 @@ describe('LineSplitter', () => {
   it.each([
     { name: 'in one chunk', chunks: [`${'x'.repeat(101)}\n`] },
     { name: 'across chunks, before the newline arrives', chunks: ['x'.repeat(60), 'x'.repeat(60)] },
-  ])('rejects a line over the limit, $name', ({ chunks }) => {
+  ])('rejects a line that exceeds the limit: $name', ({ chunks }) => {
     expect(() => splitLines(chunks)).toThrow(/longer than 100 bytes/)
   })
 

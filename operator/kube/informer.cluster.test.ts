@@ -85,7 +85,7 @@ describe('informer through a fault-injecting proxy', () => {
   const watches = (): number =>
     cluster.proxy.requests.filter(({ path }) => path.includes('watch=true')).length
 
-  it('lists in pages and then watches for changes', async () => {
+  it('lists objects page by page and then watches for changes', async () => {
     for (const name of ['a', 'b', 'c', 'd', 'e', 'f', 'g']) await put(name)
     const { informer, changes, contents } = start()
     await synced(informer)

@@ -19,7 +19,7 @@ function quietServer(...names: string[]): KubeClient {
   return answers as unknown as KubeClient
 }
 
-it('sums the object gauge over all caches of the same resource', async () => {
+it('reports the total object count of all caches for a resource in one gauge', async () => {
   const { clock, random, log, metrics } = createHarness()
   const shared = { clock, random, log, metrics, type: nodes }
   const servers = [quietServer('a', 'b', 'c'), quietServer('d'), quietServer()]

@@ -61,7 +61,7 @@ describe('leader election on a real API server', () => {
   const holder = async (): Promise<string | null | undefined> =>
     (await cluster.direct.get(leases, { namespace, name: 'operator' }))?.spec?.holderIdentity
 
-  it('elects one of two candidates, and the other after the leader stops', async () => {
+  it('elects one of two candidates, and elects the second when the first stops', async () => {
     const a = start('a', cluster.direct)
     await until('a leads', () => a.election.isLeader)
     const b = start('b', cluster.direct)
@@ -85,7 +85,7 @@ describe('leader election on a real API server', () => {
     expect(a.log).toEqual(['started'])
   })
 
-  it('stops a partitioned leader from writing once another candidate leads', async () => {
+  it('blocks writes from a partitioned leader once another candidate has become leader', async () => {
     const a = start('a', cluster.client)
     await until('a leads', () => a.election.isLeader)
     const leadership = a.leadership()!

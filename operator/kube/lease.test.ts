@@ -96,7 +96,7 @@ describe('leader election', () => {
     }).not.toThrow()
   })
 
-  it('stays a candidate while another holder renews', async () => {
+  it('stays a candidate while another holder keeps renewing the lease', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     aProcess(server, clock, 'a')
@@ -106,7 +106,7 @@ describe('leader election', () => {
     expect([b.election.isLeader, b.log]).toEqual([false, []])
   })
 
-  it('steps down when the API server is unreachable, before another candidate can acquire the lease', async () => {
+  it('gives up leadership before another candidate can acquire the lease if the API server is unreachable', async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const a = aProcess(server, clock, 'a')

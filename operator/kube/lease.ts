@@ -87,7 +87,7 @@ class Election {
     if (renewDeadlineMs >= leaseDurationMs || retryPeriodMs >= renewDeadlineMs) {
       throw new Error('lease: expected retryPeriodMs < renewDeadlineMs < leaseDurationMs')
     }
-    // Time out after half the deadline. That tolerates a slow response and leaves time to retry a hung request.
+    // Time out after half the deadline: long enough for a slow response, short enough to retry a hung request.
     this.#client = options.client.withTimeout(renewDeadlineMs / 2)
     this.#loop = this.#run()
   }

@@ -34,7 +34,7 @@ describe('WorkQueue', () => {
     expect(await taking).toBe('a')
   })
 
-  it('defers a key that is added while in flight, and returns it once after the run ends', async () => {
+  it('defers a key that is added while in flight, and returns the key exactly once when the run ends', async () => {
     const { queue } = aQueue()
     queue.add('a')
     await queue.take()
@@ -129,7 +129,7 @@ describe('WorkQueue', () => {
     expect(clock.timers).toBe(0)
   })
 
-  it('returns no keys after stop, lets running keys complete, and leaves no timers', async () => {
+  it('hands out no keys and leaves no timers after stop(), but lets running keys complete', async () => {
     const { queue, clock } = aQueue()
     queue.add('flying')
     await queue.take()

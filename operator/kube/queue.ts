@@ -53,7 +53,7 @@ class KeyQueue implements WorkQueue {
   readonly #backoff: { readonly initialMs: number; readonly maximumMs: number }
   readonly #maxCooldownMs: number
   readonly #entries = new Map<Key, Entry>()
-  /** In the order in which they became ready. */
+  /** Ready keys, in the order in which they became ready. */
   readonly #ready = new Set<Key>()
   readonly #takers: ((key: Key | undefined) => void)[] = []
   #stopped = false
@@ -118,7 +118,7 @@ class KeyQueue implements WorkQueue {
     const { failures, againAt } = this.#finishRun(key)
     const now = this.#clock.monotonic()
     const delayMs = Math.max(atLeastMs, backoffMs(this.#backoff, failures, this.#random()))
-    // A change during the run may fix the failure, so retry soon. Pause first, in case the run made the change.
+    // A change during the run may fix the failure, so retry soon. Wait briefly in case the run caused that change.
     const soonest = now + Math.max(atLeastMs, this.#backoff.initialMs)
     const dueAt = Math.min(now + delayMs, Math.max(againAt ?? Infinity, soonest))
     this.#schedule(key, dueAt, failures + 1)

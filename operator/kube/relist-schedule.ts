@@ -1,5 +1,5 @@
-// Decides when to relist despite a healthy watch. A restored API server never reports the changes that it lost, so a
-// relist follows soon after an outage. Other relists are rare, because a list of 10,000 nodes is 100 MB.
+// Decides when to relist despite a healthy watch. It relists soon after an outage, because a restored API server never
+// reports the changes that it lost. Otherwise it relists rarely: a list of 10,000 nodes is 100 MB.
 
 import type { Clock } from '#lib/clock.ts'
 import type { Random } from './types.ts'

@@ -100,7 +100,7 @@ describe('watch step', () => {
     expect(state).toMatchObject({ phase: 'Watching', resourceVersion: '11' })
   })
 
-  it('handles a bookmark by advancing the resourceVersion and resetting the server error count, without output', async () => {
+  it('on a bookmark, advances the resourceVersion, resets the server error count and emits nothing', async () => {
     const before = { ...watching({ type: 'BOOKMARK', object: anObject('', '12') }), serverErrors: 2 }
     const { state, output } = await step(before, aSource({}))
     expect(output).toBeUndefined()
@@ -237,7 +237,7 @@ describe('runWatch', () => {
     stop()
   })
 
-  it('does not reset the backoff when lists succeed between failing watches', async () => {
+  it('does not reset the backoff after a successful list if watches keep failing', async () => {
     const {
       clock,
       troubles: interruptions,

@@ -14,13 +14,16 @@ describe('taint toleration', () => {
     { name: 'a different key', toleration: { key: 'edge', operator: 'Exists' }, tolerated: false },
     { name: 'the same effect', toleration: { operator: 'Exists', effect: 'NoSchedule' }, tolerated: true },
     { name: 'a different effect', toleration: { operator: 'Exists', effect: 'NoExecute' }, tolerated: false },
-  ])('checks a toleration with $name (tolerated: $tolerated)', ({ toleration, tolerated }) => {
-    const isSchedulable = explainUnschedulable(aNode('a', { taints: [taint] }), [toleration]) === undefined
-    expect(isSchedulable).toBe(tolerated)
-    const both = aNode('a', { taints: [taint, { key: 'other', effect: 'NoExecute' }] })
-    const toleratesAll = toleration.key === undefined && toleration.effect === undefined
-    expect(explainUnschedulable(both, [toleration]) === undefined).toBe(toleratesAll)
-  })
+  ])(
+    'checks whether a toleration matches (case: $name, tolerated: $tolerated)',
+    ({ toleration, tolerated }) => {
+      const isSchedulable = explainUnschedulable(aNode('a', { taints: [taint] }), [toleration]) === undefined
+      expect(isSchedulable).toBe(tolerated)
+      const both = aNode('a', { taints: [taint, { key: 'other', effect: 'NoExecute' }] })
+      const toleratesAll = toleration.key === undefined && toleration.effect === undefined
+      expect(explainUnschedulable(both, [toleration]) === undefined).toBe(toleratesAll)
+    },
+  )
 })
 
 it.each([

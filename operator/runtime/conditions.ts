@@ -52,7 +52,7 @@ export function buildConditions(
   })
 }
 
-/** Returns Stalled (the user must act) or Reconciling for Flux and Helm. kstatus wants each True or absent. */
+/** Builds Stalled (the user must act) or Reconciling for Flux and Helm. kstatus requires them True or absent. */
 export function buildKstatusConditions(ready: ConditionState, isStalled: boolean): ConditionInput[] {
   const { status, reason, message } = ready
   return status === 'True'

@@ -7,7 +7,7 @@ import type { OwnerReference } from '../kube/types.ts'
 import { formatTimestamp } from './conditions.ts'
 
 export const DELETED_CAMPAIGNS = 'tributary-deleted-campaigns'
-/** Every new pod gets the full list, so it is bounded. Unlisted directories expire after a long idle period. */
+/** The list is bounded because every new pod gets a copy. Unlisted directories expire after a long idle period. */
 const MAX_ENTRIES = 100
 
 export interface Installation {

@@ -44,11 +44,14 @@ describe('setFinalizer', () => {
     { read: 'no object', metadata: undefined, present: false },
     { read: 'no object', metadata: undefined, present: true },
     { read: 'an earlier object with the same name', metadata: { uid: 'uid-0' }, present: true },
-  ])('throws a conflict if the read returns $read (present: $present)', async ({ metadata, present }) => {
-    const { client, sent } = server(metadata)
-    await expect(setFinalizer(client, federatedRounds, REF, present)).rejects.toMatchObject({
-      isConflict: true,
-    })
-    expect(sent).toEqual([])
-  })
+  ])(
+    'throws a conflict on an unexpected read (read: $read, present: $present)',
+    async ({ metadata, present }) => {
+      const { client, sent } = server(metadata)
+      await expect(setFinalizer(client, federatedRounds, REF, present)).rejects.toMatchObject({
+        isConflict: true,
+      })
+      expect(sent).toEqual([])
+    },
+  )
 })

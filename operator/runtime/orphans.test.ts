@@ -85,7 +85,7 @@ describe('handleOrphan for a model', () => {
       found: { metadata: { uid: 'uid-1' } },
       reported: [],
     },
-  ])('$name, and keeps it on the hub', async ({ found, reported }) => {
+  ])('keeps the model on the hub: $name', async ({ found, reported }) => {
     const hub = new ScriptedHub()
     await hub.applyModel(ModelPlan.fromPartial(campaign))
     await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('model', campaign))

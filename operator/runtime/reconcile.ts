@@ -39,7 +39,7 @@ export interface ReconcileContext {
 }
 
 const MAX_CONCURRENT_ACTIONS = 16
-/** After this many actions the key is requeued, so that new changes do not wait for thousands of pods to be created. */
+/** The key is requeued after this many actions, so that creating thousands of pods does not delay new changes. */
 const MAX_ACTIONS = 256
 
 export async function reconcile<Observation, Status extends object, Action>(

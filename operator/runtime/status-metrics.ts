@@ -1,4 +1,4 @@
-// Sorts metrics by name and rounds them for a status, so that equal values serialize identically.
+// Sorts the metrics of a status by name and rounds their values, so that equal values serialize identically.
 
 export function toStatusMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
   return Object.fromEntries(

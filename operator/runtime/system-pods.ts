@@ -17,7 +17,7 @@ const isHub = hasComponent('hub')
 const isServing = hasComponent('agent')
 const isFetching = hasComponent('agent-fetcher')
 
-/** Caches only the hub's pod and unhealthy agent pods that are not terminating. Omitting the rest saves memory. */
+/** To save memory, caches only the hub's pod and those agent pods that are unhealthy and not terminating. */
 export function trimSystemPod(pod: Pod): Pod | undefined {
   if (isHub(pod)) return trimPod(pod)
   if (pod.metadata.deletionTimestamp !== undefined) return undefined

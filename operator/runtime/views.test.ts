@@ -119,7 +119,7 @@ describe('trimNode', () => {
     },
   })
 
-  it('keeps only blocking taints that do not mirror a node condition', () => {
+  it('keeps only taints that block scheduling, except those that mirror a node condition', () => {
     const tainted = node(
       ['dedicated', 'NoSchedule'],
       ['nicer-elsewhere', 'PreferNoSchedule'],

@@ -123,7 +123,7 @@ export function trimManagedPod(pod: Pod): Pod | undefined {
   return isCollector && toPodView(pod).reason === '' ? undefined : trimPod(pod)
 }
 
-/** Drops the status, which changes whenever a pod does. Returns the cached object if nothing else changed. */
+/** Drops the status, which changes with every pod change. Returns the cached object if nothing else changed. */
 export function trimDaemonSet(daemonSet: DaemonSet, cached?: DaemonSet): DaemonSet {
   const { apiVersion, kind, metadata, spec } = daemonSet
   const { name, namespace, uid, labels, annotations, ownerReferences } = metadata

@@ -117,7 +117,7 @@ describe('enqueueing on changes', () => {
       want: ['campaign city/south-zoned'],
     },
     { name: 'nothing for an unselected node', labels: { site: 'east' }, want: [] },
-  ])('on a node change, enqueues $name but skips finished campaigns', ({ labels, want }) => {
+  ])('skips finished campaigns when a node changes (enqueued: $name)', ({ labels, want }) => {
     expect(put('nodes', 'a', label(labels))).toEqual(want)
   })
 
@@ -126,7 +126,7 @@ describe('enqueueing on changes', () => {
     expect(put('nodes', 'a', label({ serves: 'yes', [HOLD_LABEL]: '' }))).toEqual(['model city/digits'])
   })
 
-  it('enqueues the objects that selected a node before its labels changed', () => {
+  it("enqueues the objects whose selectors matched a node's previous labels", () => {
     put('nodes', 'a', label({ site: 'north' }))
     expect(put('nodes', 'a', label({}))).toEqual(['campaign city/north-1', 'profile city/north'])
     expect(put('nodes', 'a', label({ other: 'x' }))).toEqual([])
@@ -138,12 +138,15 @@ describe('enqueueing on changes', () => {
       ...{ kind: 'models', name: 'digits', own: 'model city/digits' },
       campaigns: ['north-1', 'north-picky', 'south-1', 'south-zoned'],
     },
-  ])('enqueues the campaigns that reference a $kind when its spec changes, but not when its status changes', (given) => {
-    const { kind, name, own, campaigns } = given
-    const change = () => put(kind, name, { metadata: { name, generation: 2 } })
-    expect(change()).toEqual([...campaigns.map((campaign) => `campaign city/${campaign}`), own])
-    expect(change()).toEqual([own])
-  })
+  ])(
+    'enqueues the campaigns that reference an object when its spec changes, but not when its status changes: $kind',
+    (given) => {
+      const { kind, name, own, campaigns } = given
+      const change = () => put(kind, name, { metadata: { name, generation: 2 } })
+      expect(change()).toEqual([...campaigns.map((campaign) => `campaign city/${campaign}`), own])
+      expect(change()).toEqual([own])
+    },
+  )
 
   it('enqueues a model with automatic retraining when a campaign starts or finishes', () => {
     const retraining = (name: string) => ({
@@ -204,14 +207,17 @@ describe('enqueueing on changes', () => {
     { name: 'digits', want: ['model city/digits'] },
     { name: 'city.digits', want: ['model city/digits'] },
     { name: 'letters', want: [] },
-  ])('enqueues the models whose name conflicts with a new EdgeModel village/$name', ({ name, want }) => {
-    const own = `model village/${name}`
-    const created = put('models', name, { spec: {}, metadata: { name, namespace: 'village' } })
-    expect(created).toEqual([...want, own])
-    const edited = put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })
-    expect(edited.includes(own)).toBe(want.length > 0)
-    expect(put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })).not.toContain(own)
-  })
+  ])(
+    'enqueues the models that have a name conflict with a new EdgeModel: village/$name',
+    ({ name, want }) => {
+      const own = `model village/${name}`
+      const created = put('models', name, { spec: {}, metadata: { name, namespace: 'village' } })
+      expect(created).toEqual([...want, own])
+      const edited = put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })
+      expect(edited.includes(own)).toBe(want.length > 0)
+      expect(put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })).not.toContain(own)
+    },
+  )
 
   it('on an agent report, enqueues the model and any campaigns that await admission or are publishing', () => {
     const listener = wakeOnHubChanges(caches as unknown as Caches, queues)

@@ -139,7 +139,7 @@ function wakeCampaign({ campaigns }: Caches, queues: Queues, change: HubChange):
   if (known?.metadata.uid !== uid) queues.orphans.add(orphanKey('campaign', change))
 }
 
-/** Agents report constantly, so enqueue a campaign only if it is publishing or awaits the model's admission. */
+/** Agents report often, so a campaign is enqueued only while it publishes or waits for model admission. */
 function wakeModel(caches: Caches, queues: Queues, change: HubChange): void {
   const model = { namespace: change.namespace, name: change.name }
   const known = caches.models.get(model)
@@ -153,7 +153,7 @@ function wakeModel(caches: Caches, queues: Queues, change: HubChange): void {
   })
 }
 
-/** Enqueues the models that share a serving name with the changed one, so that they report the conflict. */
+/** Enqueues every model that has the changed model's serving name, so that each reports the conflict. */
 function wakeNameConflicts({ models }: Caches, queues: Queues, changed: ObjectRef): void {
   for (const { metadata } of models.values())
     if (hasNameConflict(changed, metadata)) queues.models.add(toKey(metadata))

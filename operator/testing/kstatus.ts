@@ -1,4 +1,4 @@
-// The rules of sigs.k8s.io/cli-utils/pkg/kstatus, by which Flux, Helm and cli-utils classify a custom resource.
+// Classifies a custom resource as Flux and Helm do, by the rules of sigs.k8s.io/cli-utils/pkg/kstatus.
 import type { Condition } from '#crds/common/kubernetes.ts'
 
 export type Kstatus = 'Terminating' | 'InProgress' | 'Failed' | 'Current'

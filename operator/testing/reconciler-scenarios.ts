@@ -564,7 +564,7 @@ const OUTAGES: Scenario[] = [
   {
     name: 'finalize a model that was deleted during a hub outage as soon as the hub is back',
     run: (cluster) => {
-      /** Timers longer than 3 s never fire on this clock, so only an explicit requeue ends the fourth backoff. */
+      /** This clock drops timers longer than 3 s. The fourth backoff can then end only through an explicit requeue. */
       const dropLongTimers = (clock: Clock): Clock => ({
         now: () => clock.now(),
         monotonic: () => clock.monotonic(),

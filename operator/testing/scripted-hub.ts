@@ -1,4 +1,4 @@
-// A fake hub for reconciler tests. It stores plans, returns the states that a test sets, and can go down.
+// A fake hub for reconciler tests. It stores plans, returns scripted states and can simulate an outage.
 import {
   CampaignState,
   Change_Kind as ChangeKind,
@@ -161,7 +161,7 @@ export class ScriptedHub implements HubClient {
     this.#notifyAll()
   }
 
-  /** Ends the current round of the namespace's campaign, with the given overrides. */
+  /** Ends the current round of the namespace's campaign. `changes` overrides fields of the round's state. */
   endRound(namespace: string, changes: Partial<RoundState> = {}): void {
     const campaign = this.requireCampaign(namespace)
     const current = RoundState.fromPartial({

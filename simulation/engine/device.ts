@@ -1,4 +1,4 @@
-// A virtual device that runs assignments like a training pod. Its speed and bandwidth set the virtual duration.
+// A virtual device that acts like a training pod. Its speed and bandwidth determine how long a job takes.
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type WorkOutcome, decideReaction, type Work } from '#edge-agent/trainer/participant/assignments.ts'
@@ -35,7 +35,7 @@ export interface DeviceContext {
 export interface Traffic {
   sentBytes: number
   fetchedBytes: number
-  /** Training jobs that were canceled or finished too late to be aggregated. */
+  /** Number of training jobs that were canceled or that finished too late to be aggregated. */
   dropped: number
 }
 
@@ -62,7 +62,7 @@ export class Device {
   #cachedBlobs: ReadonlySet<string> = new Set()
   #running: Running | undefined
   #answered: WorkOutcome | undefined
-  /** A finished update that is not acknowledged yet. The device resends it if the hub repeats the assignment. */
+  /** A finished update that the hub has not acknowledged. It is resent if the hub repeats the assignment. */
   #unsent: (Upload & { readonly key: string }) | undefined
   /** Round of the most recent finished update. */
   #trainedRound = 0
@@ -139,7 +139,7 @@ export class Device {
     return getTransferEnd(startMs, (bytes / bytesPerSecond) * 1000, absences)
   }
 
-  /** Returns the number of batches in the work. An evaluation batch is assumed to take as long as a training batch. */
+  /** Returns how many batches the job processes. Evaluation and training batches are assumed equally slow. */
   #countSteps({ kind, value }: Work): number {
     if (kind === 'survey') return 0
     const { rows } = this.#parts
@@ -213,7 +213,7 @@ export class Device {
 
 type Outcome<Result = WorkAnswer> = { readonly answer: Result } | { readonly failure: TrainingFailure }
 
-/** Catches a TrainingFailure, which a node would report. Any other error is a simulation bug and is rethrown. */
+/** Catches a TrainingFailure, because a real node would report it. Rethrows other errors, which are bugs. */
 async function catchTrainingFailure<Result>(work: Promise<Result>): Promise<Outcome<Result>> {
   try {
     return { answer: await work }

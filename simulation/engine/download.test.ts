@@ -18,7 +18,7 @@ it.each([
   [['m', 't', 'e', 'p3'], 7_000_000],
   [['m', 't', 'e', 'c', 'p2'], 50_000],
   [['m', 't', 'e', 'c', 'p1'], 650_000],
-])('a device whose cache contains %j downloads %i bytes', (held, bytes) => {
+])('a device with cache contents %j downloads %i bytes', (held, bytes) => {
   const fetched = planDownload({ kind: 'train', value: assignment }, new Set(held))
   expect(fetched.bytes).toBe(bytes)
   expect([...fetched.cached].sort()).toEqual(['c', 'e', 'm', 'p3', 't'])

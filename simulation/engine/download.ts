@@ -25,7 +25,7 @@ export function planDownload({ kind, value: assignment }: Work, cached: Readonly
   }
 }
 
-/** `deltas` are newest first. The first yields the parameters. Each later delta yields the previous one's base. */
+/** `deltas` is newest first. Delta 0 produces the parameters, and delta n produces the base of delta n-1. */
 function countParameterBytes(
   { digest, size }: Blob,
   deltas: TrainAssignment['deltas'],

@@ -1,4 +1,4 @@
-// Sets up the hub, operator and devices for one FederatedRound, runs the simulation and tears it down.
+// Simulates one FederatedRound, including the setup and teardown of the hub, operator and devices.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
@@ -52,7 +52,7 @@ export interface RunResult {
 
 /** Virtual start time of every campaign. */
 const START_TIME_MS = Date.parse('2000-01-01T00:00:00Z')
-/** Number of upcoming events per thread to compute ahead of their virtual time. */
+/** How many upcoming events each thread computes in advance. */
 const LOOKAHEAD_PER_THREAD = 4
 
 export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {

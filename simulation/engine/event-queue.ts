@@ -4,7 +4,7 @@ import type { Clock } from '#lib/clock.ts'
 
 export interface Event {
   readonly atMs: number
-  /** Breaks ties between equal times: hub and operator timers (empty name) run first, then devices by name. */
+  /** Orders simultaneous events. Hub and operator timers have an empty name, so they run before device events. */
   readonly name: string
   /** Starts the event's computation early. The computation must not depend on earlier events. */
   readonly prepare?: () => void
@@ -56,7 +56,7 @@ export class EventQueue implements Clock {
     return event
   }
 
-  /** Returns the index after all events that sort before or equal to this one. */
+  /** Returns the index of the first queued event that must run after `event`. */
   #findInsertIndex(event: Event): number {
     let [low, high] = [0, this.#events.length]
     while (low < high) {

@@ -73,7 +73,7 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   }
 }
 
-/** Blocks campaign processing until `settle` is called, so that assignments do not depend on machine timing. */
+/** Pauses campaign processing until `settle` is called. This keeps assignments independent of machine speed. */
 function gateStages(stages: Stages, gate: Latch): Stages {
   return {
     prepare: async (campaign) => {

@@ -20,7 +20,7 @@ export interface FinishedRound {
   readonly sentBytes: number
   readonly fetchedBytes: number
   readonly updates: number
-  /** Updates that were aggregated in a later round than the one they were trained for. */
+  /** Number of updates that missed their own round and were aggregated in a later round. */
   readonly late: number
   readonly dropped: number
   /** Digest of the merged parameters. */
@@ -35,7 +35,7 @@ export interface SimulationRunParts {
   readonly devices: ReadonlyMap<string, Device>
   readonly absences: ReadonlyMap<string, OutageSchedule>
   readonly traffic: Traffic
-  /** Number of upcoming events to compute ahead of their virtual time. */
+  /** How many upcoming events are computed in advance. */
   readonly lookahead: number
   readonly evaluateOnTestSet: (parameters: string) => Promise<FinishedRound['test']>
   readonly onRound: (round: FinishedRound) => void
@@ -78,7 +78,7 @@ export class SimulationRun {
     await hub.settle()
     const campaign = hub.campaign()
     const blocker = campaign?.blockers.current
-    // On a cluster, a blocker may clear over time. In virtual time the hub would retry forever, so fail instead.
+    // Fail now. A blocker may clear on a real cluster, but in a simulation the hub would retry forever.
     if (blocker) throw new Error(`simulation cannot continue: ${blocker.message}`)
     if (this.#isReconcileDue || (campaign && getProgressKey(campaign) !== this.#progressKey)) {
       await this.#reconcile()

@@ -1,4 +1,4 @@
-// A pool of worker threads that train for all devices. Jobs are deterministic, so any thread may run them in any order.
+// A pool of training threads that all devices share. Jobs are deterministic, so their order does not matter.
 import type {
   EvaluateJobResult,
   EvaluateJob,

@@ -1,4 +1,4 @@
-// Derives UIDs from the seed and name. They must be deterministic: participant sampling uses the campaign's UID.
+// Derives UIDs from the seed and name. UIDs must be reproducible because participant sampling uses them.
 import { createHash } from 'node:crypto'
 import type { KubeObject, ObjectRef, ResourceType } from '#operator/kube/types.ts'
 

@@ -1,4 +1,4 @@
-// Submits a finished update to the hub, which validates it as if it had been uploaded over the network.
+// Submits a finished update to the hub. The hub validates the update like a real upload.
 import { readFile, rename, rm } from 'node:fs/promises'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Clock } from '#lib/clock.ts'

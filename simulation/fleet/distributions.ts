@@ -21,7 +21,7 @@ export function sampleDirichlet(alpha: number, count: number, random: Random): n
   return weights.map((weight) => weight / sum)
 }
 
-/** Draws the logarithm of a Gamma variate (Marsaglia and Tsang, 2000). Shapes below 1 are derived from shape + 1. */
+/** Draws the log of a Gamma variate (Marsaglia and Tsang, 2000). If shape < 1, draws with shape + 1 and rescales. */
 function sampleLogGamma(shape: number, random: Random): number {
   if (shape < 1) return sampleLogGamma(shape + 1, random) + Math.log(sampleUniform(random)) / shape
   const d = shape - 1 / 3

@@ -4,7 +4,7 @@ import { readFleet } from './fleet.ts'
 const SHARED = 'devices: 9\ndata: { file: a.csv, split: { type: Even } }\n'
 
 describe('readFleet', () => {
-  it('creates one device per data directory, all with the same settings, if fleet.yaml is missing', () => {
+  it('creates one device per data directory if fleet.yaml is missing', () => {
     expect(readFleet(undefined)).toEqual({
       data: { split: { type: 'Folders' } },
       secondsPerStep: { median: 0.05, spread: 1 },
@@ -46,7 +46,7 @@ describe('readFleet', () => {
     ['colour: red', 'unknown field "colour"'],
     ['data: { split: { type: Folders, alpha: 1 } }', 'unknown field "data.split.alpha"'],
     ['seed: [', 'fleet.yaml: '],
-  ])('rejects %j and names the field', (text, message) => {
+  ])('names the invalid field when it rejects %j', (text, message) => {
     expect(() => readFleet(text)).toThrow(message)
   })
 })

@@ -1,4 +1,4 @@
-// Derives each virtual device's speed, bandwidth and outages deterministically from the fleet and device index.
+// Derives a virtual device's speed, bandwidth and outages. They depend only on the fleet and the device index.
 import { Random } from '#training/random.ts'
 import type { Fleet, Speed } from './fleet.ts'
 import { sampleNormal } from './distributions.ts'

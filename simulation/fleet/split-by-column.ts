@@ -1,5 +1,5 @@
-// Assigns rows to devices by a column of the data file. The training pod's reader collects that column along with the
-// samples, so every file format works and skipped rows stay aligned.
+// Assigns rows to devices by a column of the data file. The training pod's reader reads that column together with the
+// samples. Every file format therefore works, and a skipped row cannot shift the assignment.
 import { access } from 'node:fs/promises'
 import type { Table } from '#datasets/read.ts'
 import { KeyColumn } from '#datasets/table/key-column.ts'

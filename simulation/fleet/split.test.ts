@@ -15,17 +15,20 @@ describe('partitionRows', () => {
     [{ type: 'Dirichlet', alpha: 0.01 }, 40],
     [{ type: 'Dirichlet', alpha: 100 }, 400],
     [{ type: 'Classes', classes: 2 }, 40],
-  ] as const)('assigns each row to exactly one device, in file order, with %j', (split, devices) => {
-    const all = parts(split, devices)
-    expect(all).toHaveLength(devices)
-    expect(all.flatMap((part) => [...part]).sort((a, b) => a - b)).toEqual([...rows.labels.keys()])
-    for (const part of all) {
-      expect(part.length).toBeGreaterThanOrEqual(2)
-      expect([...part]).toEqual([...part].sort((a, b) => a - b))
-    }
-    expect(parts(split, devices)).toEqual(all)
-    expect(parts(split, devices, 2)).not.toEqual(all)
-  })
+  ] as const)(
+    'assigns each row to exactly one device and keeps the file order (split: %j)',
+    (split, devices) => {
+      const all = parts(split, devices)
+      expect(all).toHaveLength(devices)
+      expect(all.flatMap((part) => [...part]).sort((a, b) => a - b)).toEqual([...rows.labels.keys()])
+      for (const part of all) {
+        expect(part.length).toBeGreaterThanOrEqual(2)
+        expect([...part]).toEqual([...part].sort((a, b) => a - b))
+      }
+      expect(parts(split, devices)).toEqual(all)
+      expect(parts(split, devices, 2)).not.toEqual(all)
+    },
+  )
 
   it('gives every device the same number of rows with the Even split', () => {
     expect(new Set(parts({ type: 'Even' }, 8).map(({ length }) => length))).toEqual(new Set([125]))

@@ -1,4 +1,4 @@
-// Partitions a table among virtual devices. Each row goes to exactly one device, deterministically per seed.
+// Partitions a table so that each row goes to exactly one virtual device. The seed determines the result.
 import type { Random } from '#training/random.ts'
 import type { Split } from './fleet.ts'
 import { FleetError } from './fleet.ts'

@@ -1,4 +1,4 @@
-// Reads all samples once, into memory that all threads share. A device owns all or some of a table's rows.
+// Reads all samples into memory that the threads share. Each device owns a whole table or some of its rows.
 import { resolve } from 'node:path'
 import { readTable, type Table } from '#datasets/read.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'

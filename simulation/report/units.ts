@@ -14,7 +14,7 @@ const SIZES: readonly Unit[] = ['bytes', 'kB', 'MB', 'GB', 'TB'].map((name, powe
   name,
   size: 1000 ** power,
 }))
-/** The smallest value at which a larger unit is used. For example, minutes are used from 5 minutes up. */
+/** A larger unit is used once the value reaches this many of that unit, for example 5 minutes. */
 const [MIN_TIME_UNITS, MIN_SIZE_UNITS] = [5, 1]
 
 export function chooseTimeUnit(maxSeconds: number): Unit {

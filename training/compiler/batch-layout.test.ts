@@ -1,6 +1,6 @@
 /*
- * Compiles one model for several batch sizes. Parameters and state kept between rounds must have the same layout, so
- * that clients with different batch sizes can train together.
+ * Compiles one model for several batch sizes. Clients with different batch sizes must be able to train together, so the
+ * layout of the parameters and the persistent state must not depend on the batch size.
  */
 import { readFileSync } from 'node:fs'
 
@@ -33,28 +33,37 @@ const configurations: { name: string; configuration: Omit<TrainingConfigurationI
 ]
 
 describe('compiling for several batch sizes', () => {
-  it.each(configurations)('produces the same parameter layout with $name', async ({ configuration }) => {
-    const [first, ...others] = await Promise.all(
-      [1, 7, 32].map((batchSize) => compileTraining(CNN, { ...configuration, batchSize })),
-    )
-    const layout = ({ parameters, state, constants, parameterCount, trainableCount }: TrainingManifest) => ({
-      parameters: parameters.map(({ name, shape, offset, trainable }) => ({
-        name,
-        shape,
-        offset,
-        trainable,
-      })),
-      state: state.map(({ name, shape, initial }) => ({ name, shape, initial })),
-      constants,
-      counts: [parameterCount, trainableCount],
-    })
-    for (const other of others) {
-      expect(layout(other.manifest)).toEqual(layout(first!.manifest))
-      expect(other.initialParameters).toEqual(first!.initialParameters)
-    }
-  })
+  it.each(configurations)(
+    'keeps the parameter layout independent of the batch size: $name',
+    async ({ configuration }) => {
+      const [first, ...others] = await Promise.all(
+        [1, 7, 32].map((batchSize) => compileTraining(CNN, { ...configuration, batchSize })),
+      )
+      const layout = ({
+        parameters,
+        state,
+        constants,
+        parameterCount,
+        trainableCount,
+      }: TrainingManifest) => ({
+        parameters: parameters.map(({ name, shape, offset, trainable }) => ({
+          name,
+          shape,
+          offset,
+          trainable,
+        })),
+        state: state.map(({ name, shape, initial }) => ({ name, shape, initial })),
+        constants,
+        counts: [parameterCount, trainableCount],
+      })
+      for (const other of others) {
+        expect(layout(other.manifest)).toEqual(layout(first!.manifest))
+        expect(other.initialParameters).toEqual(first!.initialParameters)
+      }
+    },
+  )
 
-  it('resumes training from parameters trained with another batch size', async () => {
+  it('resumes training after the batch size changes', async () => {
     const { configuration } = configurations[0]!
     const samples = {
       x: Float32Array.from(someNumbers(24 * 64)),

@@ -66,7 +66,7 @@ describe.each(CASES)('a model with $name', ({ size, width, parts }) => {
   })
 
   it.each(['batchSize', 'evaluationBatchSize'])(
-    'is rejected if %s has another value, and the error suggests the working size',
+    'is rejected if %s is wrong, and the error suggests a batch size that works',
     async (field) => {
       await expect(compileTraining(model, { ...SETTINGS, batchSize: size, [field]: 16 })).rejects.toThrow(
         new RegExp(`^${field} is 16, .*: set ${field} to ${size}, `),

@@ -9,7 +9,7 @@ import { collectConstants } from '../onnx/transforms/fixed-batch.ts'
 import type { PreparedModel } from './frontend/prepare.ts'
 import { probeRows } from './row-probe.ts'
 
-/** Each candidate costs a discovery run. */
+/** Limited because discovery must run once for each candidate size. */
 const MAX_CANDIDATES = 4
 const MAX_CANDIDATE_SIZE = 4096
 
@@ -51,7 +51,7 @@ export async function probeBatchSize(
     throw error
   })
   const { failure, mixesRows } = await probeRows(prepared, discovered)
-  // A model that fails at every size may just reject the synthetic samples, for example as invalid indices.
+  // If every size fails, the cause may be the synthetic samples, which could be invalid indices for example.
   if (failure !== undefined) await assertNoOtherSize(failure)
   return { discovered, mixesRows }
 }

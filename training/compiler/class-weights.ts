@@ -3,7 +3,7 @@ import { getLossActivation, type TrainingConfiguration } from '../configuration.
 import { ModelError } from '../errors.ts'
 import { elementCount, type Label, type TrainingManifest } from '../manifest.ts'
 
-/** Computes scikit-learn's "balanced" weights. Every class gets an equal share of the unchanged total weight. */
+/** Computes scikit-learn's "balanced" weights. The total weight stays the same but is split equally by class. */
 export function balancedWeights(counts: readonly number[]): number[] {
   const samples = counts.reduce((sum, count) => sum + count, 0)
   return counts.map((count) => (count === 0 ? 1 : samples / (counts.length * count)))

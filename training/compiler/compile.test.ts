@@ -54,7 +54,7 @@ describe('compileTraining', () => {
     expect(first).toEqual(second)
   })
 
-  it('emits standard-operator graphs whose inputs and outputs match the descriptor', async () => {
+  it('emits graphs that use only standard operators and match the descriptor', async () => {
     const { manifest, trainingStep, evaluation } = await compile(MLP, { evaluationBatchSize: 9 })
     const single = await compile(MLP, { stepsPerCall: 1 })
     const step = await InferenceSession.create(trainingStep)
@@ -158,7 +158,7 @@ describe('parameter detection', () => {
     )
   })
 
-  it('splits equal-valued initializers that an exporter deduplicated', async () => {
+  it('gives each use its own parameter if an exporter merged equal initializers', async () => {
     const parts: ModelParts = {
       nodes: [
         node('Gemm', ['x', 'w1', 'zeros'], 'h'),
@@ -398,7 +398,7 @@ describe('untrainable models', () => {
       want: /dimension 1 is "length", and only the batch may vary; fix it, .* --size length=128/,
     },
   ]
-  it.each(rejected)('rejects a model $name', async ({ parts, want }) => {
+  it.each(rejected)('rejects an untrainable model: $name', async ({ parts, want }) => {
     await expect(assertTrainable(readModel(modelBytes(parts)))).rejects.toThrow(want)
     await expect(compile(parts)).rejects.toThrow(want)
   })
@@ -431,7 +431,7 @@ describe('untrainable models', () => {
     await expect(compile(parts)).rejects.toThrow(/ONNX Runtime does not accept the model|does not run/)
   })
 
-  it('names the failing node in an error that has no ONNX Runtime source locations', async () => {
+  it('reports the failing node without ONNX Runtime source locations', async () => {
     const nodes = [
       node('ConstantOfShape', ['sides'], 'zeros'),
       node('ReduceSum', ['zeros'], 'sum', { keepdims: int(0) }),
@@ -499,7 +499,7 @@ describe('loss validation', () => {
     )
   })
 
-  it('strips an activation only if it is final, ignoring a trailing Reshape', async () => {
+  it('strips an activation only if nothing except a Reshape follows it', async () => {
     const parts: ModelParts = {
       ...MLP,
       nodes: [

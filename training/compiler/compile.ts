@@ -33,9 +33,9 @@ import { COMPILED_OPSET, writeModel } from '../onnx/write.ts'
 
 export interface CompiledModel {
   trainingStep: Uint8Array
-  /** ONNX file that sums loss and metrics over a batch. */
+  /** An ONNX graph that sums the loss and the metrics over a batch. */
   evaluation: Uint8Array
-  /** With adapters: the frozen weights, laid out as in `manifest.base`. */
+  /** The frozen weights, in the layout given by `manifest.base`. Set only if the model has adapters. */
   base?: Uint8Array
   /** ONNX file of the step that `manifest.gpu` describes. */
   gpuStep?: Uint8Array
@@ -154,7 +154,7 @@ async function compileWithPlan(
   return { training, evaluation, memory }
 }
 
-/** Compiles for one thread per batch shard. Returns undefined if sharding is no faster or uses too much memory. */
+/** Compiles a model whose batches are split across threads. Returns undefined if that is no faster or too big. */
 async function compileInShards(
   { whole, prepared, settings }: AnalyzedModel,
   unsharded: Graphs,
@@ -200,7 +200,7 @@ function mixesRows({ parameters }: PreparedModel): boolean {
 /** Fraction of the memory limit that evaluation may use, unless evaluationBatchSize is set. */
 const EVALUATION_SHARE = 0.1
 
-/** Halves the evaluation batch until it fits its share of the limit. Results do not depend on the batch size. */
+/** Halves the evaluation batch until it fits its memory budget. The batch size does not affect the results. */
 async function shrinkEvaluation(
   limit: number,
   baseline: CompiledEvaluation,

@@ -1,4 +1,4 @@
-/* Non-fatal hints that a model will train differently than in its framework. They suggest export settings. */
+/* Warns if a model will train differently than in its original framework, and suggests export settings. */
 import { isGeneratedName } from '../onnx/exporter-metadata.ts'
 import type { FrameworkNames } from '../onnx/framework-names.ts'
 import { quote, type TensorValue } from '../graph/graph.ts'
@@ -33,7 +33,7 @@ export function summarizeFrozen(
 const NEW_EXPORTER = 'dynamo=True, optimize=False'
 const OLD_EXPORTER = 'dynamo=False, training=torch.onnx.TrainingMode.TRAINING, do_constant_folding=False'
 
-/** @param model the unmodified model, because parameter uses are indices into its nodes */
+/** `model` must be the unmodified model, because the parameters refer to its nodes by index. */
 export function collectHints(model: Model, found: FoundParameters): string[] {
   const names = getFrameworkNames(model)
   const all = [...found.parameters, ...found.frozen].filter(({ trainable }) => trainable)
@@ -149,8 +149,8 @@ function precomputedHints({ metadata }: Model, all: readonly ModelParameter[]): 
 }
 
 /**
- * Detects folded normalization from names. PyTorch's older exporter renames a convolution weight only after recomputing
- * it. TensorFlow's converter keeps the batchnorm names on the derived scale and bias.
+ * Detects folded normalization layers by tensor names. PyTorch's older exporter renames a convolution weight only if it
+ * has recomputed the weight. TensorFlow's converter keeps batchnorm names on the derived scale and bias.
  */
 function foldedNormHints(all: readonly ModelParameter[]): string[] {
   const inPyTorch = all.filter(({ initializer }) => initializer.startsWith('onnx::Conv'))

@@ -59,7 +59,7 @@ describe('a model with several outputs', () => {
   it.each([
     { name: 'directly', alias: [], zeros: 'zeros' },
     { name: 'through an Identity', alias: [node('Identity', ['zeros'], 'alias')], zeros: 'alias' },
-  ])('keeps a zero initializer unchanged if another output reads it $name', async ({ alias, zeros }) => {
+  ])('does not change a zero initializer that another output reads ($name)', async ({ alias, zeros }) => {
     const shared = modelBytes({
       nodes: [node('Gemm', ['x', 'w1', 'zeros'], 'y'), ...alias, node('Gemm', ['x', 'w2', zeros], 'aux')],
       initializers: { w1: weight(3, 2), w2: weight(3, 2), zeros: filled(0, 2) },
@@ -126,7 +126,7 @@ describe('a model with several outputs', () => {
       output: 'second',
       want: /without a gradient: Shrink "second" \(output "second"\); remove it from/,
     },
-  ])('throws if $name', async ({ output, want }) => {
+  ])('throws an error: $name', async ({ output, want }) => {
     await expect(compile(model, output)).rejects.toThrow(want)
   })
 
@@ -145,7 +145,7 @@ describe('a model with several outputs', () => {
       outputs: ['fourth', 'second'],
       want: /; "second" is the closest to it: .*gradient: Shrink "second"/,
     },
-  ])('reports the output with the $name if no output is trainable', async ({ outputs, want }) => {
+  ])('chooses which output to report if none is trainable: $name', async ({ outputs, want }) => {
     const nodes = [
       ...PARTS.nodes,
       node('Hardmax', ['w3'], 'fixed'),

@@ -61,7 +61,7 @@ describe('local parameters', () => {
       names: ['*'],
       says: 'every trainable parameter would stay on the node; none is left to merge',
     },
-  ])('rejects patterns that $name', async ({ names, says }) => {
+  ])('rejects invalid patterns: $name', async ({ names, says }) => {
     await expect(manifestWith(...names)).rejects.toThrow(says)
   })
 
@@ -113,7 +113,7 @@ describe('clearRanges', () => {
     { name: 'a slice that ends within a range', start: 0, length: 2, want: [1, 0] },
     { name: 'a slice between ranges', start: 3, length: 2, want: [1, 1] },
     { name: 'a slice within a range', start: 5, length: 1, want: [0] },
-  ])('zeroes only the ranges in $name', ({ start, length, want }) => {
+  ])('zeroes only the given ranges: $name', ({ start, length, want }) => {
     const values = new Float32Array(length).fill(1)
     clearRanges(values, ranges, start)
     expect([...values]).toEqual(want)

@@ -22,7 +22,7 @@ async function compile(bytes: Uint8Array, configuration: Partial<TrainingConfigu
 }
 
 describe('compile report', () => {
-  it('counts operators in the model and in both graphs', async () => {
+  it('counts the operators in the model, the training graph and the evaluation graph', async () => {
     const { report, evaluation } = await compile(modelBytes(MLP))
     const gemm = report.operators.find(({ operator }) => operator === 'Gemm')
     expect(gemm).toMatchObject({ model: 2, evaluation: 2 })

@@ -14,13 +14,13 @@ import type { CompiledStep } from './step/training-step.ts'
 
 export interface OperatorCount {
   operator: string
-  /** Node counts in the user's model, the training step and the evaluation graph. Loop bodies count once. */
+  /** Node counts of the user's model, the training step and the evaluation graph. A loop body is counted once. */
   model: number
   trainingStep: number
   evaluation: number
 }
 
-/** trained: updated by the optimizer. state: updated otherwise. frozen: listed in `frozen`, or a base weight. */
+/** The optimizer updates `trained` parameters but not `state` parameters. `frozen` includes the base weights. */
 export type ParameterKind = 'trained' | 'state' | 'frozen'
 
 export interface ReportedParameter {
@@ -46,9 +46,9 @@ export interface CompileReport {
     /** Model nodes that were removed because they were dead or could be constant-folded. */
     folded: number
     trainingStep: number
-    /** Step nodes that were constant-folded. Not included in `trainingStep`. */
+    /** Number of nodes that constant folding removed from the training step. Not included in `trainingStep`. */
     foldedInStep: number
-    /** Step nodes that were removed as duplicates or canceling transposes. Not included in `trainingStep`. */
+    /** Number of duplicate nodes and canceling transposes removed from the step. Not included in `trainingStep`. */
     repeatedInStep: number
     evaluation: number
   }

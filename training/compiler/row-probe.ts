@@ -1,6 +1,6 @@
 /*
- * Checks that the rows of a batch are independent: replacing half of a batch must not change the other half's output. A
- * model may fail this check, for example if its first axis is time. It still trains, with a warning.
+ * Checks that batch rows are independent: replacing half of a batch must not change the other half's output. A model
+ * that fails the check (say, because its first axis is time) still trains, but gets a warning.
  */
 import { discover, type Discovered } from './frontend/discover.ts'
 import { emitForward } from './step/forward.ts'
@@ -110,7 +110,7 @@ function randomSamples({ shape, integers = [] }: TrainingManifest['input'], rand
   return samples
 }
 
-/** Takes the leading fraction `part` from the first array and the rest from the second. */
+/** Returns a copy of `second` whose beginning is taken from `first`. `part` is the fraction to take. */
 function splice(first: Float32Array, second: Float32Array, part: number): Float32Array {
   const result = second.slice()
   result.set(first.subarray(0, Math.round(part * first.length)))

@@ -17,7 +17,7 @@ export interface StepProfile {
   parameters: number
 }
 
-/** One shard per thread, unless rows interact, the graph needs the full-batch gradient or a step is too short. */
+/** Uses one shard per thread. Does not shard if rows interact, the full gradient is needed or steps are short. */
 export function chooseShardCount(
   { threads, batchSize, privacy, gradientClipping, classWeights, ...others }: TrainingConfiguration,
   { mixesRows, microseconds, parameters }: StepProfile,

@@ -1,4 +1,4 @@
-/* Checks trainability before a campaign's settings are known: static checks first, then a trial compilation. */
+/* Checks a model's trainability without campaign settings. Runs static checks, then a trial compilation. */
 import { BatchSizeError } from './batch-size.ts'
 import { compileTraining } from './compile.ts'
 import { ModelError } from '../errors.ts'

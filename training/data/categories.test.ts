@@ -101,7 +101,7 @@ describe('categorical columns', () => {
       columns: [{ ...wind, optional: true }],
       says: 'column "wind": missing NoCategory needs an input for each category',
     },
-  ])('rejects a model with $what', ({ model, columns, says: message }) => {
+  ])('rejects an unsuitable model: $what', ({ model, columns, says: message }) => {
     expect(() => applyColumns(model, columns)).toThrow(message)
   })
 })

@@ -1,4 +1,4 @@
-/* Prepends one-hot encoding to a model, so that training data and requests have one category index per column. */
+/* Prepends one-hot encoding to a model. Training data and requests then need only the category's index. */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema, TensorProto_DataType as DataType } from 'onnx-buf'
 

@@ -48,7 +48,7 @@ describe('data description', () => {
     )
   })
 
-  it('reads format versions up to 1 and never writes the formatVersion field', () => {
+  it('reads format versions up to 1 and omits formatVersion when writing', () => {
     const marked = (formatVersion: number): Uint8Array => {
       const metadataProps = [{ key: 'tributary.data', value: JSON.stringify({ formatVersion, ...data }) }]
       return Buffer.concat([plain, toBinary(ModelProtoSchema, create(ModelProtoSchema, { metadataProps }))])

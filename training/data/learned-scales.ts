@@ -1,4 +1,4 @@
-// The first campaign surveys its nodes to compute scales and imputation values. Later campaigns reuse these.
+// The first campaign computes scales and imputation values from a node survey. Later campaigns reuse them.
 
 export interface ColumnStatistics {
   /** Number of non-missing values. */

@@ -22,12 +22,12 @@ describe('withScaledInput', () => {
   const raw = SCALES.map(({ center }, index) => center + index)
   const float = Math.fround
 
-  it('maps raw values to the output that the original model gives for scaled values', async () => {
+  it('gives the same output for raw values as the original model gives for scaled values', async () => {
     const byHand = SCALES.map(({ center, width }, index) => float(float(float(raw[index]!) - center) / width))
     expect(await run(scaled, raw)).toEqual(await run(plain, byHand))
   })
 
-  it('adds scales that are not trainable and stay in the published model', async () => {
+  it('keeps the scales fixed during training and includes them in the published model', async () => {
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 4 } as const
     const [own, other] = [
       await compileTraining(readModel(plain), settings),
@@ -73,7 +73,7 @@ describe('withScaledInput', () => {
       says: 'the model takes',
     },
     { what: 'an input that is already scaled', model: scaled, scales: SCALES, says: 'is already scaled' },
-  ])('rejects a model with $what', ({ model, scales, says: message }) => {
+  ])('rejects an unsuitable model: $what', ({ model, scales, says: message }) => {
     expect(() => withScaledInput(model, scales)).toThrow(message)
   })
 })

@@ -5,7 +5,7 @@ import { getColumnIndex, formatValueName, listWindowValues } from './windows.ts'
 it.each([
   { order: 'RowsFirst', want: ['a[-2]', 'b[-2]', 'a[-1]', 'b[-1]', 'a[0]', 'b[0]'] },
   { order: 'ColumnsFirst', want: ['a[-2]', 'a[-1]', 'a[0]', 'b[-2]', 'b[-1]', 'b[0]'] },
-] as const)('lays out a window in $order order', ({ order, want }) => {
+] as const)('lays out the values of a window (order: $order)', ({ order, want }) => {
   const window = { rows: 3, order }
   const values = listWindowValues(['a', 'b'], window)
   expect(values.map(({ column, before }) => formatValueName(column, before))).toEqual(want)

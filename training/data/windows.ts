@@ -12,7 +12,7 @@ export function getColumnIndex(index: number, columns: number, window?: WindowSh
   return window.order === 'RowsFirst' ? index % columns : Math.floor(index / window.rows)
 }
 
-/** Lists each value of a sample as its column and its lag (the number of rows before the last row). */
+/** Returns the column and the lag of each value in a sample. The lag is the distance from the last row. */
 export function listWindowValues<T>(
   columns: readonly T[],
   window: WindowShape,

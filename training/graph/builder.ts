@@ -40,7 +40,7 @@ export class GraphBuilder {
   private readonly producers = new Map<string, Node>()
   private readonly shapes = new Map<string, Shape>()
 
-  /** @param fusions fusion counts so far, which this builder increments */
+  /** `fusions` counts the fusions that were applied so far. This builder adds to those counts. */
   constructor(taken: Iterable<string>, fusions = new Map<Fusion, number>()) {
     this.names = new FreshNames(taken)
     this.fusions = fusions
@@ -74,7 +74,7 @@ export class GraphBuilder {
     this.setShape(info.name, info.shape)
   }
 
-  /** Adds a node with one output, named after `base` (default: the operator). */
+  /** Adds a node with one output. The output is named after `base`, which defaults to the operator. */
   add(op: string, inputs: readonly string[], attributes: Attributes = {}, base = op): string {
     const output = this.fresh(base)
     const node = { op, name: output, inputs, outputs: [output], attributes }

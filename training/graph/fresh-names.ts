@@ -1,7 +1,7 @@
 /* Generates names that are unique in a graph: the base name, then the base with .2, .3, … */
 export class FreshNames {
   readonly #taken: Set<string>
-  /** Next suffix per base. Avoids quadratic time when a repetitive graph requests the same base many times. */
+  /** The next suffix for each base name. Without this, requesting one name many times would take quadratic time. */
   readonly #next = new Map<string, number>()
 
   constructor(taken: Iterable<string>) {

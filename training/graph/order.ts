@@ -24,8 +24,8 @@ export function sortTopologically(nodes: readonly Node[]): Node[] {
 }
 
 /**
- * Moves nodes without consumers to the end, in output order. ONNX Runtime runs the last of them first. The last layers'
- * gradients thus finish and free their inputs before the first layers' gradients start.
+ * Moves nodes that have no consumers to the end, in output order. ONNX Runtime starts with the last node. It thus
+ * computes the gradients of late layers and frees their inputs before it starts on early layers.
  */
 export function orderResults(graph: Graph): Graph {
   const read = new Set(graph.nodes.flatMap((node) => [...getValuesRead(node)]))

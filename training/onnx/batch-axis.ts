@@ -1,6 +1,6 @@
 /*
- * Finds each input's batch axis: usually the first axis, but sometimes the second for recurrent layers. A dimension is
- * the batch if its name contains "batch" or equals the name of some input's first dimension.
+ * Finds each input's batch axis. It is usually the first axis, but recurrent layers may use the second. An axis is the
+ * batch axis if its name contains "batch" or if some input's first axis has the same name.
  */
 import type { ValueInfo } from '../graph/graph.ts'
 

@@ -29,7 +29,7 @@ describe('layer names', () => {
       want: 'body',
     },
     { what: 'a node outside any module', name: 'node_mean', scopes: "['', 'mean']", want: '' },
-  ])('resolves $what to $want', ({ name, scopes, want }) => {
+  ])('parses the node name ($what) as layer $want', ({ name, scopes, want }) => {
     const metadataProps = scopes === undefined ? [] : [{ key: 'pkg.torch.onnx.name_scopes', value: scopes }]
     const model = create(ModelProtoSchema, { graph: { node: [{ name, output: ['y'], metadataProps }] } })
     expect(readExporterMetadata(model).layers.get('y')).toBe(want)
@@ -68,7 +68,7 @@ describe("metadata of PyTorch's dynamo exporter", () => {
     expect(notes.fixed).toEqual(new Set(['mean', 'cat']))
   })
 
-  it('records which values each folded constant came from and which parameters each operation uses', () => {
+  it('records the sources of folded constants and the parameters of operations', () => {
     expect(notes.foldedFrom.get('val_0')).toEqual(['body.0.weight', 'val_3'])
     expect(notes.operands).toEqual(new Map([['h', ['body.0.weight']]]))
   })

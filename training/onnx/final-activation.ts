@@ -30,7 +30,7 @@ export const LAYOUT_OPS: ReadonlySet<string> = new Set(
   'Identity Cast Reshape Flatten Squeeze Unsqueeze Transpose'.split(' '),
 )
 
-/** If all non-constant inputs of these operators derive from probabilities, their result cannot be logits. */
+/** These operators cannot produce logits if all of their non-constant inputs derive from probabilities. */
 const COMBINING_OPS: ReadonlySet<string> = new Set(
   (
     'Abs Add Clip Concat Div Dropout Exp Expand Gather Max Mean Min Mul Neg Pad Pow Reciprocal ReduceMax ReduceMean ReduceMin ' +
@@ -38,7 +38,7 @@ const COMBINING_OPS: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-/** A clamp or offset up to this size is assumed to exist only to keep a logarithm finite. */
+/** A clamp or offset up to this size is treated as a guard against log(0). */
 const MAX_EPSILON = 0.01
 
 export class ActivationMatcher {
@@ -90,7 +90,7 @@ export class ActivationMatcher {
     return constant < 0 ? undefined : { node, input: 1 - constant }
   }
 
-  /** Checks that the nodes after an activation preserve the probabilities or log-probabilities, apart from clamping. */
+  /** Checks that the later nodes leave the probabilities or log-probabilities unchanged. Clamping is allowed. */
   private keepsForm(first: Form, after: readonly Step[]): boolean {
     let form = first
     for (const step of after) {

@@ -89,7 +89,7 @@ describe.each([
     expect(local.map(({ shape }) => shape)).toEqual([[3, 4], [4], [4, 4]])
   })
 
-  it('warns about partly frozen layers in the report of frozen tensors', async () => {
+  it('reports the frozen tensors and warns if a layer is only partly frozen', async () => {
     const { report } = await compileTraining(model, { ...CONFIGURATION, frozen: ['*.bias'] })
     expect(report.frozen).toEqual([{ pattern: '*.bias', tensors: 1, elements: 4 }])
     expect(report.hints).toEqual(['some layers are only partly frozen; still trainable: "body.0.weight"'])

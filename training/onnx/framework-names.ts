@@ -14,7 +14,7 @@ export interface Use {
 
 interface NamedParameter {
   initializer: string
-  /** Set if several parameters share the initializer: the uses that belong to this parameter. */
+  /** The uses that belong to this parameter. Set only if several parameters share the initializer. */
   uses?: readonly Use[] | undefined
 }
 
@@ -79,7 +79,7 @@ export class FrameworkNames {
     return [...new Set(layers)]
   }
 
-  /** Whether the file shows, for every use, exactly which parameter the use belongs to. */
+  /** Whether the file unambiguously identifies the parameter behind every use. */
   isCertain({ initializer, uses }: NamedParameter): boolean {
     const all = uses ?? this.#uses.get(initializer) ?? []
     return all.every((use) => this.findOwner(initializer, use) !== undefined)
@@ -145,7 +145,7 @@ export class FrameworkNames {
     return known.length > 0 ? known : sources.filter(isPath)
   }
 
-  /** Finds a node's layer. If the node has a generated name, uses another input or the weight before a bias Add. */
+  /** Finds a node's layer. For a node with a generated name, infers the layer from a neighboring input or weight. */
   #findLayer(node: Node, input: number): string | undefined {
     const known = this.#model.metadata.layers.get(node.outputs[0] ?? '')
     if (known !== undefined) return known

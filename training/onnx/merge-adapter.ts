@@ -1,4 +1,4 @@
-/* Merges a trained adapter into its weight, so the published model has the original graph and serving cost. */
+/* Merges a trained adapter into its weight. The published model keeps the original graph and serving cost. */
 import { type AdaptedWeight, elementCount } from '../manifest.ts'
 
 /** Sums in float64 and rounds once. */

@@ -61,15 +61,18 @@ describe('publishModel', () => {
   it.each([
     { name: 'an MLP', file: 'mlp.onnx', shape: [6] },
     { name: 'a CNN that was exported in training mode', file: 'cnn.onnx', shape: [1, 8, 8] },
-  ])('the published model has the loss and accuracy that evaluation measured: $name', async ({ file, shape }) => {
-    const bytes = readFileSync(new URL(`../testdata/${file}`, import.meta.url))
-    const size = shape.reduce((product, length) => product * length, 1)
-    const { published, samples, metrics } = await trainAndPublish(bytes, size)
-    const measured = await evaluateModel(published, samples, shape)
-    expect(measured.loss).toBeCloseTo(metrics.loss ?? NaN, 5)
-    expect(measured.accuracy).toBeCloseTo(metrics.accuracy ?? NaN, 9)
-    expect(await evaluateModel(published, samples, shape)).toEqual(measured)
-  })
+  ])(
+    'the published model has the loss and accuracy that evaluation measured: $name',
+    async ({ file, shape }) => {
+      const bytes = readFileSync(new URL(`../testdata/${file}`, import.meta.url))
+      const size = shape.reduce((product, length) => product * length, 1)
+      const { published, samples, metrics } = await trainAndPublish(bytes, size)
+      const measured = await evaluateModel(published, samples, shape)
+      expect(measured.loss).toBeCloseTo(metrics.loss ?? NaN, 5)
+      expect(measured.accuracy).toBeCloseTo(metrics.accuracy ?? NaN, 9)
+      expect(await evaluateModel(published, samples, shape)).toEqual(measured)
+    },
+  )
 
   it('switches a model exported in training mode to inference mode', async () => {
     const bytes = readFileSync(new URL('../testdata/cnn.onnx', import.meta.url))
@@ -125,7 +128,7 @@ describe('publishModel', () => {
     expect(again.metrics.loss).toBeLessThan(metrics.loss ?? NaN)
   })
 
-  it('makes the inputs of an IR version 3 file list exactly the initializers that remain', async () => {
+  it('lists exactly the remaining initializers as inputs in an IR version 3 file', async () => {
     const { published } = await trainAndPublish(buildIrVersion3Model(), 3)
     const { input, initializer } = decodeModel(published).graph!
     const names = initializer.map(({ name }) => name)

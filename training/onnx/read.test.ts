@@ -174,7 +174,7 @@ describe('model validation', () => {
     },
   ]
 
-  it.each(table)('rejects a file $name', ({ bytes, want }) => {
+  it.each(table)('rejects an invalid file: $name', ({ bytes, want }) => {
     expect(() => readModel(bytes)).toThrow(ModelError)
     expect(() => readModel(bytes)).toThrow(want)
   })

@@ -1,6 +1,6 @@
 /*
- * Reads an untrusted ONNX file. Throws a ModelError if the file is too large, has external data or cycles, or does not
- * define each value once. Unsupported nodes only get a `problem`, which the compiler reports.
+ * Reads an untrusted ONNX file. Throws a ModelError if the file is too large or has external data, cycles, or undefined
+ * or duplicate values. An unsupported node does not throw; its `problem` field is set instead.
  */
 import { fromBinary } from '@bufbuild/protobuf'
 import { type ModelProto, ModelProtoSchema, type ValueInfoProto } from 'onnx-buf'

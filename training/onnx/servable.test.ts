@@ -39,7 +39,7 @@ describe('assertServable', () => {
       bytes: withSecondOutput(node('Nonsense', ['y'], 'second')),
       want: /ONNX Runtime does not accept the model: .*No Op registered for Nonsense/,
     },
-  ])('rejects a trainable model whose second output $name', async ({ bytes, want }) => {
+  ])('rejects a trainable model because of its second output: $name', async ({ bytes, want }) => {
     await assertTrainable(readModel(bytes))
     await expect(assertServable(bytes)).rejects.toThrow(want)
   })

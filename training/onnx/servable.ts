@@ -38,8 +38,8 @@ export function countParameters(bytes: Uint8Array): number {
 }
 
 /**
- * Loads the model without running it. Throws a ModelError if the model or one of its input or output types is
- * unsupported. Check `file` with `assertLoadable` first. Give a path to keep the bytes out of memory.
+ * Loads the model without running it. Throws a ModelError if the model or an input or output type is unsupported. Call
+ * `assertLoadable` first. Passing a path instead of bytes saves memory.
  */
 export async function assertServable(file: Uint8Array | string): Promise<void> {
   const session = await loadSession(file)

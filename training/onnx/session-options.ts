@@ -6,7 +6,7 @@ export function sessionOptions(threads: number): InferenceSession.SessionOptions
     intraOpNumThreads: threads,
     interOpNumThreads: 1,
     executionMode: 'sequential',
-    // Memory patterns allocate one block in addition to the first run's arena, doubling memory for no speedup.
+    // Memory patterns would allocate a second block beside the arena. That doubles memory use and gains no speed.
     enableMemPattern: false,
     // Idle threads sleep, because spinning would take a core from other workloads on the node.
     extra: { session: { intra_op: { allow_spinning: '0' } } },

@@ -1,4 +1,4 @@
-/* Infers all types and shapes, including in loop bodies, with ONNX Runtime. Needs static shapes; runs nothing. */
+/* Uses ONNX Runtime to infer all types and shapes, even in loop bodies. Input shapes must be static. */
 import * as ort from './onnx-runtime.ts'
 
 import { type Graph, getInt, type Node, type ValueInfo, getValuesRead } from '../graph/graph.ts'
@@ -29,7 +29,7 @@ export function getSubgraphs({ attributes }: Node): Graph[] {
   )
 }
 
-/** Adds input shapes to a Scan body: states keep their outer shape, and scan inputs lose their first axis. */
+/** Sets a Scan body's input shapes. State inputs keep their outer shape; scanned inputs lose their first axis. */
 function withSizes(body: Graph, node: Node, outer: Shapes): Graph {
   if (node.op !== 'Scan') return body
   const states = body.inputs.length - getInt(node, 'num_scan_inputs', 0)

@@ -126,7 +126,7 @@ async function run(bytes: Uint8Array): Promise<number[]> {
 }
 
 describe('loop unrolling', () => {
-  it.each(loops)('preserves the output of a loop $name', async ({ parts, products }) => {
+  it.each(loops)('preserves the output of a loop ($name)', async ({ parts, products }) => {
     const bytes = modelBytes(parts)
     const plain = decodeAndUnroll(bytes)
     const operators = plain.graph?.node.map(({ opType }) => opType) ?? []
@@ -149,7 +149,7 @@ describe('loop unrolling', () => {
         ]),
       }),
     },
-  ])('shares an all-zero weight $name across iterations', async ({ parts }) => {
+  ])('shares an all-zero weight across iterations ($name)', async ({ parts }) => {
     const { manifest } = await compileTraining(readModel(modelBytes(parts)), {
       loss: { type: 'MeanSquaredError' },
       optimizer: { type: 'SGD' },
@@ -168,7 +168,7 @@ describe('loop unrolling', () => {
       name: 'whose exit condition depends on floating-point rounding',
       parts: buildLoopModel('', recurrence(WHILE_SHORT), { tenth: seconds(0.1), end: seconds(0.3) }),
     },
-  ])('rejects a loop $name', ({ parts }) => {
+  ])('rejects an unsupported loop ($name)', ({ parts }) => {
     const [first, ...others] = findProblems(readModel(modelBytes(parts)))
     expect(first).toMatch(/^Loop .*"body" is a subgraph; only loops with a static iteration count/)
     expect(others).toEqual([

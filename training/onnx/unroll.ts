@@ -26,7 +26,7 @@ const TRUE: TensorValue = { type: 'bool', shape: [], data: Uint8Array.of(1) }
 const MAX_BYTES = 2 ** 25
 
 interface Settings {
-  /** Approximate limit on the number of nodes that all loops may expand to. */
+  /** Approximate limit on the total number of nodes that unrolling may create. */
   nodes: number
   opset: number
 }
@@ -203,7 +203,7 @@ class Unroller {
     return next
   }
 
-  /** @param own this iteration's renames, to which the node's outputs are added */
+  /** `own` maps the names that this iteration has changed. The node's outputs are added to that map. */
   #copy(node: NodeProto, names: Names, own?: Map<string, string>): NodeProto {
     const { opType, domain, attribute } = node
     const input = node.input.map((name) => resolveName(name, names, own))

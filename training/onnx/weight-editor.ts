@@ -47,7 +47,7 @@ export class WeightEditor {
     if (index >= 0) this.#graph.initializer[index] = create(TensorProtoSchema, { ...tensor, docString })
   }
 
-  /** Gives the listed uses of a shared weight their own tensor. */
+  /** Makes the listed uses of a shared weight read a separate tensor. */
   separate(name: string, tensor: TensorProto, uses: NonNullable<Parameter['uses']>): void {
     this.#separated.add(name)
     if (this.#inNodes.has(name)) this.#newNodes.push(constantNode(tensor))

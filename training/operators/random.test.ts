@@ -85,7 +85,7 @@ describe('random operators', () => {
       made: node('Bernoulli', ['w'], 'y', { dtype: int(1) }),
       want: { mean: 0.3, deviation: Math.sqrt(0.21) },
     },
-  ])('draws $made.op with the specified mean and standard deviation', async ({ made, want }) => {
+  ])('draws numbers with the specified mean and standard deviation: $made.op', async ({ made, want }) => {
     const { mean, deviation } = await sampleMoments(made)
     expect(Math.abs(mean - want.mean)).toBeLessThan(0.05)
     expect(Math.abs(deviation - want.deviation)).toBeLessThan(0.05)

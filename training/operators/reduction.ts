@@ -1,4 +1,4 @@
-/* The Reduce operators, with constant axes. Tied maxima or minima share the gradient equally, as in PyTorch. */
+/* The Reduce operators, with constant axes. Equal maxima or minima share the gradient evenly, as in PyTorch. */
 import type { GraphBuilder, Shape } from '../graph/builder.ts'
 import { ModelError } from '../errors.ts'
 import { describeNode, int, getInt, type Node } from '../graph/graph.ts'

@@ -1,4 +1,4 @@
-/* Reuses large arrays across rounds. Page faults and garbage collection can take longer than a short run. */
+/* Reuses large arrays across rounds. Allocating and collecting them can take longer than a short training run. */
 export class BufferPool {
   private readonly arrays: Float32Array<ArrayBuffer>[] = []
   private taken = 0

@@ -46,14 +46,14 @@ describe('gradientWeight', () => {
   it.each([
     { name: 'equals the step count without momentum', optimizer: plain, steps: 7, want: 7 },
     {
-      // Moments 1, 1.5, 1.75.
+      // The momentum values are 1, 1.5 and 1.75.
       name: 'equals the sum of the moments with momentum',
       optimizer: { momentum: 0.5, nesterov: false },
       steps: 3,
       want: 4.25,
     },
     {
-      // Each step contributes 1 + 0.5 · its moment.
+      // Each step contributes 1 + 0.5 · m, where m is that step's momentum value.
       name: 'looks one step ahead with Nesterov momentum',
       optimizer: { momentum: 0.5, nesterov: true },
       steps: 3,

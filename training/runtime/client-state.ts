@@ -52,8 +52,8 @@ export function nextDynamicGradient(
 }
 
 /**
- * Returns how far `steps` unit gradients move a parameter, in units of the learning rate. Without momentum this is
- * `steps`. With momentum μ, step k contributes 1 + μ + … + μ^(steps - k); Nesterov momentum adds one more term.
+ * Returns how far a parameter moves in `steps` steps if the gradient and learning rate are 1. Without momentum, that is
+ * `steps`. With momentum μ, step k adds 1 + μ + … + μ^(steps - k). Nesterov adds one more term.
  */
 export function gradientWeight({ momentum, nesterov }: LocalSteps['optimizer'], steps: number): number {
   let [moment, sum] = [0, 0]

@@ -22,7 +22,7 @@ export async function loadCpuEngine(artifacts: TrainingArtifacts, options: Train
   const base = prepareBaseWeights(manifest, artifacts.base)
   const file = await specializeForCpu(artifacts.evaluation)
   const evaluation = await loadOnCpu(file, manifest.threads, baseTensors(manifest, base))
-  // Load this last, so that no later failure can leak its worker threads.
+  // Load the training graph last, so that a later failure cannot leak its worker threads.
   const training = await loadTraining(artifacts, base, options)
   return {
     manifest,

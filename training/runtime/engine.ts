@@ -8,7 +8,7 @@ import type { Run } from './run.ts'
 export interface TrainingArtifacts {
   trainingStep: Uint8Array
   evaluation: Uint8Array
-  /** Base weights for adapter training. Not copied if they are in a SharedArrayBuffer or there is only one shard. */
+  /** Base weights for adapter training. With several shards, they are copied unless already in shared memory. */
   base?: Uint8Array | undefined
   /** Required if `manifest.gpu` is set. */
   gpuStep?: Uint8Array | undefined

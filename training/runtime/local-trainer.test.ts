@@ -149,7 +149,7 @@ describe('Dropout', () => {
     initializers: { ...MLP.initializers },
   }
 
-  it('uses the seed during training but has no effect during evaluation', async () => {
+  it('depends on the seed during training and is disabled during evaluation', async () => {
     const { trainer, parameters, request } = await setUpTrainer({ batchSize: 10 }, parts)
     const first = await trainer.trainEpochs(request)
     expect(await trainer.trainEpochs(request)).toEqual(first)
@@ -224,7 +224,7 @@ describe('request validation', () => {
     { name: 'with zero epochs', change: { epochs: 0 }, want: /epochs is 0/ },
     { name: 'with a learning rate of 0', change: { learningRate: 0 }, want: /learningRate is 0/ },
   ]
-  it.each(table)('rejects a request $name', async ({ change, want }) => {
+  it.each(table)('rejects an invalid request: $name', async ({ change, want }) => {
     const { trainer, request } = await setUpTrainer()
     await expect(trainer.trainEpochs({ ...request, ...change })).rejects.toThrow(want)
   })

@@ -38,7 +38,7 @@ export class LocalTrainer {
     return new LocalTrainer(await loadCpuEngine(artifacts, options))
   }
 
-  /** Only one thread per process may use the GPU. A file stays in `scratchDir` until the first step ends. */
+  /** Only one thread per process may use the GPU. `scratchDir` holds a profile until the first step ends. */
   static async loadOnGpu(artifacts: TrainingArtifacts, scratchDir: string): Promise<LocalTrainer> {
     return new LocalTrainer(await loadGpuEngine(artifacts, scratchDir))
   }

@@ -40,7 +40,7 @@ export function checkSamples(samples: Samples, manifest: TrainingManifest): void
 
 const ELEMENT_BYTES = 4
 
-/** @param bytes allocates each backing buffer */
+/** `bytes` is the function that allocates each of the batch's buffers. */
 export function newBatch(
   manifest: TrainingManifest,
   batchSize: number,

@@ -101,7 +101,7 @@ describe('LearningRateSchedule', () => {
     { name: 'with a minimumFactor of 1', value: { type: 'Cosine', minimumFactor: 1 } },
     { name: 'with a field of another schedule type', value: { type: 'Linear', factor: 0.5 } },
     { name: 'with a fractional warmupRounds', value: { type: 'Constant', warmupRounds: 0.5 } },
-  ])('rejects a schedule $name', ({ value }) => {
+  ])('rejects an invalid schedule: $name', ({ value }) => {
     expect(LearningRateSchedule.safeParse(value).success).toBe(false)
   })
 })

@@ -1,6 +1,6 @@
 /*
- * Learning-rate schedules. Rounds start at 1. The rate is never 0. Cosine and Linear would reach their minimum only
- * after the last round, as in torch.optim.lr_scheduler. Multiplicative decay is clamped.
+ * Learning-rate schedules. Rounds start at 1. The rate is never 0: multiplicative decay is clamped, and Cosine and
+ * Linear would reach their minimum only after the last round (as in torch.optim.lr_scheduler).
  */
 import { z } from 'zod'
 import { choiceSchema, type Table } from '../choice.ts'
@@ -44,7 +44,7 @@ export const warmupRounds = z
 export const LearningRateSchedule = choiceSchema(SCHEDULES, { warmupRounds })
 export type LearningRateSchedule = z.infer<typeof LearningRateSchedule>
 
-/** Returns at least min(`base`, MIN_LEARNING_RATE). Past `rounds`, Cosine and Linear keep their last rate. */
+/** Never returns less than min(`base`, MIN_LEARNING_RATE). Cosine and Linear stop decaying after `rounds`. */
 export function learningRateAt(
   schedule: LearningRateSchedule,
   base: number,
@@ -60,7 +60,7 @@ export function learningRateAt(
   return Math.max(rate, Math.min(base, MIN_LEARNING_RATE))
 }
 
-/** @param progress 0 in the first round after warm-up, 1 in the round after the last */
+/** `progress` is 0 in the first round after warm-up. It would reach 1 one round after the final round. */
 function decay(schedule: LearningRateSchedule, passed: number, progress: number): number {
   switch (schedule.type) {
     case 'Constant':

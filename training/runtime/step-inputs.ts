@@ -41,7 +41,7 @@ export class StepInputs {
     addFeed(manifest.learningRate).fill(request.learningRate)
   }
 
-  /** Fills slot `index` of the call and returns the batch's sample count. `step` counts the run's steps from 1. */
+  /** Fills slot `index` of the call and returns the batch's sample count. `step` is the step number, from 1. */
   fill(index: number, batch: Uint32Array, step: number): number {
     const { stepsPerCall, batchSize, optimizer, classWeights } = this.manifest
     const sliceStep = (all: Float32Array): Float32Array => {

@@ -100,8 +100,8 @@ async function computeGradients(cases: readonly NodeCase[]): Promise<(index: num
 const precisionCache = new Map<string, Precision>()
 
 /**
- * Operators that must use float32. In float64, LSTM, GRU and RNN load but fail to run, GroupNormalization still
- * computes its statistics in float32, and Attention loads only in some configurations.
+ * Operators that must use float32, because float64 has these problems: LSTM, GRU and RNN fail to run.
+ * GroupNormalization still computes its statistics in float32. Attention loads only in some configurations.
  */
 const IN_FLOAT32: ReadonlySet<string> = new Set(['LSTM', 'GRU', 'RNN', 'GroupNormalization', 'Attention'])
 
@@ -229,7 +229,7 @@ function stencilPoints(precision: Precision): { by: number; weight: number }[] {
   ])
 }
 
-/** Runs the graph with one element of every case perturbed, then restores the elements. */
+/** Perturbs one element of every case, runs the graph and restores the elements. */
 async function runPerturbed(
   session: InferenceSession,
   feeds: Record<string, Tensor>,

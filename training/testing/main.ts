@@ -28,7 +28,7 @@ if (families.length === 0) {
 let failed = 0
 for (const family of families) {
   const started = process.cpuUsage()
-  // Sort by size, because a batch needs as many runs as its largest case has elements.
+  // Sort the cases by size, because the largest case in a batch determines how often the graph must run.
   const drawn = fc
     .sample(family.cases, { numRuns: cases, seed })
     .sort((a, b) => countElements(a) - countElements(b))

@@ -65,7 +65,7 @@ export class Agent {
     follower.run().catch(() => undefined)
   }
 
-  /** Reports a failure from now on, with a message of the given length. */
+  /** Makes the agent report a failure from now on. The failure message has the given length. */
   fail(characters: number): void {
     this.#failure = `${this.#options.node} `.padEnd(characters, 'x')
   }

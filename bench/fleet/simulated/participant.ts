@@ -52,7 +52,7 @@ export class Participant {
       },
       onOpen: (send) => {
         this.#send = send
-        // If an evaluation was lost with the previous stream, the hub requests that evaluation again.
+        // The hub requests an evaluation again if its result was lost when the previous stream closed.
         this.#evaluatedRound = 0
         const value = { campaign: task.campaign, softwareVersion: 'fleet', round: this.#trainedRound }
         send({ kind: { $case: 'hello', value } })

@@ -185,7 +185,7 @@ function decodeBytes(cell: unknown): unknown {
   return isUtf8(bytes) ? bytes.toString() : `0x${bytes.toString('hex')}`
 }
 
-/** Converts the library's typed-array lists to plain arrays, because a typed array counts as one value. */
+/** Converts the library's typed-array lists to plain arrays. A typed array would be treated as one value. */
 function toPlain(cell: unknown): unknown {
   if (typeof cell !== 'object' || cell === null) return cell
   if (Array.isArray(cell) || ArrayBuffer.isView(cell)) return Array.from(cell as unknown[], toPlain)

@@ -9,7 +9,7 @@ export class FlatTable {
     this.position = position
   }
 
-  /** Fields are numbered from 0 in declaration order. An absent number reads as 0. */
+  /** Fields are numbered from 0 in declaration order. An absent numeric field has the value 0. */
   byte(field: number): number {
     const at = this.#find(field)
     return at === undefined ? 0 : this.#view.getUint8(at)

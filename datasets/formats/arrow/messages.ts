@@ -18,7 +18,7 @@ const MAX_HEADER_BYTES = 256 * 2 ** 20
 export interface Message {
   readonly start: number
   readonly end: number
-  /** 0 for a dictionary. */
+  /** The row count. A dictionary message has 0 rows. */
   readonly rows: number
   readonly dictionary?: { readonly id: number; readonly isDelta: boolean }
   readonly compression?: string

@@ -94,7 +94,7 @@ class Output {
     return this.#filled === this.#bytes.length ? this.#bytes : fail()
   }
 
-  /** Byte by byte, because a match may overlap itself. */
+  /** Copies byte by byte, because a match may overlap the bytes that it produces. */
   #addMatch(distance: number, length: number): void {
     const [bytes, end] = [this.#bytes, this.#filled + length]
     if (distance === 0 || distance > this.#filled || end > bytes.length) fail()

@@ -18,7 +18,7 @@ const NOT_ONE_VALUE: Diagnosis = {
 }
 const AS_NUMBERS = 'store numbers with a numeric type, not as strings'
 
-/** Invalid cells are buffered until their rows are completely read. This limits the number of buffered cells. */
+/** Maximum number of buffered invalid cells. Such a cell is buffered until its row has been read completely. */
 const MAX_PENDING = 100_000
 
 /** The line or row numbers of skipped rows. */
@@ -37,7 +37,7 @@ interface InvalidCell {
 export class TypedCells {
   readonly #cells: CellReader
   readonly #skipped: SkippedRows
-  /** Each of these invalid cells rejects the file, unless its row is skipped because of another cell. */
+  /** Each of these invalid cells makes the file invalid, unless another cell causes its row to be skipped. */
   readonly #pending: InvalidCell[] = []
   /** Sensor readings may have missing values; sample building handles them later. */
   readonly #isCollected: boolean

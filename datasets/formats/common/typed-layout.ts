@@ -9,14 +9,14 @@ import { MismatchError, UnreadableError } from '../../table/errors.ts'
 import { quote } from '../../table/diagnosis.ts'
 import { RowKeyReader } from '../../table/row-keys.ts'
 
-/** An RGB image of 512 × 512 pixels fits. */
+/** This limit is large enough for an RGB image of 512 × 512 pixels. */
 export const MAX_COLUMNS = 2 ** 20
 
 export function checkColumnCount(count: number): void {
   if (count > MAX_COLUMNS) throw new UnreadableError(`it has more than ${MAX_COLUMNS} columns`)
 }
 
-/** Each list element's column name repeats the list's name, so a small file can yield a huge total length. */
+/** Limits the total length of column names. Each list element repeats the name of its list, which adds up. */
 const MAX_NAME_CHARACTERS = 2 ** 27
 
 export function checkNameCharacters(count: number): void {

@@ -39,7 +39,7 @@ const BULK_LENGTH = 256
 const NOT_FINITE = [NaN, Infinity, -Infinity]
 
 export class TypedPart {
-  /** rows × roles, row-major. */
+  /** A row-major matrix with one column per role. */
   readonly values: Float32Array
   readonly #roles: readonly ColumnRole[]
   readonly #cells: TypedCells

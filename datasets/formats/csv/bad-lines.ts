@@ -27,7 +27,7 @@ const MAX_UNIT_LINES = 3
 export class BadLines {
   readonly #header: Header
   readonly #cells: CellReader
-  /** Skipped lines that do not count toward the bad-row limit. CellReader counts the rest. */
+  /** Skipped lines that are exempt from the bad-row limit. CellReader counts all other skipped lines. */
   readonly #skipped: Skipped
   readonly #rename: TableSettings['rename']
   /** Line number of the last repeated header. */
@@ -74,7 +74,7 @@ export class BadLines {
 
   #handleDamaged(line: SplitLine, layout: Layout): void {
     const columns = layout.columns.length
-    // The run of NUL bytes already counts as one lost row. Count a second row only if the run damaged two.
+    // The NUL bytes are already counted as one lost row. Count a second row only if they damaged two rows.
     if (line.afterZeros)
       countSkipped(
         this.#skipped,
@@ -91,7 +91,7 @@ export class BadLines {
     if (!this.#isAtTop(layout) || units >= MAX_UNIT_LINES || !mayBeUnits(line, layout.columns.length))
       return undefined
     if (!this.#looksLikeRow(line, layout)) return 'units'
-    // Release 0.2.0 skipped such a first line regardless of its label.
+    // Release 0.2.0 skipped a first line without numbers, whatever its label cell contained.
     const lacksLabel = line.wrong.some((role) => this.#getSkipReason(line, role) === 'missingLabel')
     return line.line === layout.firstLine && units === 0 && !lacksLabel ? 'brokenLine' : undefined
   }
@@ -105,7 +105,7 @@ export class BadLines {
     const getCell = ({ column }: ColumnRole): string => line.cells[column] ?? ''
     const isEvidence = (role: ColumnRole): boolean => {
       if (wrong.has(role)) return role.isLabel === true && this.#cells.form.missing.has(getCell(role))
-      // Any string is a valid group, so only a valid time is evidence.
+      // A group cell accepts any string, so of the key cells only a valid time shows that the line is data.
       return role.key ? this.#getSkipReason(line, role) === 'invalidTime' : !isMissing(getCell(role))
     }
     return used.some(isEvidence) || used.every((role) => isMissing(getCell(role)))

@@ -15,7 +15,7 @@ import type { Diagnosis } from '../../table/diagnosis.ts'
 
 const [NUL, TAB, LINE_FEED, CARRIAGE_RETURN, SPACE] = [0x00, 0x09, 0x0a, 0x0d, 0x20]
 const MAX_LINE_BYTES = 4 * 1024 * 1024
-/** Two empty lines per row for the largest allowed file. A small compressed file could contain billions. */
+/** Allows two empty lines per row of the largest allowed file. A small compressed file could contain billions. */
 const MAX_EMPTY_LINES = 100_000_000
 const WINDOWS = new TextDecoder('windows-1252')
 const ZEROS: Diagnosis = { what: 'has zero bytes between its cells', remedies: ['expected text'] }
@@ -50,7 +50,7 @@ export class CsvReader {
   #windowsLine: number | undefined
   /** The runs of NUL bytes in the current line, and whether the last run may continue in the next chunk. */
   #zeros: { runs: number; isOpen: boolean; readonly place: NonNullable<Line['afterZeros']> } | undefined
-  /** The first `#rest` bytes are the current incomplete line. */
+  /** The first `#rest` bytes of this buffer contain the current incomplete line. */
   #buffer: Buffer = Buffer.alloc(0)
   #rest = 0
 

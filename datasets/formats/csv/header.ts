@@ -54,10 +54,10 @@ export class HeaderSearch {
   #count = 0
   /** For each delimiter, the highest number of non-empty cells seen in one line. */
   readonly #cells = new Map<Delimiter, number>()
-  /** The closest match so far, used in the error message. */
+  /** The line that best matches the expected header so far. The error message describes it. */
   #best: Candidate | undefined
   #comment: Candidate | undefined
-  /** A doubtful header. It has all the names, but an earlier line is equally wide or looks like data. */
+  /** A doubtful header: it has all the column names, but an earlier line is equally wide or looks like data. */
   #fallback: Candidate | undefined
   #isBelowData = false
 
@@ -178,7 +178,7 @@ export class HeaderSearch {
     return missing.length === 0 && (featureColumns !== undefined || columns.length > labelColumns.length)
   }
 
-  /** A header must be non-numeric and wider than the titles above it. Otherwise a data row could be taken for it. */
+  /** A header must be non-numeric and wider than the titles above it, or a data row could pass for the header. */
   #isBelowTitles(header: Candidate): boolean {
     return !isData(header) && countNonEmpty(header.columns) > (this.#cells.get(header.delimiter) ?? 0)
   }

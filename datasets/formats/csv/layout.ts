@@ -17,7 +17,7 @@ export interface Layout extends Roles {
   readonly used: readonly ColumnRole[]
   /** Minimum number of cells that covers every required column. */
   readonly neededCells: number
-  /** Line number of the first line below the header that was split into cells. */
+  /** Line number of the first line that follows the header and was split into cells. */
   readonly firstLine: number
   readonly matrix: Matrix
   /** Absent if a column has several roles. All rows then take the slow path. */

@@ -8,7 +8,7 @@ export interface Line {
   readonly line: number
   /** Whether the line is unterminated and so may be partially written. */
   readonly isUnterminated?: boolean
-  /** Set if NUL bytes precede the line. It is `cutting` if they truncated the previous line, otherwise `alone`. */
+  /** Set if NUL bytes precede the line: `cutting` if the NUL bytes truncated the previous line, else `alone`. */
   readonly afterZeros?: 'alone' | 'cutting'
 }
 

@@ -1,4 +1,4 @@
-// Real-world CSV files from loggers, spreadsheets and exports, including power failure damage.
+// Tests real-world CSV files from loggers, spreadsheets and exports. Some files were damaged by a power failure.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -183,7 +183,7 @@ describe('CSV files that need a setting', () => {
       settings: { time: { column: 'time', format: 'Auto', timeZone: 'UTC' } },
     },
   ])(
-    'rejects a file with $name until it is configured',
+    'rejects a file unless the required setting is given: $name',
     async ({ content, without, wantError, settings, want = ROWS }) => {
       await expect(read(content, without)).rejects.toThrow(wantError)
       expect(await read(content, settings)).toEqual(want)

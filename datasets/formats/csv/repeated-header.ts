@@ -1,4 +1,4 @@
-// A logger that restarts with different channels appends a new header. The old header does not fit later rows.
+// A logger appends a new header if it restarts with different channels. Later rows do not fit the old header.
 import { isBlank, isNumber } from '../../table/parse-cell.ts'
 import type { ColumnRole } from '../../table/columns.ts'
 import { COMMENT, type Header } from './header.ts'

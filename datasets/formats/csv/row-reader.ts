@@ -36,7 +36,7 @@ const MAX_NOTES = 3
 
 const POINTS: Partial<Record<Delimiter, PointMeaning>> = { ',': 'decimal', ';': 'unknown' }
 
-/** Budgets for sampling scanned rows in the precision check. */
+/** These budgets limit how many bytes of scanned rows the precision check samples. */
 const [INITIAL_BYTES, SAMPLE_BYTES, SAMPLE_SHARE] = [16_384, 2048, 0.01]
 const LONG_NUMBER = /\d[\d.,]{7}/
 

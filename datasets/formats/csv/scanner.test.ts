@@ -43,7 +43,7 @@ const numberStrings = fc.oneof(
   fc
     .tuple(fc.constantFrom('', '-', '+'), digits(12), digits(20), fc.integer({ min: -30, max: 20 }))
     .map(([sign, whole, fraction, exponent]) => `${sign}${whole}.${fraction}e${exponent}`),
-  // Halfway between two float32 values.
+  // These numbers lie at or near the midpoint between two float32 values.
   fc
     .tuple(fc.integer({ min: 2 ** 24, max: 2 ** 25 }), fc.constantFrom('', '.0', '.00000000000000001'))
     .map(([value, end]) => `${value}${end}`),
@@ -89,7 +89,7 @@ describe('RowScanner', () => {
     '1;2,5;3\n',
     '1;2;3 x\n',
     '\n',
-  ])('stops at the line %j', (line) => {
+  ])('stops at a line that needs the slow path: %j', (line) => {
     expect(scan(`1;2;3\n${line}4;5;6\n`, { rows: 1 + Number(line !== '') })).toEqual({
       values: [1, 2, 3],
       rest: `${line}4;5;6\n`,

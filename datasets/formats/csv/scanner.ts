@@ -30,7 +30,7 @@ export class RowScanner {
   readonly #starts: Int32Array
   readonly #strides: Int32Array
   #target: MatrixBlock | undefined
-  /** Flags for the ways in which decimal marks have been used. The slow path reads and records any new usage. */
+  /** Flags for the decimal mark usages seen so far. A number with a new usage goes to the slow path. */
   knownUses = 0
   #bytes: Buffer = Buffer.alloc(0)
   #at = 0
@@ -204,7 +204,7 @@ export class RowScanner {
     return applySign(value, isNegative)
   }
 
-  /** Returns 0 if there is no exponent, and NaN if it has no digits. */
+  /** Returns 0 if there is no exponent. Returns NaN if the exponent has no digits. */
   #scanExponent(): number {
     const byte = this.#bytes[this.#at]
     if (byte !== SMALL_E && byte !== CAPITAL_E) return 0

@@ -135,7 +135,7 @@ describe('data set settings', () => {
     expect([...features].filter((_, at) => at % 2 === 0)).toEqual([1, ...Array<number>(6).fill(NaN)])
   })
 
-  it('does not confuse category and class indices with a missing-value number', async () => {
+  it('does not mistake a category or class index for the number that marks a missing value', async () => {
     const settings = {
       ...{ featureColumns: ['a', 'b'], optionalColumns: ['a', 'b'], labelClasses: ['low', 'high'] },
       ...{ featureCategories: { b: ['N', 'S'] }, missing: [0] },
@@ -145,7 +145,7 @@ describe('data set settings', () => {
     expect([...labels]).toEqual([0, 0, 1, 0])
   })
 
-  it('reports the line of a missing-value number in a required column', async () => {
+  it('reports the line where a required column contains the number that marks a missing value', async () => {
     const rows = Array.from({ length: 200 }, (_, row) => (row === 150 ? '1,-200,0' : '-200,2,0'))
     const message = await readError(['a,b,y', ...rows, ''].join('\n'), { ...optional, missing: [-200] })
     expect(message).toContain(`line 152, column "b" holds a value listed in the data set's missing; fill in`)

@@ -1,5 +1,5 @@
-// Some writers omit a row's trailing empty cells, so the row looks truncated. If a file has only a few such rows, they
-// are skipped as broken lines. If it has many, it is read again with short rows allowed.
+// Some writers omit a row's trailing empty cells, so the row looks truncated. A few such rows are skipped as broken
+// lines. A file with many such rows is read again with short rows allowed.
 import { getBadRowLimit } from '../../table/problems.ts'
 
 /** Check after this many short rows, to avoid reading the whole file twice. */

@@ -1,4 +1,4 @@
-// A cheap check of a line's first bytes that routes possible totals lines to the slow path.
+// Cheaply checks a line's first bytes. A line that may contain totals goes to the slow path.
 
 const [QUOTE, LOWERCASE_BIT] = [0x22, 0x20]
 /** The first three letters of the keywords in totals.ts. */

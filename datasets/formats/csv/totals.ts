@@ -28,7 +28,7 @@ export class Totals {
   /** Index of the first row after the last keyword line. */
   #firstRow = 0
   readonly #notes: string[] = []
-  /** The first line that is skipped only because an earlier line with the same keyword was a sum. */
+  /** The first line that was skipped only because its keyword had marked a sum on an earlier line. */
   #firstUncertain: number | undefined
   count = 0
 

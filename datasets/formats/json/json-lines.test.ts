@@ -54,7 +54,7 @@ describe('JSON lines', () => {
   })
 
   it.each(['1.5,"y":2}', 'y":2}', '# exported from line 3'])(
-    'skips the invalid first line %j',
+    'skips an invalid first line: %j',
     async (first) => {
       const { rows, skipped } = await readCounts([`${first}\n`, '{"a":1.5,"y":2}\n'.repeat(20)])
       expect({ rows, skipped }).toEqual({ rows: 20, skipped: { brokenLine: 1 } })
@@ -190,7 +190,7 @@ describe('JSON lines fields', () => {
   const first = '{"v":[1,2],"y":0}\n'.repeat(1000)
 
   it.each(['{"v":[1,2,3],"y":0}\n', '{"v":[1,2],"secret":1,"y":0}\n'])(
-    'accepts a field that first appears late only if the features are named, and adds a note: %s',
+    'accepts a field that first appears late in the file, with a note, only if the model names its features (%s)',
     async (late) => {
       const { notes } = await readCounts([first, late, late], { featureColumns: ['v.0', 'v.1'] })
       expect(notes).toEqual([
@@ -229,7 +229,7 @@ describe('JSON lines that lack the inferred fields', () => {
   const reading = '{"temp":1,"y":0}\n'
   const named = { featureColumns: ['temp'] }
 
-  it('counts a line as broken if its field names differ from the known ones only in spelling', async () => {
+  it('treats a line as broken if its field names are different spellings of the known names', async () => {
     const other = '{"Temp":1,"Y":0}\n'
     expect((await readCounts([reading.repeat(20), other], named)).skipped).toEqual({ brokenLine: 1 })
     await expect(readCounts([reading.repeat(20), other.repeat(20)], named)).rejects.toThrow(

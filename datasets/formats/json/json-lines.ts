@@ -17,10 +17,10 @@ const LINE_FEED = 0x0a
 const MAX_LINE_BYTES = 4 * 1024 * 1024
 /** Lines sampled to infer the columns. */
 const SAMPLE_LINES = 1000
-/** Matches Python's NaN and Infinity. Strings are matched to skip them; the optional quote avoids backtracking. */
+/** Matches Python's NaN and Infinity, and also strings, to skip them. The optional quote avoids backtracking. */
 const PYTHON_LITERALS = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/g
 
-/** A JavaScript number holds 15 digits, but an id such as a SIM card's has 20. */
+/** A JavaScript number is exact up to 15 digits, but a SIM card id, for example, has 20 digits. */
 const LONG_INTEGER = /[:,[]\s*-?\d{16}/
 /** Minimum number of trailing status messages that triggers a note. */
 const MIN_LAST_MESSAGES = 10
@@ -64,7 +64,7 @@ export class JsonLinesReader {
   /** Chunks of the current incomplete line. */
   #rest: Buffer[] = []
   #lineCount = 0
-  /** Buffered until the columns are known. */
+  /** These lines are buffered until the columns are known. */
   #firstLines: Line[] = []
   /** Line numbers of invalid lines, buffered until the columns are known. */
   readonly #broken: number[] = []
@@ -87,7 +87,7 @@ export class JsonLinesReader {
     const end = chunk.lastIndexOf(LINE_FEED) + 1
     if (end > 0)
       this.#processLines(Buffer.concat([...this.#rest.splice(0), chunk.subarray(0, end)]).toString())
-    // The caller reuses the chunk.
+    // Copy the bytes, because the caller reuses the chunk.
     this.#rest.push(Buffer.from(chunk.subarray(end)))
     if (this.#rest.reduce((sum, part) => sum + part.length, 0) > MAX_LINE_BYTES)
       throw new UnreadableError(`it has a line of more than ${MAX_LINE_BYTES} bytes`)

@@ -110,7 +110,7 @@ function createTimeType(kind: string, step: bigint, isLittle: boolean): DType {
 
 interface StringRange {
   readonly at: number
-  /** In characters. */
+  /** The size in characters. */
   readonly size: number
 }
 

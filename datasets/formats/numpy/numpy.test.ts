@@ -63,7 +63,7 @@ it.each([
   { unit: 'us', count: -1n, want: '1969-12-31T23:59:59.999999000' },
   { unit: 'D', count: 1n, want: '1970-01-02T00:00:00.000' },
   { unit: 's', count: -(2n ** 63n), want: undefined },
-])('datetime64[$unit] keeps all digits: $want', ({ unit, count, want }) => {
+])('keeps all digits of a datetime64 value (unit $unit, expected $want)', ({ unit, count, want }) => {
   expect(parseDType(`<M8[${unit}]`).read(new DataView(BigInt64Array.of(count).buffer), 0)).toBe(want)
 })
 
@@ -111,11 +111,14 @@ describe('large arrays', () => {
     { type: 'f4', value: -Infinity, want: 'is infinite' },
     { type: 'f8', value: 1e39, want: 'is not a number; expected a finite decimal number within float32' },
     { type: 'f4', value: -999, missing: [-999], want: "holds a value listed in the data set's missing" },
-  ])('rejects a single $value in a $type array', async ({ type, value, missing, want }) => {
-    const values = (type === 'f4' ? new Float32Array(2000) : new Float64Array(2000)).with(1500, value)
-    const reading = read(npy(`'<${type}'`, '(2, 1000)', toBuffer(values)), '999', { missing })
-    await expect(reading).rejects.toThrow(`row 2, column 501 ${want}`)
-  })
+  ])(
+    'rejects an array that contains a single invalid value ($value, dtype $type)',
+    async ({ type, value, missing, want }) => {
+      const values = (type === 'f4' ? new Float32Array(2000) : new Float64Array(2000)).with(1500, value)
+      const reading = read(npy(`'<${type}'`, '(2, 1000)', toBuffer(values)), '999', { missing })
+      await expect(reading).rejects.toThrow(`row 2, column 501 ${want}`)
+    },
+  )
 })
 
 it('copies a column to every input that names it', async () => {
@@ -129,7 +132,7 @@ it('copies a column to every input that names it', async () => {
   ])
 })
 
-it('notes that archive entries were skipped, but does not name them', async () => {
+it('adds a note about skipped archive entries without naming the entries', async () => {
   const files = {
     'x.npy': createLabels(2),
     'y.npy': createLabels(2),

@@ -107,7 +107,7 @@ async function readHeader(open: NamedArray['open']): Promise<NpyHeader> {
   return await reader.readHeader()
 }
 
-/** Selects the arrays that have the same row count as the named columns. This leaves out test arrays. */
+/** Selects the arrays whose row count equals that of the named columns. This excludes arrays of test data. */
 function selectArrays(arrays: readonly NamedArray[], settings: TableSettings): readonly NamedArray[] {
   if (new Set(arrays.map(({ header }) => header.rows)).size === 1) return arrays
   const { positions, missing } = matchColumns(
@@ -128,7 +128,7 @@ function selectArrays(arrays: readonly NamedArray[], settings: TableSettings): r
 }
 
 function nameAllColumns(arrays: readonly NamedArray[]): string[] {
-  // Many times faster than flatMap.
+  // concat is many times faster than flatMap.
   return ([] as string[]).concat(...arrays.map(({ names }) => names))
 }
 

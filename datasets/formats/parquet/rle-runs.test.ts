@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 
 import { checkPageV2, type ColumnDecoder } from './rle-runs.ts'
 
-/** A nullable INT32 column, with one definition level bit per row. */
+/** A nullable INT32 column. The definition level of each row takes one bit. */
 const decoder = {
   type: 'INT32',
   schemaPath: [{ element: { name: 'root' } }, { element: { name: 'a', repetition_type: 'OPTIONAL' } }],

@@ -134,7 +134,7 @@ export class ParquetSource {
     }
   }
 
-  /** Flat columns are read page by page, nested ones whole. */
+  /** Reads a flat column page by page, and a nested column all at once. */
   async #open(column: string, group: RowGroup): Promise<Iterator<ArrayLike<unknown>>> {
     const [tree, [chunk] = []] = [this.#columns.get(column), group.chunks.get(column)]
     if (!tree || !chunk) throw new Error('a row group lacks a column')

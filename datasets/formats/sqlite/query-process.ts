@@ -1,5 +1,5 @@
 // Runs a query in a child process. A view can run forever, Node.js cannot interrupt SQLite, and a busy thread would
-// prevent exit. The child exits as soon as its parent process or thread does.
+// prevent exit. The child exits as soon as its parent process or thread exits.
 import { spawn } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 import { deserialize } from 'node:v8'

@@ -1,4 +1,4 @@
-// SQLite's user_version holds a readings database's format version. The default, 0, means version 1.
+// A readings database stores its format version in SQLite's user_version. The default, 0, means version 1.
 import type { DatabaseSync } from 'node:sqlite'
 
 import { describeNewerFormat } from '#lib/files/format-version.ts'

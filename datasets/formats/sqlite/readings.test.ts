@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import type { Limits, TableSettings } from '../../table/settings.ts'
 import { readReadings } from './readings.ts'
 
-it('rejects a readings database from a newer release and reports its format version', async () => {
+it("rejects a readings database that a newer release wrote, and reports the database's format version", async () => {
   const folder = await mkdtemp(join(tmpdir(), 'readings-'))
   onTestFinished(async () => await rm(folder, { recursive: true }))
   const file = join(folder, 'sensor.sqlite')

@@ -22,7 +22,7 @@ const BATCH_CELLS = 10_000
 const TABLES =
   "SELECT name, type FROM sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
 const [BUSY, CANNOT_OPEN] = [5, 14]
-/** A read is retried if a writer opens or closes the database meanwhile. */
+/** A read is retried if a writer opens or closes the database during that read. */
 const MAX_ATTEMPTS = 10
 
 export async function readSqlite(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
@@ -90,7 +90,7 @@ async function readDatabase(
   const sql = `SELECT ${wanted.toReversed().join(', ')} FROM ${table} NOT INDEXED${where}`
   const batchRows = Math.ceil(BATCH_CELLS / names.length)
   if (type === 'view') {
-    // Release the lock: a writer waiting for it would block the child process.
+    // Release the lock. Otherwise a writer could wait for the lock and thereby block the child process.
     database.exec('COMMIT')
     await addRows(rows, queryInProcess({ location: location.href, sql, timeoutMs: BUSY_MS, batchRows }))
   } else {
@@ -112,7 +112,7 @@ async function beginReading(database: DatabaseSync): Promise<void> {
       database.exec('SELECT 1 FROM sqlite_schema LIMIT 1')
       return
     } catch (error) {
-      // The low byte of an extended result code is the primary one.
+      // The low byte of an extended result code is the primary result code.
       if (((getErrorCode(error) ?? 0) & 0xff) !== BUSY || waited >= BUSY_MS) throw error
     }
     await setTimeout(RETRY_MS)

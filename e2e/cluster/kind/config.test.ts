@@ -26,7 +26,7 @@ const registrations = config.nodes.map(
 )
 
 describe('kindConfig', () => {
-  it('declares one untainted control plane and names the nodes after the topology', () => {
+  it('declares one untainted control plane and takes the node names from the topology', () => {
     expect(registrations.map(({ nodeRegistration }) => nodeRegistration.name)).toEqual(
       defaultTopology.nodes.map((node) => node.name),
     )

@@ -46,7 +46,7 @@ function worker(node: NodeTopology): object {
   }
 }
 
-/** Omits the kubeadm apiVersion, so that kind converts `extraArgs` to the format of the node's Kubernetes version. */
+/** Omits the kubeadm apiVersion, so that kind adapts `extraArgs` to the node's Kubernetes version. */
 function clusterPatch(topology: Topology): string {
   return stringify({
     kind: 'ClusterConfiguration',

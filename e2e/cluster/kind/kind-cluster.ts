@@ -139,7 +139,7 @@ export class KindCluster implements Cluster {
   }
 }
 
-/** Mirrors kind, which names containers by role and position in the configuration. */
+/** Follows kind's naming scheme, which uses each node's role and its position in the configuration. */
 export function containerName(kindName: string, index: number): string {
   if (index === 0) return `${kindName}-control-plane`
   return index === 1 ? `${kindName}-worker` : `${kindName}-worker${String(index)}`

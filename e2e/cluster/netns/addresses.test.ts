@@ -18,7 +18,7 @@ describe('addressBlock', () => {
     }
   })
 
-  it('does not overlap the Service range with any pod range', () => {
+  it('keeps the Service range separate from every pod range', () => {
     const ranges = Array.from({ length: maxNodes }, (_, node) => podRange(first, node))
     const overlapping = ranges.filter((range) => overlapsBlock(range, { ...first, range: first.services }))
     expect(overlapping).toEqual([])

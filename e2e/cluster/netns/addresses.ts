@@ -42,7 +42,7 @@ export function podRange(block: AddressBlock, nodeIndex: number): string {
   return `10.89.${String(block.index * 16 + 2 + Math.floor(offset / 256))}.${String(offset % 256)}/25`
 }
 
-/** Ignores routes wider than /16: they are catch-all routes, which the block's more specific route overrides. */
+/** Ignores routes wider than /16. The block's own route is more specific, so it overrides them. */
 export function overlapsBlock(route: string, block: AddressBlock): boolean {
   const [routeStart, routeLength] = parseRange(route)
   const [blockStart, blockLength] = parseRange(block.range)

@@ -98,7 +98,7 @@ export function parseHierarchies(mountinfo: string): Hierarchy[] {
   })
 }
 
-/** On hybrid hosts, containers use v1, although the runtime also leaves cgroups in v2. */
+/** On hosts with both cgroup versions, containers use v1. The runtime still leaves some v2 cgroups behind. */
 export function hierarchiesInUse(all: readonly Hierarchy[]): readonly Hierarchy[] {
   const first = all.filter((hierarchy) => hierarchy.version === 1)
   return first.length > 0 ? first : all
@@ -116,7 +116,7 @@ async function listCgroupTree(folder: string): Promise<string[]> {
   return [folder, ...below.flat()]
 }
 
-/** A new cpuset is empty, so no process can join it until it has CPUs and memory nodes. */
+/** No process can join a new cpuset until the cpuset has been given CPUs and memory nodes. */
 async function inheritCpuset(parent: string, folder: string): Promise<void> {
   for (const file of ['cpuset.cpus', 'cpuset.mems']) {
     await writeFile(path.join(folder, file), await readFile(path.join(parent, file), 'utf8'))

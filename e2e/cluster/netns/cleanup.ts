@@ -67,7 +67,7 @@ function findProcessesByPath(folder: string): Promise<number[]> {
   })
 }
 
-/** Finds the processes on nodes. They run in other mount namespaces, where part of `folder` is mounted. */
+/** Finds the nodes' processes. Each runs in a separate mount namespace that mounts part of `folder`. */
 async function findProcessesByMount(folder: string): Promise<number[]> {
   const ours = await readlink('/proc/self/ns/mnt')
   return findOtherProcesses(async (pid) => {

@@ -20,7 +20,7 @@ export interface NetnsLayout {
   /** Name prefix for the host side of each node's veth pair. */
   readonly vethPrefix: string
   readonly netnsPrefix: string
-  /** Name of the cluster's cgroup at the root of each hierarchy; the parent of the node cgroups. */
+  /** Name of the cluster's cgroup, which contains the node cgroups. It is at the root of each hierarchy. */
   readonly cgroup: string
 }
 
@@ -39,7 +39,7 @@ export interface NodeLayout {
   readonly podRange: string
 }
 
-/** Each node mounts its own directory over each of these paths, so nodes do not share hostPath volumes. */
+/** Every node mounts private directories at these paths, so nodes do not share hostPath volumes. */
 export const nodeLocalFolders = ['/var', '/srv', '/run', '/mnt'] as const
 
 export function netnsLayout(clusterName: string): NetnsLayout {

@@ -44,7 +44,7 @@ export async function ensureNodeNetwork(
   await setLinkUp(node)
 }
 
-/** Adds routes to cloud pods on the other cloud nodes and on the host, where the API server calls webhooks. */
+/** Lets the cloud nodes and the host reach all cloud pods. The API server runs on the host and calls webhooks. */
 export async function ensureCloudRoutes(nodes: readonly NodeLayout[]): Promise<void> {
   const cloud = nodes.filter((node) => node.node.role === 'cloud')
   for (const node of cloud) {
@@ -89,7 +89,7 @@ export async function removeNetwork(layout: NetnsLayout): Promise<void> {
   await unmountNetnsDir()
 }
 
-/** `ip netns add` bind-mounts /run/netns onto itself and never unmounts it. Unmounting fails while it is in use. */
+/** `ip netns add` leaves a bind mount on /run/netns. The mount cannot be removed while it is in use. */
 async function unmountNetnsDir(): Promise<void> {
   const names = await readdir('/run/netns').catch(() => ['unknown'])
   if (names.length === 0) await tryRun('umount', ['/run/netns'])

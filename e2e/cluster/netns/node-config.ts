@@ -55,7 +55,7 @@ disabled_plugins = [
 `
 }
 
-/** Uses routed veths. With a bridge, Service replies would need bridge netfilter to reach the node's NAT. */
+/** Uses routed veth pairs. A bridge would require bridge netfilter to pass Service replies to the node's NAT. */
 export function podNetwork(node: NodeLayout): string {
   return JSON.stringify(
     {

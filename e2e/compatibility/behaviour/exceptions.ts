@@ -9,7 +9,7 @@ export interface Exception {
   readonly release: Release
   /** An excerpt of the CHANGELOG.md entry that announces the fix. */
   readonly changelog: string
-  /** Set if the release wrongly exited with 0. The case must now be rejected; otherwise it must stay accepted. */
+  /** Set if the release wrongly exited with 0, so the case must now be rejected. If unset, it must be accepted. */
   readonly isWrongVerdict?: true
 }
 

@@ -1,5 +1,5 @@
 // Runs the current programs on state directories that a release wrote mid-campaign (see main.ts). No accepted update
-// may be lost, and the round's result must be bit-identical to that release's.
+// may be lost. The round's result must be bit-identical to the result that the release computed.
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 

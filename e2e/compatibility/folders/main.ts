@@ -35,7 +35,7 @@ try {
   await site.close()
 }
 
-/** Runs two full rounds and publishes the second as a version, which the agent installs next to version 1. */
+/** Runs two full rounds and publishes the result as a new version. The agent installs it alongside version 1. */
 async function runFirstRounds(): Promise<void> {
   await site.startHub(sources)
   await site.applyModel()

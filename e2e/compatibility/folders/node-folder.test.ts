@@ -28,7 +28,7 @@ async function unpackWorkFolder(release: string): Promise<string> {
 }
 
 it.each(RELEASES)(
-  "reads the previous round's local parameters and residual as stored by release %s",
+  'reads the local parameters and residual from the previous round (stored by release %s)',
   async (release) => {
     const work = await unpackWorkFolder(release)
     const kept = await new ClientState(join(work, 'state'), CAMPAIGN).vectors()
@@ -37,7 +37,7 @@ it.each(RELEASES)(
 )
 
 it.each(RELEASES)(
-  'reads an update that a node of release %s kept after losing its edge controller',
+  'reads the update that a node kept after it lost its edge controller (stored by release %s)',
   async (release) => {
     const work = await unpackWorkFolder(release)
     const kept = join(work, 'unsettled')

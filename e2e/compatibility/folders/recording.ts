@@ -10,7 +10,7 @@ export interface Expected {
   readonly unixMs: number
   /** Digest of the open round's merged parameters. */
   readonly merged: string
-  /** Parameters after the next round, which nodes train from their stored state. */
+  /** The parameters after the next round. In that round, the nodes start from their stored state. */
   readonly next: number[]
   readonly versions: { readonly version: number; readonly digest: string }[]
   /** Public key that verifies the agent's installed versions. */

@@ -30,7 +30,7 @@ const MANIFEST = { ...MODEL, version: 2, uid: 'u', created: '2026-01-01T00:00:00
 const DAY_MS = 86_400_000
 const ignore = (): void => undefined
 
-/** Builds a model large enough that a delta is smaller than the whole file. */
+/** Builds a model that is large enough for a delta to be smaller than the model file. */
 function makeModel(step: number): Uint8Array {
   const w = weight('w', 32, 32)
   const floatData = (w.floatData ?? []).map((each, index) => each + (index % 50 === 0 ? step : 0))

@@ -1,5 +1,5 @@
-// Records the files a release writes and the values it reads back: `node e2e/compatibility/stored/main.ts <commit>`.
-// Run this script from that release's checkout, because module names change.
+// Records a release's files and the values that it reads from them: `node e2e/compatibility/stored/main.ts <commit>`.
+// Run this script in that release's checkout, because module names change.
 import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
-// Adds a format version to a release's files. Version 1 must read like an unmarked file; version 2 must be rejected.
+// Adds a format version to a release's files. Readers must treat a file with version 1 like an unmarked file. They must
+// reject version 2.
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

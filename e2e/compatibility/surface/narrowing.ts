@@ -1,5 +1,5 @@
-// Tests whether a changed pattern or CEL rule rejects sample values that the release accepted. If the release accepts
-// too few samples to tell, that is also reported as a breaking change.
+// Checks whether a changed pattern or CEL rule rejects samples that the release accepted. Also reports a breaking
+// change if the release accepts too few samples for a comparison.
 import { pruneAndDefault } from '#crds/validation/prune-and-default.ts'
 import { validateRules } from '#crds/validation/rules.ts'
 import type { Schema } from '#crds/validation/schema.ts'
@@ -46,7 +46,7 @@ interface Change {
   readonly stored: unknown
 }
 
-/** Generates sample updates. In every other update, the new value equals the stored value. */
+/** Generates sample updates. Half of them leave the stored value unchanged. */
 function sampleChanges(schema: Schema, rules: readonly string[]): Change[] {
   const values = sampleValues({ ...schema, 'x-kubernetes-validations': [] }, rules)
   return values.map((value, index) => ({ value, stored: values[index - (index % 2)] }))

@@ -1,4 +1,4 @@
-// Generates seeded sample values for a schema, biased toward the limits, strings and patterns in its CEL rules.
+// Generates reproducible samples for a schema. Favors the limits, strings and patterns in the CEL rules.
 import fc from 'fast-check'
 
 import { type Schema, isFields } from '#crds/validation/schema.ts'

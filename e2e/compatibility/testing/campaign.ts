@@ -1,5 +1,5 @@
-// The campaign for cross-release tests. It has two zones, and two more nodes connect directly to the hub. It uses all
-// state that outlives a round: strategy state, error-feedback residuals and local parameters.
+// The campaign for cross-release tests. It has two zones, plus two nodes that connect directly to the hub. It uses
+// every kind of state that outlives a round: strategy state, error-feedback residuals and local parameters.
 import { HoldoutSplit, LateUpdates, type CampaignPlan } from '#federation/wire/generated/tributary.ts'
 import { tierNode } from '#federation/coordinator/testing/plans.ts'
 

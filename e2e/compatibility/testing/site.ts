@@ -61,7 +61,7 @@ export class Site {
   readonly #parts: Parts
   /** Recreated whenever the hub starts, because the old client would wait out a long reconnect backoff. */
   #operator: HubClient
-  /** Keyed by state directory. Starting a program kills the previous one in that directory. */
+  /** Keyed by state directory. Starting a program kills any program that already uses the same directory. */
   readonly #programs = new Map<string, Program>()
 
   private constructor(parts: Parts) {
@@ -171,7 +171,7 @@ export class Site {
     })
   }
 
-  /** The hub client, for models and campaigns other than the ones in campaign.ts. */
+  /** The hub client. Use it for models and campaigns that campaign.ts does not define. */
   get operator(): HubClient {
     return this.#operator
   }

@@ -24,7 +24,7 @@ export interface History {
 }
 
 const TIMEOUT_MS = 60_000
-/** Long enough to lose readings. Shorter outages cannot be detected, because devices do not acknowledge. */
+/** Long enough for readings to be lost. Devices send no acknowledgments, so shorter outages are undetectable. */
 const MIN_OUTAGE_MS = 3 * READING_MS
 
 export async function runHistories({
@@ -52,7 +52,7 @@ export async function runHistories({
   try {
     await plant.startCollector()
     await waitUntil(allInExpectedState)
-    // A restarted collector only knows devices whose rows were persisted, so wait for a flush.
+    // Wait until the rows are on disk, because a restarted collector only knows devices that have stored rows.
     await delay(2_000)
     const [recoveredAt, ...decidedMs] = await Promise.all([
       injectPlantOutages(plant, rng.fork('plant'), stormMs),
@@ -105,7 +105,7 @@ async function injectPlantOutages(plant: Plant, rng: Rng, stormMs: number): Prom
   return performance.now()
 }
 
-/** Changes the device's level and disconnects the device at random. Returns the time of the last level change. */
+/** At random times, changes the device's level or disconnects it. Returns the time of the last level change. */
 async function injectDeviceOutages(device: Device, rng: Rng, stormMs: number): Promise<number> {
   const flip = () => (device.level = Number(rng.pick({ 0: 2, 5: 1, 9: 2 })))
   // Run longer than the broker and collector outages, because restarting those processes takes extra time.

@@ -1,4 +1,4 @@
-// Requests that once crashed an agent or triggered a rollback, and large valid requests that must keep working.
+// Requests that used to crash an agent or trigger a rollback. Also large valid requests, which must succeed.
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'

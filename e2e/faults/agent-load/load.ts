@@ -13,7 +13,7 @@ const CASE_PAUSE_MS = 3_000
 const DIGITS = new URL('../../../examples/digits/model.onnx', import.meta.url)
 
 export interface LoadOptions {
-  /** Duration of the mixed traffic. If 0, the cases that wait for a timeout are skipped too. */
+  /** Duration of the mixed traffic. A value of 0 also skips the cases that wait for a timeout. */
   readonly seconds: number
   readonly print?: (line: string) => void
 }

@@ -1,4 +1,4 @@
-// Publishes QoS 1 messages at full speed. A default broker drops messages if the collector acknowledges slowly.
+// Publishes QoS 1 messages at full speed. By default, the broker drops messages if the collector is slow.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { CollectorFixture } from '#edge-agent/testing/collector-fixture.ts'

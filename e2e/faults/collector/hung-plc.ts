@@ -24,7 +24,7 @@ const CASES = [
   { name: 'short-steps', stepSeconds: 1, afterSeconds: 5 },
   { name: 'long-steps', stepSeconds: 10, afterSeconds: 15 },
 ]
-/** Offsets into a 10 s sampling step at which the server is frozen. */
+/** The server is frozen at each of these offsets within a 10 s sampling interval. */
 const PHASES_MS = [1_700, 5_300, 9_900]
 /** Minimum freeze duration: long enough for every open sampling step to close. */
 const FROZEN_MS = 18_000
@@ -137,7 +137,7 @@ async function countPulses({ plc, folder }: Fixture): Promise<number> {
   ).length
 }
 
-/** Freezes and resumes the PLC. `lateMs` is each fail-safe's delay past its deadline (negative if early). */
+/** Freezes and resumes the PLC. `lateMs` is how late each fail-safe command arrived (negative if early). */
 async function freeze(fixture: Fixture, phaseMs: number): Promise<{ rows: number; lateMs: number[] }> {
   const { plc, folder, received } = fixture
   await delay(10_000 - ((Date.now() - phaseMs) % 10_000))

@@ -6,7 +6,7 @@ import type { CollectorFixture } from '#edge-agent/testing/collector-fixture.ts'
 
 export interface Load {
   readonly sent: number
-  /** Messages counted in the report to the hub: stored, rejected, late or dropped. */
+  /** Total of stored, rejected, late and dropped messages that the collector reported to the hub. */
   readonly accounted: number
   readonly dropped: number
   /** Rows on disk. */

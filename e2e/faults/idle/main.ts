@@ -22,7 +22,7 @@ const { values } = parseArgs({
 })
 const minutes = Number(values.minutes)
 
-/** The measurement starts after this long without a write. */
+/** The measurement starts once there has been no API write for this long. */
 const QUIET_MS = 40_000
 
 const server = await startApiServer()

@@ -38,7 +38,7 @@ const { createInstallerContext } = await import('./agent.ts')
 const { installModels } = await import('#edge-agent/server/install/install.ts')
 const { restoreModels } = await import('#edge-agent/server/install/restore.ts')
 
-// This process serves no requests, so a stub thread is enough. The parent loads the models afterwards.
+// A stub thread is enough, because this process serves no requests. The parent process loads the models later.
 const thread = {
   alive: true,
   retire: async () => Promise.resolve(),

@@ -1,5 +1,5 @@
-// Kills an agent at a few file system operations of an install. `node e2e/faults/installs/main.ts` covers every
-// operation.
+// Kills an agent during an install, at a few selected file system operations. `node e2e/faults/installs/main.ts` tests
+// every operation.
 import { expect, it } from 'vitest'
 
 import { describeFailure, killInstalls } from './installs.ts'

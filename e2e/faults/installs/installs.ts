@@ -64,7 +64,7 @@ export async function killInstalls(
   }
 }
 
-/** Kills once before and once during operation `step`. Returns nothing if the install has fewer operations. */
+/** Kills the agent before and during operation number `step`. Returns nothing if the install ends earlier. */
 async function killTwice({ folders, wanted }: Node, step: number): Promise<Omit<Point, 'kind'>[]> {
   const ends = [false, true].map((isUnderWay) => ({ step, isUnderWay }))
   const results = await Promise.all(ends.map(async (end) => await killOnce(folders, wanted, end)))

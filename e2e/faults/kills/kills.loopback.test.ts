@@ -18,7 +18,7 @@ it.each<{ name: string; victim: Partial<KillSettings> }>([
   { name: 'a hub', victim: {} },
   { name: 'an edge controller', victim: controller },
 ])(
-  '$name resumes its round after a kill, and nodes with an accepted update do not retrain',
+  'resumes the round after a kill without retraining accepted updates: $name',
   async ({ victim }) => {
     const points = await killAtPoints({ ...settings, ...victim })
     expect(
@@ -49,7 +49,7 @@ it(
     const points = await killAtPoints({
       ...settings,
       ...controller,
-      // Several kills may be needed: a node that missed the acknowledgment resends its update, hiding the bug.
+      // Several kills may be needed. If a node misses the acknowledgment, it resends its update, which hides the bug.
       ...{ points: 30, onceAccepted: true },
       preloads: [mutantUrl('amnesiac')],
     })

@@ -114,7 +114,7 @@ class KillTest {
     await this.#restarter?.end()
   }
 
-  /** Runs fresh pods until they all exit. Reused pods would carry over their backoff from earlier kills. */
+  /** Runs new pods until they all exit. A reused pod would still have the backoff delay from earlier kills. */
   async #runPods(signal: AbortSignal): Promise<void> {
     const { settings, folder, topology } = this.#parts
     await Promise.all(
@@ -153,7 +153,7 @@ class KillTest {
 
   /** Measures the duration and the disk operations of rounds that have no kill. */
   async runBaselineRounds(): Promise<void> {
-    // Round 1 includes compilation. The operation count of round 2 is only written when round 3 starts.
+    // Run three rounds. Round 1 includes compilation, and round 2's operation count is written in round 3.
     for (let round = 0; round < 3; round++) {
       this.#setCrashPoint(NEVER)
       const startedAt = performance.now()
@@ -244,8 +244,8 @@ class KillTest {
   }
 
   /**
-   * Waits for the round to finish. If the hub has lost acknowledged updates, the round would hang, so this method
-   * returns the lost updates immediately.
+   * Waits for the round to finish. Returns early with a list of lost updates if the hub has lost any that it
+   * acknowledged, because the round would never finish.
    */
   async #waitForRoundEnd(): Promise<string[]> {
     const ledger = this.#ledger

@@ -1,4 +1,4 @@
-/* Restarts the process under test whenever it exits. Spans all rounds, because an exit may be noticed late. */
+/* Restarts the process under test when it exits. All rounds share a restarter, as an exit may be noticed late. */
 import type { Victim } from './victim.ts'
 
 export interface Crash<Snapshot> {
@@ -30,7 +30,7 @@ export class Restarter<Snapshot> {
   /** Kills the victim without restarting it. */
   async end(): Promise<void> {
     this.#isStopped = true
-    // Wait for any start in progress. Killing the process now would make that start retry.
+    // If the process is starting, wait for it. Killing it now would only trigger another attempt to start it.
     await this.#restarted
     this.#process.sendKill()
     await this.#watching

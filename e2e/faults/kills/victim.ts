@@ -10,7 +10,7 @@ export interface Victim {
   readonly volume: string
   /** Volumes to search for accepted updates. A node whose update is on any of them must not retrain. */
   readonly accepts: readonly string[]
-  /** Returns a key that changes when the round advances for the nodes that the victim serves. */
+  /** Returns a key that changes whenever the victim's nodes make progress in the round. */
   readonly progressKey: (state: CampaignState) => string
 }
 

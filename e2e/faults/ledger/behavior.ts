@@ -12,7 +12,7 @@ export const BEHAVIORS = {
   straying: 10,
   /** Uploads the same update again after the response. */
   repeating: 9,
-  /** Uploads two different updates concurrently, to the same or different servers. */
+  /** Uploads two different updates concurrently. They may go to different servers. */
   rivalling: 10,
   /** Uploads a different update after the response. */
   contradicting: 9,

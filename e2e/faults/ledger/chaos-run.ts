@@ -1,5 +1,5 @@
-// One chaos run. The hub and edge controllers run in separate processes and are killed repeatedly. Participants use
-// faulty links. After each round, the oracle checks the merged sum against the responses they received.
+// One chaos run. The hub and edge controllers are separate processes and are killed repeatedly. Participants use faulty
+// links. After each round, the oracle checks the merged sum against the participants' ledger.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -172,7 +172,7 @@ class ChaosRun {
     if (round < settings.rounds) await operator.waitForClose(round)
   }
 
-  /** Waits for the merge. Returns false early if the hub loses an update or acknowledges two from one node. */
+  /** Waits for the merge. Returns false early if the hub loses an update or acknowledges two updates of one node. */
   async #awaitMerge({ round, ledger }: RoundContext): Promise<boolean> {
     let findings: Finding[] = []
     let acknowledged = ledger.getAckedByHub()
@@ -255,7 +255,7 @@ class ChaosRun {
     return { own, aside, rng: rng.fork('acts') }
   }
 
-  /** Sends first and repeated uploads after the merge. These late uploads must not change the sum. */
+  /** Uploads new and repeated updates after the merge. These late uploads must not change the sum. */
   async #sendLateUploads(open: OpenRound): Promise<void> {
     const { topology, timeout } = this.#context
     const again = open.behaviors.flatMap((behavior, participant) => {

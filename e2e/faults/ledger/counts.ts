@@ -12,7 +12,7 @@ export interface ChaosSettings {
   readonly rounds: number
   /** The hub and the controllers each get this many random kills per round. Targeted kills are additional. */
   readonly killsPerRound: number
-  /** Hub clock speed-up (default 1). With a fast clock, the hub soon takes over an unreachable controller's nodes. */
+  /** Speed factor of the hub's clock (default 1). A faster clock makes nodes fail over to the hub sooner. */
   readonly hubClockSpeed?: number
   /** Overrides the default behavior weights. */
   readonly behaviors?: Record<Behavior, number>

@@ -34,7 +34,7 @@ export interface Parent {
 
 export interface Delivery {
   readonly participant: number
-  /** 0 is the participant's real update. Other values give different bytes for the same round and participant. */
+  /** Variant 0 is the participant's real update. Every other variant has different contents. */
   readonly variant: number
   readonly to: Parent
   /** Aborts the upload. */
@@ -47,7 +47,7 @@ export interface Delivery {
 /** Relative odds of uploading in one chunk or in three. Three chunks exercise resumed uploads. */
 const CHUNK_WEIGHTS = { one: 2, three: 1 }
 export const CHAOS_BACKOFF = { initialMs: 20, maximumMs: 2_000 }
-/** Strict enough to abandon a connection during the longest injected stall, but lenient on a busy machine. */
+/** Abandons a connection during the longest injected stall, but tolerates the delays of a busy machine. */
 const PACE = { windowMs: 1_000, minimumBytes: 1 }
 
 /** Returns the upload's outcome, or undefined if it was aborted first. */

@@ -18,7 +18,7 @@ export type LinkFault =
   /** Delays every chunk, so that connections overtake one another. */
   | { readonly kind: 'slow'; readonly byMs: number }
 
-/** How long the server side stays open after a `hold` fault, so that a disconnected client's data still arrives. */
+/** How long the server's socket stays open after a `hold` fault, so that the delayed data can still arrive. */
 const LINGER_MS = 500
 
 /** The client sends about 2,000 bytes for the TLS handshake and the request headers. */

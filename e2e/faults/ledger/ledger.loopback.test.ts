@@ -61,7 +61,8 @@ describe('chaos run with a hub and edge controllers', () => {
   it.each<[keyof typeof CONTROLLER_MUTANTS, string]>([['careless', 'twice']])(
     'detects the %s edge controller mutant (%s)',
     async (name, kind) => {
-      // Only an update sent to both a controller and the hub can be merged twice, so make most nodes send to both.
+      // An update can be merged twice only if it reaches both a controller and the hub. Most nodes therefore send to
+      // both servers.
       const behaviors = { ...BEHAVIORS, straying: 200 }
       const settings = { participants: 30, controllers: 1, rounds: 6, killsPerRound: 0, behaviors }
       const result = await runChaos({ seed: name, ...settings, preloads: { controller: [mutantUrl(name)] } })

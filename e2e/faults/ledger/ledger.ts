@@ -15,7 +15,7 @@ interface Account {
   readonly acknowledged: Map<string, Set<string>>
   /** Digests that the hub permanently rejected. */
   readonly refused: Set<string>
-  /** Rejections from edge controllers. They are valid only if the update was merged through another server. */
+  /** Rejections from edge controllers. A rejection is valid only if the update was merged through another server. */
   readonly doubts: string[]
   gaveUp: boolean
 }
@@ -134,7 +134,7 @@ export class Ledger {
   }
 }
 
-/** A controller may send these rejections if the round is unknown to it or another server took the update. */
+/** A controller may send these rejections if it does not know the round, or if another server has the update. */
 const CONTROLLER_REJECTIONS = new Set(['NotThisParticipant', 'UnknownRound'])
 
 function toEntry({ sent, acknowledged, refused, gaveUp }: Account): Entry {

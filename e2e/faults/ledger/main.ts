@@ -13,7 +13,7 @@ import { runChaos } from './chaos-run.ts'
 const PARTICIPANTS = 50
 const ROUNDS = 2
 const KILLS_PER_ROUND = 1
-/** For even seeds. Shortens the hub's 30 s timeout for nodes that cannot reach their controller. */
+/** Used if the seed is even. Shortens the hub's 30 s timeout for nodes that cannot reach their controller. */
 const HUB_CLOCK_SPEED = 20
 /** A run mostly waits, so several can share the machine. */
 const CONCURRENCY = 3

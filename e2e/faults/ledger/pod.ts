@@ -18,7 +18,7 @@ import type { Parent } from './delivery.ts'
 
 export interface PodOptions {
   readonly hub: HubEndpoint
-  /** Directory where the pod persists which server (hub or edge controller) it is connected to. */
+  /** Directory in which the pod records its current server (the hub or an edge controller). */
   readonly folder: string
   readonly nameOf: (endpoint: HubEndpoint) => string
   /** Uploads the update, or returns the reason why the node cannot train. */

@@ -1,6 +1,6 @@
 /*
- * Kills the hub at its first update and at the commit. Kills edge controllers at the first acknowledgment and during a
- * sum upload. Also kills both at random and replaces controllers. Restarted processes keep their disk.
+ * Kills the hub at its first update and at the commit. Kills edge controllers at their first acknowledgment and while
+ * they upload a sum. Also injects random kills and replaces controllers. A restart preserves the disk.
  */
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'

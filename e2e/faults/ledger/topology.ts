@@ -112,7 +112,7 @@ export class Topology {
     return instance ? controllerName(instance) : 'a controller'
   }
 
-  /** Replaces the zone's active controller with one of the next epoch. Does not start the new controller. */
+  /** Replaces the zone's active controller. The new controller has the next epoch and is not started yet. */
   async replace(index: number): Promise<{ before: ControllerInstance; next: ControllerInstance }> {
     const before = this.controllers[index] as ControllerInstance
     const next = await this.#createController(index, before.zone.epoch + 1)

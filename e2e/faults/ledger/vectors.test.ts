@@ -6,13 +6,13 @@ const shape = { participants: 50, length: 400 }
 const submission = { seed: 's', round: 1, participant: 3, variant: 0 }
 
 describe('test update vectors', () => {
-  it('start with a one-hot encoding of the participant', () => {
+  it('starts each vector with a one-hot encoding of the participant', () => {
     const places = [...buildVector(submission, shape).subarray(0, shape.participants)]
     expect(places).toEqual(places.map((_, place) => (place === submission.participant ? 1 : 0)))
   })
 
   it.each([{ seed: 't' }, { round: 2 }, { participant: 4 }, { variant: 1 }])(
-    'have a deterministic payload that changes with %j',
+    'generates a deterministic payload that depends on the input: %j',
     (change) => {
       const payload = (one: typeof submission): number[] => [
         ...buildVector(one, shape).subarray(shape.participants),
@@ -22,7 +22,7 @@ describe('test update vectors', () => {
     },
   )
 
-  it('allow the sum of 50 updates to be recovered after their float32 mean is added to large parameters', () => {
+  it('recovers the sum of 50 updates from large parameters to which their float32 mean was added', () => {
     const vectors = Array.from({ length: 50 }, (_, participant) =>
       buildVector({ ...submission, participant }, shape),
     )
@@ -37,7 +37,7 @@ describe('test update vectors', () => {
 })
 
 describe('Rng', () => {
-  it('repeats its sequence for the same seed and differs between forks', () => {
+  it('repeats the sequence for the same seed, and gives each fork a different sequence', () => {
     const draw = (rng: Rng): number[] => Array.from({ length: 20 }, () => rng.integer(1, 6))
     expect(draw(new Rng('s'))).toEqual(draw(new Rng('s')))
     expect(draw(new Rng('s').fork('x'))).not.toEqual(draw(new Rng('s').fork('y')))

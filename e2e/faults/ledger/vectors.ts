@@ -1,6 +1,6 @@
 /*
- * Test updates: a one-hot prefix that identifies the participant, followed by seeded payload integers. The integers are
- * small enough that float32 sums are exact and that mean × n rounds to the correct sum.
+ * Test updates. Each has a one-hot prefix that identifies the participant, then seeded random integers. The integers
+ * are small, so float32 sums are exact and mean × n rounds to the correct sum.
  */
 import { createHash } from 'node:crypto'
 
@@ -14,7 +14,7 @@ export interface Submission {
   readonly seed: string
   readonly round: number
   readonly participant: number
-  /** 0 is the participant's real update. Other values give different bytes for the same round and participant. */
+  /** Variant 0 is the participant's real update. Every other variant has different contents. */
   readonly variant: number
 }
 

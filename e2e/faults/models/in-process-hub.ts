@@ -1,4 +1,4 @@
-/* Submits models one at a time to an in-process hub with the real compiler, while a background campaign runs. */
+/* Submits models one at a time to an in-process hub that uses the real compiler. A campaign runs meanwhile. */
 import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
@@ -94,7 +94,7 @@ const NODES = ['a', 'b']
 
 class BackgroundCampaign {
   readonly #fixture: Scenario
-  /** Pods wait for the first round to connect, because the hub disconnects pods of an unknown campaign. */
+  /** Pods connect only after the first round opens, because the hub disconnects pods of an unknown campaign. */
   readonly #pods = new Map<string, TestParticipant>()
   rounds = 0
 

@@ -13,7 +13,7 @@ import { BackgroundCampaign } from './background-campaign.ts'
 import { restartsSince, countStarts } from './restarts.ts'
 import { installWithServer, withModelFile } from './source.ts'
 
-/** Two edge nodes keep rounds short. One node is still left that neither trains nor serves the test models. */
+/** With only two edge nodes, rounds are short. One of the two neither trains nor serves the test models. */
 const TOPOLOGY = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 3) }
 
 const NAMESPACE = 'models'

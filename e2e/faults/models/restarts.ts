@@ -27,7 +27,7 @@ export async function countStarts(
   )
 }
 
-/** Returns a restart-count row for the hub and one for the agents. A replacement pod counts as a restart. */
+/** Returns two report rows: the restart counts of the hub and the agents. A replaced pod counts as a restart. */
 export async function restartsSince(cluster: Cluster, before: Starts): Promise<Row[]> {
   return Promise.all(
     Object.entries(PROGRAMS).map(async ([name, components]) => {

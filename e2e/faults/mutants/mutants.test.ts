@@ -5,22 +5,25 @@ import { applyEdits, readSource } from './mutate.ts'
 import { MUTANTS } from './mutants.ts'
 
 describe('operator mutants', () => {
-  it('include at least 15 mutants with unique names', () => {
+  it('defines at least 15 mutants with unique names', () => {
     expect(new Set(MUTANTS.map(({ name }) => name)).size).toBe(MUTANTS.length)
     expect(MUTANTS.length).toBeGreaterThanOrEqual(15)
   })
 
-  it.each(MUTANTS)('mutant $name applies to the current source and still parses', ({ edits, scenario }) => {
-    for (const [file, own] of Object.entries(Object.groupBy(edits, (edit) => edit.file))) {
-      const source = readSource(file)
-      const changed = applyEdits(source, own ?? [])
-      expect(changed).not.toBe(source)
-      expect(() => stripTypeScriptTypes(changed)).not.toThrow()
-    }
-    expect(SCENARIOS.map(({ name }) => name)).toContain(scenario)
-  })
+  it.each(MUTANTS)(
+    'turns the current source into code that still parses (mutant: $name)',
+    ({ edits, scenario }) => {
+      for (const [file, own] of Object.entries(Object.groupBy(edits, (edit) => edit.file))) {
+        const source = readSource(file)
+        const changed = applyEdits(source, own ?? [])
+        expect(changed).not.toBe(source)
+        expect(() => stripTypeScriptTypes(changed)).not.toThrow()
+      }
+      expect(SCENARIOS.map(({ name }) => name)).toContain(scenario)
+    },
+  )
 
-  it('are rejected unless the text to replace occurs exactly once', () => {
+  it('rejects a mutant unless the text to replace occurs exactly once', () => {
     expect(() => applyEdits('a', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" occurs 0 times')
     expect(() => applyEdits('b b', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" occurs 2 times')
     expect(applyEdits('a b', [{ file: 'x.ts', from: 'b', to: '$&c' }])).toBe('a $&c')

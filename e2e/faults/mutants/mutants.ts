@@ -12,7 +12,7 @@ export interface Mutant {
   edits: readonly Edit[]
   /** The scenario expected to expose the bug. */
   scenario: string
-  /** Selects the fault plans whose description contains one of these strings. If empty, no fault is needed. */
+  /** Selects the fault plans whose description contains any of these strings. Empty if the bug needs no fault. */
   plans: readonly string[]
 }
 

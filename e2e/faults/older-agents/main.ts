@@ -14,7 +14,7 @@ import { installReleased } from '../upgrade/released.ts'
 const MINUTE = 60_000
 const REF = { namespace: 'older-agents', name: EXAMPLE }
 const PIXELS = 784
-/** Rolls out to one node, then to half of the nodes. The other nodes get the version only when it is pinned. */
+/** Rolls the version out to one node, then to half the nodes. The rest get the version only once it is pinned. */
 const STEPS = [
   { nodes: 1, minReadySeconds: 5 },
   { nodes: '50%', minReadySeconds: 5 },

@@ -1,4 +1,4 @@
-// Injects a plan's single fault when the key of a request, event or hub call matches the plan's target.
+// Injects a plan's only fault. The fault fires when a request, event or hub call matches the plan's target.
 import type { FaultProxy } from '#operator/kube/testing/fault-proxy.ts'
 import type { EventFate, Fault, ProxiedRequest } from '#operator/kube/testing/fault-rules.ts'
 import { isWatch } from '#operator/kube/testing/fault-rules.ts'
@@ -11,7 +11,7 @@ import type { Tracker } from './tracker.ts'
 /** Long enough for the watch to miss events, short enough to run many plans. */
 const LOST_FOR_MS = 120
 const DELAY_MS = 1_000
-/** How many changes a stale list lags behind. */
+/** The number of changes that a stale list is missing. */
 const LIST_BEHIND = 3
 
 export interface FaultInjector {

@@ -203,7 +203,7 @@ export class Fixture {
     })
   }
 
-  /** Excludes Events, because repeated ones are flushed on a timer that may fire at any time. */
+  /** Excludes Events, because the operator sends repeated Events on a timer that may fire at any time. */
   get #writes(): RecordedRequest[] {
     return this.#proxy.requests.filter(
       ({ method, path }) => method !== 'GET' && parsePath(path).resource !== 'events',
@@ -223,7 +223,7 @@ export class Fixture {
     await this.until('the operator stops writing', isQuiet)
   }
 
-  /** Forces reconciles by changing a node label. Tolerates a late write, but fails if every reconcile writes. */
+  /** Changes a node label to force reconciles. Allows a late write, but fails if each reconcile causes a write. */
   async #assertNoWrites(name: string): Promise<void> {
     let written: RecordedRequest[] = []
     for (let attempt = 0; attempt < MAX_FORCED_RECONCILES; attempt++) {

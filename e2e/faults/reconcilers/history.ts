@@ -36,7 +36,7 @@ export class History {
     views.push({ ...last, resourceVersion, items })
   }
 
-  /** Returns the list as it was `changes` changes ago, or else the oldest list. Undefined if none was recorded. */
+  /** Returns an old list that lacks the last `changes` changes, or else the oldest recorded list, if any. */
   olderList(resource: string, changes: number): Buffer | undefined {
     const views = this.#getViews(resource)
     const view = views[Math.max(0, views.length - 1 - changes)]
@@ -45,7 +45,7 @@ export class History {
     return Buffer.from(JSON.stringify({ ...head, metadata: { resourceVersion }, items: [...items.values()] }))
   }
 
-  /** Returns the object as of `changes` versions ago, or its oldest known version. */
+  /** Returns the object's version from before the last `changes` changes, or else its oldest known version. */
   olderObject(resource: string, name: string, changes: number): Buffer | undefined {
     const versions: KubeObject[] = []
     for (const view of this.#getViews(resource)) {

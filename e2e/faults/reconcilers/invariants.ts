@@ -20,7 +20,7 @@ export class InvariantChecker {
   readonly violations = new Set<string>()
   /** UIDs of objects that were seen with the operator's finalizer. */
   readonly #withFinalizer = new Set<string>()
-  /** The phase in each object's newest version, by UID. Versions are compared because a plan may serve stale reads. */
+  /** Each object's latest phase, by UID. The version is stored too, because a fault may cause stale reads. */
   readonly #phases = new Map<string, { version: number; phase: string }>()
   /** The highest epoch seen in a status, by object UID and zone. */
   readonly #epochs = new Map<string, number>()

@@ -48,7 +48,7 @@ export class OperatorRunner {
 
   /** Crashes the operator and schedules a restart. */
   crash(): void {
-    // A late request may trigger its fault after the plan has finished. An instance started then would leak.
+    // A late request may trigger the fault after the plan has finished. Restarting then would leak an instance.
     if (this.#stopped) return
     this.#instances.at(-1)?.kill()
     this.#options.cut()

@@ -30,7 +30,7 @@ describe('fault plans', () => {
     (plan) => `${getFamily(plan)} ${formatPlan(plan)}`,
   )
 
-  it('target each recorded operation with every applicable fault', () => {
+  it('targets each recorded operation with every applicable fault', () => {
     expect(descriptions.filter((line) => line.includes('POST pods'))).toHaveLength(11)
     expect(descriptions.filter((line) => line.startsWith('watch'))).toHaveLength(3)
     expect(descriptions).toContain('staleRead campaign: crashAfter at POST pods/edge-1 #1, then older pods')
@@ -38,19 +38,19 @@ describe('fault plans', () => {
     expect(descriptions).toContain('crash campaign: crashBefore at applyModel #1')
   })
 
-  it('do not target list requests or most repeated hub calls', () => {
+  it('skips list requests and most repeated hub calls', () => {
     expect(descriptions.filter((line) => line.includes('GET pods #'))).toEqual([])
     expect(descriptions.filter((line) => line.includes('getModel'))).toEqual([
       'hub campaign: refuse at getModel #1',
     ])
   })
 
-  it('target only operations that occur in both golden runs', () => {
+  it('targets only operations that occur in both golden runs', () => {
     const other = { ...EMPTY_TRACE, writes: ['POST pods/edge-2 #1', 'POST pods/edge-1 #1'] }
     expect(intersectTraces(trace, other)).toEqual({ ...EMPTY_TRACE, writes: ['POST pods/edge-1 #1'] })
   })
 
-  it('are sampled evenly across families and deterministically by seed', () => {
+  it('draws a reproducible sample that covers the fault families evenly', () => {
     const all = generatePlans('campaign', trace)
     const chosen = samplePlans(all, 5, 7)
     expect(new Set(chosen.map(getFamily)).size).toBe(5)
@@ -59,13 +59,13 @@ describe('fault plans', () => {
     expect(samplePlans(all, 1000, 7)).toHaveLength(all.length)
   })
 
-  it('are shuffled without losing elements', () => {
+  it('shuffles plans without losing any', () => {
     expect(shuffle([1, 2, 3, 4, 5], 3).sort()).toEqual([1, 2, 3, 4, 5])
   })
 })
 
 describe('request tracking', () => {
-  it('keys a request by resource, object (for a pod, its node) and occurrence', () => {
+  it('identifies a request by resource, object and occurrence, and a pod by its node', () => {
     const tracker = new Tracker(lane)
     const pods = '/api/v1/namespaces/plan-a1/pods'
     const pod = { metadata: { name: 'digits-0123456789ab' }, spec: { on: 'edge-2-lane-a0' } }

@@ -30,7 +30,7 @@ export const EMPTY_TRACE: Trace = { writes: [], reads: [], events: [], calls: []
 
 /** Calls that change the hub's state. A crash around any other call is equivalent to a crash between two writes. */
 const MUTATING_CALLS = /^(apply|delete|orphan|publish)/
-/** Every reconcile calls the hub, so plans target only these occurrences of a call. They span all stages. */
+/** Every reconcile calls the hub, so plans target only these repetitions of each call, from early to late. */
 const TARGETED_OCCURRENCES = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32]
 
 export function generatePlans(scenario: string, { writes, reads, events, calls }: Trace): Plan[] {
@@ -72,7 +72,7 @@ export function formatPlan(plan: Plan): string {
   return `${plan.scenario}: ${plan.fault} at ${plan.target}${stale}`
 }
 
-/** Returns the operations that occur in both traces, in the order of `a`. Only these can be targeted reliably. */
+/** Returns the operations that occur in both traces, ordered as in `a`. Others cannot be targeted reliably. */
 export function intersectTraces(a: Trace, b: Trace): Trace {
   const both = (x: string[], y: string[]): string[] => {
     const other = new Set(y)

@@ -28,7 +28,7 @@ export interface Timeouts {
   requestTimeoutMs: number
 }
 
-/** Runs each scenario twice without faults; end states must match. Plans target only operations common to both. */
+/** Runs each scenario twice without faults. The end states must match. Keeps the operations seen in both runs. */
 export async function recordGoldenRuns(
   laboratory: TestEnv,
   scenarios: readonly string[],

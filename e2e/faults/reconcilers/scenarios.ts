@@ -168,7 +168,7 @@ async function awaited(fixture: Fixture): Promise<void> {
   await removeAll(fixture)
 }
 
-/** A zone loses its controller's node, then the new controller pod. Controllers must outlast the rollout. */
+/** A zone loses its controller's node, then the replacement pod. Controllers must run until the rollout ends. */
 async function zones(fixture: Fixture): Promise<void> {
   const placedOn = (place: string): object => ({
     type: 'Zones',

@@ -35,7 +35,7 @@ export function snapshotState(
   return JSON.parse(applyMask(JSON.stringify(state).replace(DELETED_CAMPAIGNS, ''), mask)) as State
 }
 
-/** Not compared: a fault may drop a campaign from this list, which delays its directory's cleanup by weeks. */
+/** Not compared, because a fault may drop a campaign from this list. That only delays the campaign's cleanup. */
 const DELETED_CAMPAIGNS = /,\{"name":"TRIBUTARY_DELETED_CAMPAIGNS","value":"[^"]*"\}/g
 
 function countUids(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<string, number> {

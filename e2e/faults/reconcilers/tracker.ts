@@ -25,7 +25,7 @@ export function parsePath(path: string): ParsedPath {
 export class Tracker {
   readonly #lane: Lane
   readonly #counts = new Map<string, number>()
-  /** Maps pod names to stable aliases: the node for a training pod, zone and epoch for an edge controller. */
+  /** Stable aliases by pod name. A training pod's alias is its node. A controller's alias is its zone and epoch. */
   readonly #pods = new Map<string, string>()
   /** All keys assigned so far, in order. */
   readonly seen: { kind: 'write' | 'read' | 'event' | 'call'; key: string }[] = []

@@ -125,7 +125,7 @@ export class World {
   }
 }
 
-/** Returns a stable key: the node for a training pod, zone and epoch for an edge controller, otherwise the name. */
+/** Returns a stable key. Training pods use their node, controllers their zone and epoch, others their name. */
 export function getObjectKey(object: KubeObject): string {
   const { [LABELS.zone]: zone, [LABELS.epoch]: epoch } = object.metadata.labels ?? {}
   if (zone !== undefined) return `Controller of ${zone}, epoch ${epoch}`

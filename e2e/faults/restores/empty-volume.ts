@@ -1,5 +1,5 @@
-// The hub loses its volume. Three models are deployed: one has no rollout, one is pinned, and one is mid-rollout after
-// a rejected version. Expected versions are ordered by node: canary, edge-2, node with the hold label.
+// The hub loses its volume. One model has no rollout, one is pinned, and one is mid-rollout after a rejected version.
+// Expected versions are listed in this order: the canary, edge-2, the node with the hold label.
 import assert from 'node:assert/strict'
 import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -39,7 +39,7 @@ export const emptyVolume: Scenario = {
   },
 }
 
-/** Sets up a model with version 2 pinned, and versions 3 and 4 published but not served. */
+/** Sets up a model that is pinned to version 2. Versions 3 and 4 are published but not served. */
 async function setUpPinned(cluster: Cluster): Promise<void> {
   await deployModel(cluster, PINNED.namespace)
   await waitForServed(cluster, PINNED, 1)
@@ -49,7 +49,7 @@ async function setUpPinned(cluster: Cluster): Promise<void> {
   await waitForServed(cluster, PINNED, 2)
 }
 
-/** Sets up a model where version 2 is stable, 3 failed a gate, and 4 is soaking on the canary. */
+/** Sets up a model whose version 2 is stable. Version 3 failed a gate, and version 4 is running on the canary. */
 async function setUpStaged(cluster: Cluster): Promise<void> {
   await deployTrainedModel(cluster, STAGED)
   const steps = [
@@ -59,7 +59,7 @@ async function setUpStaged(cluster: Cluster): Promise<void> {
   const impossible = { metric: 'latencyP95Seconds', atMost: 0.000001 }
   await patchSpec(cluster, STAGED, { rollout: { steps, gates: [impossible] } })
   await train(cluster, STAGED, 'rejected')
-  // The gate needs requests. Log them separately, because this rollback is intended.
+  // The gate needs inference requests. They get a separate log, because this rollback is intended.
   await withRequestLoad(cluster, [STAGED], () => waitForReason(cluster, STAGED, 'RolledOut', 'RolledBack'))
   await patchSpec(cluster, STAGED, { rollout: { gates: null } })
   await train(cluster, STAGED, 'candidate')

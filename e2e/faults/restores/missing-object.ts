@@ -1,5 +1,5 @@
-// An EdgeModel is lost while the hub is stuck recovering another model. Nodes must keep the orphaned model during that
-// recovery and remove it after the grace period. Restoring the EdgeModel must bring it back.
+// An EdgeModel is lost while the hub is stuck recovering another model. Nodes must keep the orphaned model during the
+// recovery, and remove it after the grace period. Restoring the EdgeModel must bring the model back.
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#e2e/cluster/cluster.ts'

@@ -1,4 +1,4 @@
-// Restores a hub backup that lacks the three newest versions. Nodes store two of them, so the third is lost.
+// Restores a hub backup that lacks the three newest versions. Two survive on the nodes; the third is lost.
 import assert from 'node:assert/strict'
 import { runSection, withBackup } from '#e2e/product/backup-page.ts'
 import { waitForRollout } from '#e2e/product/campaign-status.ts'

@@ -10,7 +10,7 @@ const POLL_MS = 5_000
 const QUIET_MS = 30_000
 const TIMEOUT_MS = 300_000
 
-/** Returns a list that collects this process's future object writes, including no-op writes. */
+/** Starts recording this process's writes to the API server, including no-op writes. Returns the growing list. */
 export function countWrites(): readonly string[] {
   const writes: string[] = []
   for (const name of ['create', 'update', 'delete'] as const) {

@@ -20,7 +20,7 @@ const TIMEOUT_MS = 600_000
 
 /** This model rolls out to all nodes at once. Pinning a version switches every node to that version. */
 export const MODEL = 'forecast'
-/** This model's second version reaches one node and then waits for a pin. */
+/** This model's rollout stops after the first node, until version 2 is pinned. */
 export const WAITING = 'waiting'
 
 export class LocalFleet {

@@ -1,4 +1,4 @@
-/* `make faults T=e2e/faults/tiers`: compares models and hub traffic between a flat and a four-zone campaign. */
+/* `make faults T=e2e/faults/tiers`: compares the model and hub traffic of campaigns with and without zones. */
 import { row, type Row } from '#build/report/rows.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
 import { step } from '#e2e/product/up.ts'

@@ -19,7 +19,7 @@ afterAll(async () => transfers.close())
 
 describe('a 20 MiB transfer over a link that is cut every 5 MiB', () => {
   it.each(['up', 'down'] as const)(
-    'completes intact with at most 5 percent resent (%s)',
+    'arrives intact and resends at most 5 percent of the data (%s)',
     async (direction) => {
       const outcome = await transfers[direction]({ cutEvery: { direction, bytes: 5 * MIB } })
       expect(outcome.intact).toBe(true)

@@ -1,4 +1,4 @@
-// Runs the training pod's transfer client over a faulty link that counts all bytes, including protocol overhead.
+// Runs a pod's transfer client over a faulty link. The link counts all bytes, including protocol overhead.
 import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

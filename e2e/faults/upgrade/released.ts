@@ -8,7 +8,7 @@ import { images } from '#build/images/bundle.ts'
 import { installRelease } from '#e2e/product/install.ts'
 import { imagesUp, step } from '#e2e/product/up.ts'
 
-/** The tag that the release's build assigns. The released images are retagged to tell them from current images. */
+/** The image tag that the release's build uses. Its images are retagged so they differ from the current ones. */
 const BUILD_TAG = 'dev'
 const RELEASED_TAG = `release-${RELEASED}`
 

@@ -69,7 +69,7 @@ export interface CampaignSettings {
   readonly lateUpdates?: LateUpdates
 }
 
-/** Generates a node's samples. The row count and one label's offset differ per node. */
+/** Generates a node's samples. Each node has a different row count and a different offset in one label. */
 function generateRows(node: string): Samples {
   const index = NODES.indexOf(node as (typeof NODES)[number])
   const count = 30 + 7 * index

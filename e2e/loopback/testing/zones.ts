@@ -1,4 +1,4 @@
-// Test harness that adds real edge controllers to a LocalCampaign, in-process or as child processes.
+// Adds real edge controllers to a LocalCampaign. They run in this process or as child processes.
 import { mkdir, mkdtemp, readFile, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -115,7 +115,7 @@ export class Zone {
     await this.kill()
   }
 
-  /** Returns the controller's endpoint, authenticated as the node's pod. */
+  /** Returns the controller's endpoint with the token of the node's pod. */
   async endpointFor(node: string): Promise<HubEndpoint> {
     const token = await this.#zones.podToken(node)
     const { address, certificate } = await this.registration()

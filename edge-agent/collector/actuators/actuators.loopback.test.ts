@@ -89,7 +89,7 @@ async function expectCommand(pressure: number, want: string): Promise<void> {
     .toBe(`press/a/valve ${want}`)
 }
 
-it('sends the fail-safe while the agent is down, even after a collector restart', async () => {
+it('sends the fail-safe command while the agent is down, even after a collector restart', async () => {
   const agent = await startAgent()
   const collector = await start()
   await expectCommand(9, 'open')
@@ -106,9 +106,10 @@ it('sends the fail-safe while the agent is down, even after a collector restart'
   await expectCommand(9, 'open')
 })
 
-it('sends the fail-safe to a device that has not been seen since its sensor was renamed', async () => {
+it('sends the fail-safe command to a device that has been silent since its sensor was renamed', async () => {
   await startAgent()
-  // A fail-safe before the kill, as on a stalled machine, would remove the device from the persisted list.
+  // The fail-safe must not trigger before the kill, even on a stalled machine. That would remove the device from the
+  // persisted list.
   const collector = await start(undefined, 'gauges', 3600)
   await expect
     .poll(async () => {
@@ -121,7 +122,7 @@ it('sends the fail-safe to a device that has not been seen since its sensor was 
   await expect.poll(() => commands.at(-1)).toBe('press/a/valve safe')
 })
 
-it('stays able to reach an agent after its TLS certificate and tokens are rotated', async () => {
+it("still reaches the agent after the agent's TLS certificate and tokens are rotated", async () => {
   const [agentDir, collectorDir] = [join(folder, 'protection'), join(folder, 'secrets', 'access')]
   const write = async (into: string, files: Record<string, string>) => {
     await mkdir(into, { recursive: true })

@@ -1,4 +1,4 @@
-// Runs a DeviceProfile's actuators. Each sends sensor rows to the node's agent and commands to the devices.
+// Runs a DeviceProfile's actuators. Each one asks the node's agent for predictions and commands the devices.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -33,7 +33,7 @@ export interface ActuatorsOptions {
   readonly signal: AbortSignal
 }
 
-/** Rows scanned at startup, enough to rebuild complete samples immediately. */
+/** The number of rows to scan at startup. It is enough to rebuild complete samples immediately. */
 const RECENT_ROWS = 100_000
 
 interface RunningActuator {
@@ -92,7 +92,7 @@ export class Actuators {
     return this.#loops.map(({ loop }) => loop.report())
   }
 
-  /** Sends due fail-safes and retries unsent commands. Call several times a second. */
+  /** Sends any fail-safe commands that are due and retries unsent commands. Call several times a second. */
   tick(): void {
     for (const { loop, roster } of this.#loops) {
       loop.tick()
@@ -109,9 +109,9 @@ function restoreRecentRows(
 ): void {
   const beforeMs = (failSafe?.afterSeconds ?? 0) * 1000
   const limits = { rows: input?.rows ?? 1, among: RECENT_ROWS, beforeMs }
-  // A row's timestamp marks the start of its step, but its age is measured from the end of the step.
+  // A row's timestamp is the start of its sampling interval, but the row's age counts from the interval's end.
   const stepMs = (sensor.stepSeconds ?? 0) * 1000
-  // An OPC UA sensor without steps stores only changes, so an old row may have been valid until the restart.
+  // Without `stepSeconds`, an OPC UA sensor stores only changes, so an old row may still have been valid.
   const isOnChange = sensor.opcua !== undefined && sensor.stepSeconds === undefined
   for (const row of readRecentRows(getDatabasePath(sensor), sensor, limits))
     loop.restoreRow(row, isOnChange ? 0 : now() - row.timeMs - stepMs)

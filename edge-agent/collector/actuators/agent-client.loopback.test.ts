@@ -86,7 +86,7 @@ it.each([
   expect(await agent.predict(asked)).toEqual(want)
 })
 
-it.each([-1, 0])('returns no prediction for the logarithm of %d, which is not finite', async (value) => {
+it.each([-1, 0])('returns no prediction if the output is not finite (logarithm of %d)', async (value) => {
   const answer = await agent.predict({ ...makeRequest('logarithm', [0, 0, value]), patienceMs: 500 })
   expect(answer).not.toHaveProperty('level')
 })

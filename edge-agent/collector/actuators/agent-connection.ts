@@ -111,8 +111,8 @@ async function readFiles(folder: string): Promise<Files> {
 }
 
 /**
- * Accepts the Secret's certificates. Also accepts a certificate that has a trusted CA and shares a name with the
- * current one. Without `ca.crt`, public CAs are trusted. Ignores the host name: all nodes share a certificate.
+ * Accepts the certificates in the Secret, and any certificate from a trusted CA that shares a name with the current
+ * one. Trusts public CAs if `ca.crt` is absent. Ignores the host name, as all nodes share a certificate.
  */
 function createVerifyingPool({ chain, authorities }: Files): Sockets {
   const given = [...(chain + authorities).matchAll(CERTIFICATE)].map(([pem]) => pem)

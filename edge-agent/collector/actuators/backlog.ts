@@ -1,14 +1,14 @@
-// Keeps a device's backlog from replaying old states: waits until the device has caught up, then releases only the
-// newest sample. A clock with a constant lag is not a backlog. Times are monotonic milliseconds.
+// Prevents a device's backlog from triggering outdated commands. Waits until the device has caught up, then releases
+// only the newest sample. A constant clock lag is not a backlog. Times are monotonic milliseconds.
 
 interface Dated {
-  /** When the sample's newest row was complete. */
+  /** The time at which the sample's newest row became complete. */
   readonly overMs: number
 }
 
 /** If a row's delay exceeds the device's usual delay by this much, a backlog may be starting. */
 const TOLERANCE_MS = 2_000
-/** Check interval. The backlog has ended when the rows' age shrinks by less than half an interval. */
+/** Time between checks. The backlog has ended if the rows' age drops by less than half this time per check. */
 const CHECK_MS = 1_000
 /** Caps the wait, because a device with a fast clock appears to catch up forever. */
 const MAX_WAIT_MS = 10_000

@@ -1,4 +1,4 @@
-// A work queue with limited concurrency. Each device has at most one running item and one (the newest) waiting.
+// A work queue with limited concurrency. Each device runs one item at a time, and only its newest item waits.
 export class CoalescingQueue<Item> {
   readonly #work: (device: string, item: Item) => Promise<void>
   readonly #maxConcurrent: number

@@ -92,7 +92,7 @@ async function tickAt(loop: ActuatorLoop, until: number): Promise<void> {
   await setImmediate()
 }
 
-it('sends each device the command for the prediction on its newest row', async () => {
+it("sends each device a command based on the prediction for that device's newest row", async () => {
   const loop = createLoop()
   await take(loop, 55)
   await take(loop, 35, 'b')
@@ -109,7 +109,7 @@ it('sends each device the command for the prediction on its newest row', async (
   })
 })
 
-it('sends the fail-safe to devices without predictions, and reports the cause', async () => {
+it('sends the fail-safe command to devices without predictions, and reports the cause', async () => {
   const loop = createLoop()
   await take(loop, 55)
   response = SILENT
@@ -151,7 +151,7 @@ it('does not trigger the fail-safe when readings arrive right after a long downt
   expect(sent).toEqual(['a on'])
 })
 
-it('sends the fail-safe to a registered device that never sent a row', async () => {
+it('sends the fail-safe command to a registered device that never sent a row', async () => {
   const loop = createLoop()
   loop.register('press')
   await tickAt(loop, 59)
@@ -233,7 +233,7 @@ it('sends every prediction exactly once when no thresholds are set', async () =>
   ])
 })
 
-it('skips inference and sends the fail-safe if the sensor lacks a model column', async () => {
+it('skips inference and sends the fail-safe command if the sensor lacks a column that the model needs', async () => {
   const loop = createLoop({ ...SWITCH, input: { columns: ['speed', 'density'] } })
   await take(loop, 55)
   await tickAt(loop, 60)
@@ -318,7 +318,7 @@ describe('the current state', () => {
 describe('holdSeconds', () => {
   const HELD = { ...SWITCH, holdSeconds: 15 }
 
-  it('starts at the first send while the device stays online', async () => {
+  it('starts when the command is first sent, if the device stays online', async () => {
     const loop = createLoop({ ...HELD, repeatSeconds: 4 })
     await run(loop, 10, 55)
     await run(loop, 11, 35)
@@ -334,7 +334,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['1 on'])
   })
 
-  it('starts at delivery after a broker outage', async () => {
+  it('starts when the command is delivered after a broker outage', async () => {
     const loop = createLoop(HELD)
     connection = undefined
     await run(loop, 9, 55)
@@ -344,7 +344,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['10 on', '26 off'])
   })
 
-  it('restarts at each resend while the device may still be reconnecting to the broker', async () => {
+  it('restarts whenever the command is resent, as long as the device may still be reconnecting', async () => {
     const loop = createLoop({ ...HELD, repeatSeconds: 4 })
     await run(loop, 2, 55)
     connection = {}
@@ -353,7 +353,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['1 on', '3 on', '7 on', '24 off'])
   })
 
-  it('starts at the last resend to a device that was offline', async () => {
+  it('starts when the command is last resent to a device that was offline', async () => {
     const loop = createLoop({ ...HELD, repeatSeconds: 20 })
     await run(loop, 1, 55)
     await run(loop, 22)
@@ -361,7 +361,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['1 on', '21 on', '38 off'])
   })
 
-  it('starts at a failed send, which may still have arrived', async () => {
+  it('starts even if sending fails, because the command may still have arrived', async () => {
     const loop = createLoop(HELD)
     sendError = new Error('the connection ended')
     await run(loop, 7, 55)
@@ -370,7 +370,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['1 on', '6 on', '23 off'])
   })
 
-  it('does not delay the fail-safe, and restarts when the fail-safe is sent', async () => {
+  it('does not delay the fail-safe command, and restarts when that command is sent', async () => {
     const loop = createLoop({ ...HELD, failSafe: { afterSeconds: 3, payload: 'safe' } })
     await run(loop, 1, 55)
     await run(loop, 5)
@@ -428,7 +428,7 @@ describe('stale rows', () => {
   })
 })
 
-it("starts the fail-safe timeout at an OPC UA server's last value, not when the step closes", async () => {
+it("starts the fail-safe timeout at an OPC UA server's last value, not at the end of the sampling interval", async () => {
   const opcua = { address: 'opc.tcp://127.0.0.1', security: 'None' } as const
   const loop = createLoop(
     { failSafe: { afterSeconds: 10, payload: 'safe' } },
@@ -495,7 +495,7 @@ it('counts rows that are superseded while an inference request is in flight', as
   expect(loop.report()).toMatchObject({ sent: 2, ignored: { backlog: 3 } })
 })
 
-it('does not postpone the fail-safe for a step that stayed open across a restart', async () => {
+it('does not postpone the fail-safe because of a sampling interval that spans a restart', async () => {
   const loop = createLoop(SWITCH, { sensor: makeSensor({ stepSeconds: 5 }) })
   seconds = 40
   loop.restoreRow({ sensor: sensor.name, device: 'a', timeMs: -5_000, values: [55] }, 40_000)

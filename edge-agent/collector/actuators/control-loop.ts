@@ -1,5 +1,5 @@
-// Runs inference on each new row and sends the result to the row's device. If predictions stop for any reason (no rows,
-// no model or no agent), the device gets the fail-safe. Stale and undated rows are only counted.
+// Runs inference on each new row and sends the result to the row's device. If predictions stop for any reason, the
+// device gets the fail-safe command. Stale and undated rows are counted but not used.
 import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { LruMap } from '#lib/lru-map.ts'
@@ -45,15 +45,15 @@ const MAX_CONCURRENT_REQUESTS = 16
 const MAX_TIMEOUT_MS = 10_000
 /** Inference timeout as a fraction of failSafe.afterSeconds. */
 const TIMEOUT_SHARE = 0.25
-/** Time allowed for the first prediction after a restart, so that healthy devices do not get the fail-safe. */
+/** Time allowed for the first prediction after a restart, so that healthy devices get no fail-safe command. */
 const GRACE_MS = 5_000
-/** If a device goes silent, its step closes at most stepSeconds plus this delay after the last reading. */
+/** If a device goes silent, its last row is complete within stepSeconds plus this delay of its last reading. */
 const CLOSING_MS = 6_000
 /** Devices may take this long to reconnect after a broker outage. */
 const SETTLE_MS = 120_000
 /** A failure is reported for at least this long, because the next success may be for a different device. */
 const MIN_PROBLEM_MS = 60_000
-/** Stale rows (from a device's buffer, or old steps closed after a restart) must not drive actuators. */
+/** Stale rows must not drive actuators. They come from a device's buffer, or are completed after a restart. */
 const OUTDATED: Problem = {
   reason: 'MessagesRefused',
   message:
@@ -97,7 +97,7 @@ export class ActuatorLoop {
     return [...this.#devices].filter(([, { state }]) => !state.isSilent).map(([name]) => name)
   }
 
-  /** Registers a device so that it gets the fail-safe even if it never sends a row. */
+  /** Registers a device so that it gets the fail-safe command even if it never sends a row. */
   register(device: string): void {
     this.#markSeen(device)
   }
@@ -130,7 +130,7 @@ export class ActuatorLoop {
     this.#submit(row.device, device, { rows, overMs, heardMs })
   }
 
-  /** Marks the device's newest row as still valid. Reruns inference, so a dead agent triggers the fail-safe. */
+  /** Marks the device's newest row as still valid. Also reruns inference, to detect whether the agent is down. */
   confirm(name: string): void {
     const { actuator, clock } = this.#options
     if (!this.#devices.has(name)) return
@@ -192,7 +192,7 @@ export class ActuatorLoop {
       delivery: new DeliveryTracker(actuator, (sensor.stepSeconds ?? 1) * 1000, this.#restartedMs),
       backlog: new Backlog(),
     })
-    // Sensors limit the devices per hour to the same number, so an evicted device got its fail-safe long ago.
+    // Sensors admit no more devices per hour than this map holds, so an evicted device has long been silent.
     return this.#devices.getOrCreate(name, begin)
   }
 
@@ -205,7 +205,7 @@ export class ActuatorLoop {
     const { actuator, sensor, clock } = this.#options
     if (clock() - overMs < (actuator.failSafe?.afterSeconds ?? Infinity) * 1000) return false
     this.#ignore('outdated')
-    // OPC UA rows use the node's clock, so skew is not the cause. The sensor itself reports a hung server.
+    // OPC UA rows use the node's clock, so they cannot have clock skew. The sensor itself reports a hung server.
     if (!sensor.opcua) this.#failure = { ...OUTDATED, atMs: clock(), isOver: false }
     return true
   }
@@ -213,7 +213,7 @@ export class ActuatorLoop {
   #submit(name: string, { backlog }: Device, sample: Sample): void {
     const { actuator, clock } = this.#options
     if (backlog.isWaiting) this.#ignore('backlog')
-    // Only states are deferred. An event includes its timestamp, so an old event is not misleading.
+    // Defer only state commands. An event carries a timestamp, so an old event is not misleading.
     const isState = actuator.on !== undefined || actuator.setPoint !== undefined
     if (!isState || !backlog.defer(sample, clock())) this.#enqueue(name, sample)
   }
@@ -247,18 +247,18 @@ export class ActuatorLoop {
     const { actuator, sensor, clock } = this.#options
     const device = this.#devices.peek(name)
     if (!device) return
-    // If the source dies, its unfinished step closes late. That step must not clear the fail-safe.
+    // If the source dies, its last row is completed late. That row must not clear the fail-safe state.
     if (heardMs < device.failSafeMs) {
       this.#ignore('outdated')
       return
     }
     const { message } = device.state
     const devicePrediction = { ...prediction, device: name, timeMs: rows.at(-1)?.timeMs ?? 0 }
-    // A step closes late after a restart or a server hang. That must not postpone the fail-safe.
+    // A row may be completed late after a restart or a server hang. The delay must not postpone the fail-safe.
     const dueMs = sensor.opcua ? overMs : heardMs + (sensor.stepSeconds ?? 0) * 1000 + CLOSING_MS
     const answeredMs = Math.max(Math.min(dueMs, clock()), device.state.answeredMs)
     const state = applyPrediction(actuator, device.state, devicePrediction, answeredMs)
-    // Discard a prediction the target cannot write. Otherwise the device would keep an old value with no fail-safe.
+    // Discard a prediction that the target cannot write, so that the fail-safe command replaces the old value.
     const mismatch = state.message && this.#options.target.checkPayload?.(state.message.payload)
     if (mismatch) {
       this.#failure = { ...mismatch, atMs: clock(), isOver: false }

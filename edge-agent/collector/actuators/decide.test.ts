@@ -78,7 +78,7 @@ it.each([
 })
 
 describe('a device without thresholds', () => {
-  it('gets every prediction, and the fail-safe when predictions stop', () => {
+  it('receives every prediction, and receives the fail-safe command when predictions stop', () => {
     const rules = { failSafe: { afterSeconds: 60, payload: 'none' } }
     expect(collectCommands(rules, [[1, 0.25], [2, 0.25], [61], [62], [63, 1]])).toEqual([
       '1 {"device":"a","time":"1970-01-01T00:00:01.000Z","value":0.25}',
@@ -88,7 +88,7 @@ describe('a device without thresholds', () => {
     ])
   })
 
-  it('gets the class name if the class has one', () => {
+  it('receives the class name if the class is named', () => {
     const answer = { device: 'a', timeMs: 0, level: 2, name: 'jammed' }
     const { message } = applyPrediction({}, initialState(0), answer, 0)
     expect(message?.payload).toBe(

@@ -23,7 +23,7 @@ type Outcome = 'acknowledged' | 'unsettled' | 'failed'
 const RETRY_MS = 5_000
 /** Repeats are sent this much early, because due times are checked only a few times a second. */
 const EARLY_MS = 400
-/** Delays the resend to a device that is back online, because its next prediction may replace the state. */
+/** When a device comes back online, the resend waits this long, because a new prediction may replace the state. */
 const PREDICTION_WAIT_MS = 1_000
 /** Assumed latency from the broker to a connected device. */
 const TRANSIT_MS = 250
@@ -47,7 +47,7 @@ export class DeliveryTracker {
   readonly #presence: Presence
   readonly #restartedMs: number
   #last: Attempt | undefined
-  /** Time of the current state's first acknowledgment after the device's last row. */
+  /** When the current state was first acknowledged, counting only acknowledgments since the device's last row. */
   #acknowledgedMs: number | undefined
   /** When the device is assumed to have first received the current state. */
   #receivedMs: number | undefined

@@ -1,4 +1,4 @@
-// Persists the devices that may still need a fail-safe. The list survives a sensor rename or a replaced database.
+// Stores the devices that may need a fail-safe command. The list survives sensor renames and database loss.
 import { readFileSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -51,7 +51,7 @@ function readNames(file: string, log: Logger): string[] {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
       log.warn(
         { file },
-        "failed to read actuator device list; only devices in the sensor's database get the fail-safe",
+        "failed to read actuator device list; sending fail-safe commands only to the sensor's known devices",
       )
     return []
   }

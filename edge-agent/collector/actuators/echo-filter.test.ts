@@ -8,10 +8,13 @@ it.each([
   ['mqtt://a', 'plant/d/set', '21', 0, false],
   ['mqtt://a', 'plant/d/value', '21.5', 0, false],
   ['mqtt://b', 'plant/d/set', '21.5', 0, false],
-])('classifies %s %s %s after %d ms as an echo: %s', (...[address, topic, payload, laterMs, want]) => {
-  let nowMs = 0
-  const echoes = new EchoFilter(() => nowMs)
-  echoes.expect('mqtt://a', 'plant/d/set', '21.5')
-  nowMs = laterMs
-  expect(echoes.has(address, topic, Buffer.from(payload))).toBe(want)
-})
+])(
+  'decides whether a message is an echo (address %s, topic %s, payload %s, after %d ms): %s',
+  (...[address, topic, payload, laterMs, want]) => {
+    let nowMs = 0
+    const echoes = new EchoFilter(() => nowMs)
+    echoes.expect('mqtt://a', 'plant/d/set', '21.5')
+    nowMs = laterMs
+    expect(echoes.has(address, topic, Buffer.from(payload))).toBe(want)
+  },
+)

@@ -9,7 +9,7 @@ import type { Row } from '../row.ts'
 export interface ScanLimits {
   /** Maximum rows per device. */
   readonly rows: number
-  /** Number of newest rows to scan in full. Beyond them, only one row is read per device not yet seen. */
+  /** How many of the newest rows to read in full. Among older rows, one is read for each device not yet seen. */
   readonly among: number
   /** The scan reaches at least this far back from the newest row, to find silent devices. */
   readonly beforeMs: number
@@ -17,7 +17,7 @@ export interface ScanLimits {
 
 const MAX_ROWS = 1_000_000
 
-/** Returns rows oldest first. A missing, corrupt or too new database yields no rows; the writer reports errors. */
+/** Returns rows oldest first. Returns none if the database is missing, corrupt or from a newer release. */
 export function readRecentRows(file: string, { name, properties }: Sensor, limits: ScanLimits): Row[] {
   if (!existsSync(file)) return []
   const found: Row[] = []

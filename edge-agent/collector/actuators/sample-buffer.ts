@@ -51,7 +51,7 @@ export class SampleBuffer {
     this.#devices = new LruMap(this.#maximumDevices)
   }
 
-  /** The device limit, if a device was recently rejected because of it. */
+  /** The device limit, or undefined if no device was recently rejected for exceeding the limit. */
   get exceededLimit(): number | undefined {
     return this.#newestMs - this.#rejectedMs < SILENT_MS ? this.#maximumDevices : undefined
   }
@@ -60,12 +60,12 @@ export class SampleBuffer {
     return this.#devices.peek(device)?.at(-1)?.timeMs
   }
 
-  /** Adds a row. Returns the sample (oldest row first) if it is complete and changed. `nowMs` is wall-clock time. */
+  /** Adds a row. Returns the sample, oldest row first, if it is complete and has changed. `nowMs` is Unix time. */
   add({ device, timeMs, values }: Row, nowMs = Infinity): readonly SampleRow[] | undefined {
     const { rows: length, places, isStepped, maximumGapSeconds = Infinity } = this.#shape
     if (!this.#admit(device, timeMs)) return undefined
     const rows = this.#devices.getOrCreate(device, () => [])
-    // Drop future-dated rows after the clock is set back. Otherwise every new row would look older than they are.
+    // If the clock was set back, drop the rows that now lie in the future. They would hide every new row.
     while ((rows.at(-1)?.timeMs ?? -Infinity) > nowMs + MAX_CLOCK_SKEW_MS) rows.pop()
     const index = rows.findLastIndex((row) => row.timeMs <= timeMs) + 1
     const isOlderThanAll = index === 0 && rows.length === length

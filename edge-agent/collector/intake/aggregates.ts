@@ -1,4 +1,4 @@
-// Aggregation of a step's values, and the running median of a device's latest values.
+// Aggregates the values within a time step, and computes the running median of a device's latest values.
 import type { Property } from '../configuration.ts'
 
 export interface Totals {

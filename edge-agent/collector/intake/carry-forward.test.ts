@@ -20,7 +20,7 @@ function collectRows(topic: string, messages: Sent[], fields: object = {}): Row[
 }
 
 it.each(['unavailable', 'nan', 'null'])(
-  'stops carrying a value forward after "%s" until the next valid value',
+  'stops carrying a value forward until a valid value arrives (after "%s")',
   (word) => {
     const messages = ['a 20', 'b 1', `a ${word}`, 'b 2', 'a 20', 'b 3'].map((text) => text.split(' ') as Sent)
     expect(collectRows('{property}', messages)).toEqual([
@@ -49,7 +49,7 @@ it('applies withdrawals within a batch in timestamp order', () => {
   ])
 })
 
-it('carries a value into a step that ended before the value was withdrawn', () => {
+it('carries a value into a time step that ended before the value was withdrawn', () => {
   const messages: Sent[] = [
     ['a', 20],
     ['b', 1],
@@ -68,17 +68,20 @@ it.each([
   { to: 'NDEATH/gw', want: null },
   { to: 'DDEATH/gw/other', want: 20 },
   { to: 'NDEATH/other', want: 20 },
-])('carries $want forward for a Sparkplug metric after $to', ({ to, want }) => {
-  const birth = (name: string) => rawSparkplugPayload([{ name, datatype: 10, doubleValue: 20 }])
-  const messages: Sent[] = [
-    ['spBv1.0/plant/DBIRTH/gw/press', birth('a')],
-    [`spBv1.0/plant/${to}`, rawSparkplugPayload([])],
-    ['spBv1.0/plant/DBIRTH/gw2/oven', birth('b')],
-  ]
-  expect(collectRows('spBv1.0/plant/#', messages).at(-1)).toEqual([want, 20])
-})
+])(
+  'withdraws a Sparkplug metric only if its own device or node dies (value $want after $to)',
+  ({ to, want }) => {
+    const birth = (name: string) => rawSparkplugPayload([{ name, datatype: 10, doubleValue: 20 }])
+    const messages: Sent[] = [
+      ['spBv1.0/plant/DBIRTH/gw/press', birth('a')],
+      [`spBv1.0/plant/${to}`, rawSparkplugPayload([])],
+      ['spBv1.0/plant/DBIRTH/gw2/oven', birth('b')],
+    ]
+    expect(collectRows('spBv1.0/plant/#', messages).at(-1)).toEqual([want, 20])
+  },
+)
 
-it('carries the earlier value into an open step when a newer retained value arrives', () => {
+it('carries the earlier value into an unfinished time step when a newer retained value arrives', () => {
   const rows: Row['values'][] = []
   const properties = [{ name: 'a', carryForwardSeconds: 3600 }, { name: 'b' }]
   const intake = new Intake(makeSensor({ properties, stepSeconds: 4 }), 'edge-a', ({ values }) =>

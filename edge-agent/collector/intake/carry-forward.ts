@@ -7,7 +7,7 @@ interface LastValue {
   readonly timeMs: number
   /** When the device marked the value as no longer valid. */
   readonly untilMs?: number
-  /** The preceding value. An earlier step may still be open and need it. */
+  /** The preceding value, which an earlier, unfinished time step may still need. */
   readonly previous?: LastValue | undefined
 }
 
@@ -33,7 +33,7 @@ export class CarriedValues {
       const value = values[index]
       if (value === undefined || carryForwardSeconds === undefined) continue
       const last = this.#last.get(name)
-      // Replace a stored value with a future timestamp: it was recorded before the clock was corrected.
+      // If the stored value is dated in the future, replace it. It was recorded before the clock was corrected.
       const isOutdated = last !== undefined && timeMs < last.timeMs && last.timeMs <= nowMs
       if (isOutdated || (isUndated && last?.value === value)) continue
       this.#last.set(name, { value, timeMs, previous: last && { ...last, previous: undefined } })

@@ -58,13 +58,13 @@ it('reports a problem if all readings have implausible timestamps', () => {
   expect(intake.getProblem(NOON)?.message).toBeUndefined()
 })
 
-it("counts gaps between a device's steps, and backward clock jumps", () => {
+it("counts backward clock jumps and gaps in a device's time steps", () => {
   intake = new Intake(makeSensor({ stepSeconds: 60 }), 'edge-a', () => undefined)
   for (const minute of [0, 1, 4, 5, 9, 2]) take('{"speed":1}', NOON + minute * 60_000)
   expect(intake.breaks).toEqual({ gaps: 2, clockSteps: 1 })
 })
 
-it('keeps reporting the same message while the share of dropped readings stays high', () => {
+it('does not change the problem message while the share of dropped readings stays high', () => {
   const messages = new Set<string | undefined>()
   for (let second = 0; second < 900; second++) {
     const nowMs = NOON + second * 1000
@@ -79,11 +79,14 @@ it('keeps reporting the same message while the share of dropped readings stays h
   expect(intake.getProblem(NOON + 900_000)?.message).toBeUndefined()
 })
 
-it.each(['duplicate', 'invalidValue'])('records the skip reason for %s without counting a lost reading', (reason) => {
-  intake.skip(reason, '')
-  expect(intake.skipped).toEqual({ [reason]: 1 })
-  expect(intake.counts).toEqual({ refused: 0, late: 0, dropped: 0 })
-})
+it.each(['duplicate', 'invalidValue'])(
+  'records the skip reason for %s without counting a lost reading',
+  (reason) => {
+    intake.skip(reason, '')
+    expect(intake.skipped).toEqual({ [reason]: 1 })
+    expect(intake.counts).toEqual({ refused: 0, late: 0, dropped: 0 })
+  },
+)
 
 it.each([
   { fields: { timestamp: 'time' }, isQueued: undefined },
@@ -101,7 +104,7 @@ it('reports no problem for a slow device that sent one bad message before its la
   expect(intake.getProblem(NOON + 600_000)?.message).toBeUndefined()
 })
 
-it('reports a stream of unrelated messages only after the carried values have expired', () => {
+it('reports unrelated messages as a problem only after the carried values have expired', () => {
   const properties = [{ name: 'speed', carryForwardSeconds: 3600 }]
   intake = new Intake(makeSensor({ properties }), 'edge-a', () => undefined)
   take('{"speed":1}')

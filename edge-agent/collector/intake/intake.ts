@@ -29,14 +29,14 @@ export class Intake {
   readonly #skips = new SkipCounter()
   #lastAcceptedMs = -Infinity
   #deviceLimitHitMs = -Infinity
-  /** Detail of the latest rejection since the last accepted reading. */
+  /** Describes the latest rejection since a reading was last accepted. */
   #lastRejection = ''
   #lastUnrelated = ''
   /** When a message, retained or live, last contained a reading. */
   #relatedMs = -Infinity
-  /** How long all messages may be unrelated before that is a problem. Values published on change can be rare. */
+  /** Receiving only unrelated messages for this long is a problem. Some devices publish only on change. */
   readonly #unrelatedTimeoutMs: number
-  /** Detail of the latest skip, including skips that lost no reading. */
+  /** Describes the latest skip, even if that skip lost no reading. */
   #lastSkip = ''
   #arrivedMs = -Infinity
   #clockSteps = 0
@@ -60,7 +60,7 @@ export class Intake {
     return this.#skips.byReason
   }
 
-  /** Counts of stored values that depend on an assumption, by kind. */
+  /** The number of stored values that rely on each kind of assumption. */
   get guessed(): Readonly<Record<string, number>> {
     const counts = {
       carriedForward: this.#rowBuilder.carriedValues,
@@ -165,7 +165,7 @@ export class Intake {
       totals.refused += 1
       this.#lastRejection = this.#lastSkip
     }
-    // At equal timestamps, withdrawals sort first. They then apply to the row built from the same message.
+    // A withdrawal sorts before a reading with the same timestamp, so that it applies to that reading's row.
     return [...withdrawals, ...readings].sort((one, other) => one.timeMs - other.timeMs || 0)
   }
 }

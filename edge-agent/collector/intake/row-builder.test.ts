@@ -48,7 +48,7 @@ function addReadings(
 
 const emittedRows = () => rows.map(({ timeMs, values }) => [(timeMs - NOON) / 1000, ...values])
 
-describe('a sensor without steps', () => {
+describe('a sensor without stepSeconds', () => {
   it('emits a row per reading and fills missing values with defaults', () => {
     addReadings(createBuilder({ properties: [{ name: 'a' }, { name: 'b' }, { name: 'c', default: 9 }] }), [
       1,
@@ -78,7 +78,7 @@ describe('a sensor without steps', () => {
   })
 })
 
-describe('a sensor with steps', () => {
+describe('a sensor with stepSeconds', () => {
   const minutes = { stepSeconds: 60 }
 
   it.each([
@@ -179,7 +179,7 @@ describe('a step that sums ten readings', () => {
     expect(rows).toHaveLength(count)
   })
 
-  it("closes five seconds after it ends (by the device's clock) if the device goes silent", () => {
+  it("closes five seconds after its end if the device goes silent (measured on the device's clock)", () => {
     const devices = createBuilder(sums)
     arrive(devices, 23, 3)
     devices.closeDueSteps(NOON + 34_999)
@@ -210,7 +210,7 @@ describe('a step that sums ten readings', () => {
     { outage: 'of a few seconds', since: 18, now: 22, outcome: 'taken' },
     { outage: 'over several steps', since: 5, now: 22, outcome: 'unknownTime' },
   ])(
-    'returns $outcome for queued readings without a timestamp after an outage $outage',
+    'handles queued readings that have no timestamp (outcome: $outcome, outage: $outage)',
     ({ since, now, outcome }) => {
       const devices = createBuilder(sums)
       expect(arrive(devices, now, now, since)).toBe(outcome)

@@ -1,5 +1,5 @@
-// Builds one row per reading, or one row per device and step (a stepSeconds interval). A device's own timestamps decide
-// when its steps close, so slow clocks, batching gateways and backlogs lose no data.
+// Builds one row per reading, or one row per device and step (an interval of stepSeconds). Each device's own timestamps
+// decide when its steps close. Slow clocks, batches and backlogs therefore cause no data loss.
 import { RunningMedian } from './aggregates.ts'
 import { CarriedValues, type SavedValues } from './carry-forward.ts'
 import type { Sensor } from '../configuration.ts'
@@ -28,7 +28,7 @@ const GRACE_MS = 5_000
 const HOUR_MS = 3_600_000
 /** Number of steps kept per device. */
 const [MIN_STEPS, MAX_STEPS] = [2, 8]
-/** Budget of devices × steps × properties. Beyond it, devices keep only MIN_STEPS steps. */
+/** Limit on devices × steps × properties. Above this limit, each device keeps only MIN_STEPS steps. */
 const MAX_AGGREGATES = 50_000
 /** Limits persisted steps to about a tenth of the database. */
 const BYTES_PER_AGGREGATE = 4_000
@@ -69,7 +69,7 @@ export class RowBuilder {
     return this.#carriedValues
   }
 
-  /** `nowMs` is wall-clock time. `queuedSinceMs` is the earliest send time of a queued reading without a timestamp. */
+  /** `nowMs` is Unix time. A queued reading without a timestamp was sent no earlier than `queuedSinceMs`. */
   add(reading: Reading, nowMs: number, queuedSinceMs?: number): Outcome {
     const { timeMs } = reading
     if (timeMs > nowMs + MAX_CLOCK_SKEW_MS) return 'future'
@@ -151,7 +151,7 @@ export class RowBuilder {
     const { timeMs, completeUntilMs } = reading
     const beginMs = Math.floor(timeMs / this.#stepMs) * this.#stepMs
     if (queuedSinceMs !== undefined && queuedSinceMs < Math.min(beginMs, nowMs - GRACE_MS)) {
-      // The reading could belong to any step of the outage. Adding all such readings would inflate this step.
+      // Drop the reading: it could belong to any step during the outage, and would inflate the current step.
       this.#closeIf(device, (step) => step.beginMs < beginMs)
       this.#recordCarried(device, reading, nowMs)
       return 'unknownTime'

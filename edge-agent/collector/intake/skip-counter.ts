@@ -7,7 +7,7 @@ export interface SkipTotals {
   dropped: number
 }
 
-/** Maps a reason to its counter. Unlisted reasons count as `refused`; undefined means that no reading is lost. */
+/** Maps each reason to its counter, or to undefined if no reading is lost. Unlisted reasons count as `refused`. */
 const COUNTER_BY_REASON = new Map<string, keyof SkipTotals | undefined>([
   ['late', 'late'],
   ['future', 'late'],
@@ -31,7 +31,7 @@ const HARMLESS = new Set([
 
 const HIGH_SHARE = 0.1
 const MIN_SKIPS = 5
-/** The drop rate is measured over two periods. A period ends when it reaches both minimums or MAX_PERIOD_MS. */
+/** The drop rate covers two periods. A period ends once it meets both minimums, or after MAX_PERIOD_MS. */
 const [PERIOD_MS, PERIOD_READINGS] = [150_000, 20]
 const MAX_PERIOD_MS = 3_600_000
 

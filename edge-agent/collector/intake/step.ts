@@ -19,7 +19,7 @@ export interface SavedStep {
   readonly closed?: Readonly<Record<string, ClosedValue | undefined>> | undefined
 }
 
-/** A property's value and the time range it covered, as of the step's last close. */
+/** A property's value when the step last closed, and the time range that this value covers. */
 interface ClosedValue {
   readonly value: number | null
   readonly covered?: Range | undefined
@@ -27,7 +27,7 @@ interface ClosedValue {
 
 export class Step {
   readonly beginMs: number
-  /** Deadline on the node's clock at which the step closes, unless a later step begins first. */
+  /** When the step closes, on the node's clock. It closes earlier if a later step begins. */
   dueMs = 0
   /** Sequence number of the last reading, for LRU eviction. */
   touched = 0
@@ -112,8 +112,8 @@ export class Step {
 }
 
 /**
- * Picks the least recently used of two or more steps. `beginMs` is the start of the step being opened. Avoids the next
- * step after it, where a backlog ends, and the newest step, which receives live readings.
+ * Picks the least recently used of two or more steps. Avoids the newest step, which receives live readings. Also avoids
+ * the first step after `beginMs` (the start of the step being opened), because a backlog ends there.
  */
 export function pickStepToEvict(steps: readonly Step[], beginMs: number, newestMs: number): Step {
   const nextMs = Math.min(...steps.map((step) => step.beginMs).filter((otherMs) => otherMs > beginMs))

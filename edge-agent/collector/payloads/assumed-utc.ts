@@ -1,4 +1,4 @@
-// Timestamps without an offset are read as UTC. Counts them and detects if arrival times suggest another zone.
+// Counts timestamps that lack an offset and are read as UTC. Uses arrival times to detect another time zone.
 import { LruMap } from '#lib/lru-map.ts'
 
 const MINUTE_MS = 60_000

@@ -1,4 +1,4 @@
-// Warns when a sensor stores different quantities in one column. It cannot know which quantity is intended.
+// Warns when a sensor stores different quantities in one column. Only the user knows which one is intended.
 import { createHash } from 'node:crypto'
 
 import { LruMap } from '#lib/lru-map.ts'
@@ -17,7 +17,7 @@ export class ColumnConflictDetector {
   /** Last origin id, keyed by property and device. */
   readonly #origins = new LruMap<string>()
   readonly #hasEntityTopic: boolean
-  /** For the entities seen so far, whether each entity's name contains the property's name. */
+  /** Records whether entity names contain the property's name. Has both values if only some names do. */
   readonly #entityKinds = new Set<boolean>()
 
   constructor(topic: string) {

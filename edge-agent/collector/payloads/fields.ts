@@ -64,7 +64,7 @@ function getPlainField(content: unknown, path: string): unknown {
   return dot < 0 ? undefined : getPlainField(getPlainField(content, path.slice(0, dot)), path.slice(dot + 1))
 }
 
-/** Converts and scales a raw value. Undefined if it is absent; throws PayloadError for NaN or an unknown string. */
+/** Converts and scales a raw value, if there is one. Throws PayloadError for NaN or an unknown string. */
 export function toPropertyValue(property: Property, raw: unknown): number | undefined {
   if (raw === undefined || raw === null) return undefined
   const number = typeof raw === 'string' ? parseText(property, raw.trim()) : raw

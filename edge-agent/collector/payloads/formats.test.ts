@@ -375,12 +375,15 @@ describe('timestamps without an offset', () => {
     expect([timeMs, warning()]).toEqual([ARRIVED, undefined])
   })
 
-  it.each([0, 1])('uses the arrival time (%i:30 UTC) to resolve the repeated daylight saving hour', (hour) => {
-    const timeMs = Date.UTC(2026, 9, 25, hour, 30)
-    expect(readTime('2026-10-25T02:30:00', 'Europe/Berlin', timeMs + 2000).timeMs).toBe(timeMs)
-  })
+  it.each([0, 1])(
+    'uses the arrival time (%i:30 UTC) to resolve the repeated daylight saving hour',
+    (hour) => {
+      const timeMs = Date.UTC(2026, 9, 25, hour, 30)
+      expect(readTime('2026-10-25T02:30:00', 'Europe/Berlin', timeMs + 2000).timeMs).toBe(timeMs)
+    },
+  )
 
-  it('assumes UTC, and warns for an hour if the timestamp suggests another time zone', () => {
+  it('assumes UTC, and keeps a warning active for an hour if a timestamp suggests another time zone', () => {
     const { timeMs, warning } = readTime('2026-12-22T05:00:00')
     expect(timeMs).toBe(ARRIVED - 7 * 3_600_000)
     expect(warning()).toBe('times in field Time have no offset and are read as UTC: set timeZone')

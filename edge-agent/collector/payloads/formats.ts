@@ -1,4 +1,4 @@
-// Selects each message's decoder. Without a configured format, it detects the format and tries JSON first.
+// Selects each message's decoder. If no format is configured, the format is detected, starting with JSON.
 import { PayloadError, SWITCH_WORDS, isNumber } from './fields.ts'
 import { type Decoder, type DecoderContext, type Entry, MAX_BYTES } from './decoder.ts'
 import { decodeInflux } from './influx.ts'

@@ -3,7 +3,7 @@ import type { Sensor } from '../configuration.ts'
 import { PayloadError, getField, findFields, hasFields, hasPath } from './fields.ts'
 import type { Entry } from './decoder.ts'
 
-/** Also matches strings, so that their contents stay unchanged. An optional closing quote keeps the scan linear. */
+/** Also matches strings, so that their contents can be skipped. The closing quote is optional to avoid rescans. */
 const STRING_OR_NON_FINITE = /"[^"\\]*(?:\\.[^"\\]*)*"?|[+-]?\b(?:nan|inf(?:inity)?)\b/gis
 /** The field in which Telegraf sends a batch. */
 const DEFAULT_BATCH = 'metrics'
@@ -24,9 +24,9 @@ function parseStrictly(text: string): unknown {
   }
 }
 
-/** Whether the properties' fields treat the whole message as one reading, for example by indexing into a list. */
+/** Whether the configured fields address the whole message as one reading, for example with a list index. */
 export function isOneReading(content: unknown, sensor: Sensor): boolean {
-  // Every array has a `length`. That field means the array's length only if no entry has a value named "length".
+  // The field `length` means the array's length, unless an entry has its own value named "length".
   const isEntryField = (field: string) =>
     field === 'length' && Array.isArray(content) && content.some(hasLength)
   const fields = sensor.properties
@@ -34,7 +34,7 @@ export function isOneReading(content: unknown, sensor: Sensor): boolean {
     .filter((field) => !isEntryField(field))
   if (sensor.batch !== undefined || !fields.some((field) => hasPath(content, field))) return false
   if (!Array.isArray(content) || !fields.every((field) => field.startsWith('['))) return true
-  // A selector also matches entries. The list is a batch if names repeat or entries have their own device or time.
+  // With selectors, the list is still a batch if names repeat or if entries have their own device or time.
   const hasShared = [sensor.device, sensor.timestamp].every(
     (path) => path === undefined || hasPath(content, path),
   )

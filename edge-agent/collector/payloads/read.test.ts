@@ -92,7 +92,7 @@ describe('message values', () => {
   })
 })
 
-describe('message device', () => {
+describe('the device of a message', () => {
   it.each([
     { name: 'a topic level', topic: 'traffic/a1/minute', fields: {}, want: 'a1' },
     { name: 'a topic level, trimmed', topic: 'traffic/ a1 /minute', fields: {}, want: 'a1' },

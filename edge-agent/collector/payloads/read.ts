@@ -25,7 +25,7 @@ export interface Reading {
 /** A device reported that it has no valid value for a property. */
 export interface Withdrawal {
   readonly device: string
-  /** Infinity withdraws all values so far. */
+  /** A value of Infinity withdraws every value received so far. */
   readonly timeMs: number
   /** Index into the sensor's properties. */
   readonly place: number
@@ -33,7 +33,7 @@ export interface Withdrawal {
 
 /** Device names become topic levels, and a broker disconnects a client that sends an invalid topic. */
 const DEVICE = /^[^/+#\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]{1,128}$/u
-/** How long a warning stays active. A shorter time would make it flap between a slow device's messages. */
+/** How long a warning stays active. A shorter time would let it expire between a slow device's messages. */
 const WARNING_MS = 3_600_000
 const MAX_LISTED_FIELDS = 3
 
@@ -90,7 +90,7 @@ export class MessageReader {
     return readings.sort((one, other) => one.timeMs - other.timeMs)
   }
 
-  /** Recent warnings about readings that were accepted. They name fields, never values. */
+  /** Returns recent warnings about accepted readings. The warnings name fields but never quote values. */
   warning(nowMs: number): string | undefined {
     const recent = [...this.#warnedMs].filter(([, warnedMs]) => nowMs - warnedMs < WARNING_MS)
     return recent.length === 0

@@ -1,4 +1,4 @@
-// Decodes JSON SenML packs (RFC 8428). A property names its record, with or without the base name.
+// Decodes JSON SenML packs (RFC 8428). A property selects a record by name; the base name is optional.
 import { z } from 'zod'
 
 import { PayloadError, getField } from './fields.ts'

@@ -77,7 +77,7 @@ describe('values', () => {
       metric: { properties: { Quality: { type: 'Int32' as const, value } } },
       reasons: ['invalidValue'],
     })),
-  ])('treats only the affected value as missing for $name', ({ metric, reasons }) => {
+  ])('treats only the affected value as missing: $name', ({ metric, reasons }) => {
     const online = onlineHost()
     const good: UMetric = { ...TEMPERATURE, properties: { Quality: { type: 'Int32', value: 192 } } }
     expect(online.values(topic('DDATA'), encode([good, { ...SPEED, ...metric }]))).toEqual([[20, undefined]])
@@ -120,7 +120,7 @@ describe('timestamps', () => {
     ])
   })
 
-  it('gives the values in a birth message the timestamp of that message, not the time of their last change', () => {
+  it("uses a birth message's timestamp for its values, not the time when they last changed", () => {
     const birth = encode([{ ...TEMPERATURE, timestamp: SENT - 1e9 }, SPEED], { timestamp: SENT })
     expect(host().send(topic('NBIRTH', 'gw'), birth)).toEqual([
       { device: 'plant:gw', timeMs: SENT, values: [20, 1.5] },
@@ -184,17 +184,14 @@ describe('sessions', () => {
   it.each([
     { filter: 'spBv1.0/plant/#', want: ['sequenceGap'] },
     { filter: 'spBv1.0/plant/+/gw/press', want: [] },
-  ])(
-    'detects sequence gaps only if the filter matches all messages of the edge node: $filter',
-    ({ filter, want }) => {
-      const { send, reasons, requests } = onlineHost({}, filter)
-      for (let seq = 2; seq < 300; seq++) {
-        if (seq !== 280) expect(send(topic('DDATA'), encode([SPEED], { seq: seq % 256 }))).toHaveLength(1)
-      }
-      expect(reasons).toEqual(want)
-      expect(requests).toHaveLength(want.length)
-    },
-  )
+  ])('detects sequence gaps only if the filter covers the whole edge node: $filter', ({ filter, want }) => {
+    const { send, reasons, requests } = onlineHost({}, filter)
+    for (let seq = 2; seq < 300; seq++) {
+      if (seq !== 280) expect(send(topic('DDATA'), encode([SPEED], { seq: seq % 256 }))).toHaveLength(1)
+    }
+    expect(reasons).toEqual(want)
+    expect(requests).toHaveLength(want.length)
+  })
 
   it('warns when several Sparkplug devices map to one device name', () => {
     const { send, warning } = onlineHost({ device: undefined })
@@ -210,7 +207,7 @@ describe.each([undefined, 'SparkplugB'])('other traffic, with format %s', (forma
     { to: topic('NCMD', 'gw'), payload: encode([SPEED]) },
     { to: topic('DDATA'), payload: raw([{ alias: 3, doubleValue: 1 }]) },
     { to: 'spBv1.0/STATE/scada', payload: { online: true, timestamp: SENT } },
-  ])('skips $to as unrelated', ({ to, payload }) => {
+  ])('skips an unrelated message: $to', ({ to, payload }) => {
     const { send, reasons } = onlineHost({ format })
     expect([send(to, payload), reasons]).toEqual([[], ['unrelatedMessage']])
   })

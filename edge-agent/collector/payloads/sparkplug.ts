@@ -10,7 +10,7 @@ const NAMESPACE = 'spBv1.0'
 const TOPIC =
   /^spBv1\.0\/([^/]{1,256})\/(?:N(BIRTH|DATA|DEATH)\/([^/]{1,256})|D(BIRTH|DATA|DEATH)\/([^/]{1,256})\/([^/]{1,256}))$/
 const OTHER_TOPIC = /^spBv1\.0\/(?:STATE\/|[^/]+\/[ND]CMD\/)/
-/** Matches filters that cover all messages of an edge node. A narrower filter always sees sequence gaps. */
+/** Matches filters that cover all messages of an edge node. Narrower filters always see sequence gaps. */
 const WHOLE_NODE = /^spBv1\.0\/(?:[^/]+\/(?:\+\/(?:[^/]+\/)?)?)?#$/
 /** With `device: sparkplugId`, the device name is GROUP:NODE or GROUP:NODE:DEVICE. */
 const ID_FIELD = 'sparkplugId'
@@ -185,7 +185,7 @@ function toSparkplugId({ key }: Address): string {
   return key.replaceAll('/', ':')
 }
 
-/** On a death message, the specification requires a host to mark the birth's metrics as stale. */
+/** The specification requires a host to mark the declared metrics as stale after a death message. */
 function toDeathEntries(address: Address, names: Iterable<string> = []): Entry[] {
   const fields = Object.fromEntries([...names].map((name) => [name, null]))
   return [{ content: { ...fields, [ID_FIELD]: toSparkplugId(address) }, isDeath: true }]

@@ -2,7 +2,7 @@
 import { TimeParser } from '#datasets/time/parse-time.ts'
 import { PayloadError } from './fields.ts'
 
-/** A larger number is read as ms, µs or ns. As seconds, 1e11 is the year 5138; as milliseconds, it is 1973. */
+/** Larger numbers are read as ms, µs or ns. 1e11 seconds is the year 5138, and 1e11 ms is the year 1973. */
 const MAX_SECONDS = 1e11
 const UNITS_MS = [1000, 1, 1e-3, 1e-6]
 const MAX_CHARACTERS = 256
@@ -19,7 +19,7 @@ const createTimeReader = (timeZone: string) => new TimeParser({ column: '', form
 export class TimestampReader {
   readonly #timeZone: string | undefined
   readonly #utc = createTimeReader('UTC')
-  /** Detects strings without a UTC offset: this reader parses them differently than the UTC reader does. */
+  /** A string has no UTC offset if this reader and the UTC reader return different times for it. */
   readonly #shifted = createTimeReader('Etc/GMT-1')
   /** Undefined without a valid timeZone. */
   readonly #local: { reader: TimeParser; clock: Intl.DateTimeFormat } | undefined

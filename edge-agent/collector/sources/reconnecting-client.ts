@@ -1,4 +1,4 @@
-// Base class for clients that reconnect with backoff until aborted, and report why they are disconnected.
+// Base class for clients that reconnect with backoff until aborted. `problem` says why a client is offline.
 import type { Logger } from 'pino'
 
 import { Backoff } from '#lib/backoff.ts'
@@ -60,7 +60,7 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     const { address, secretFolder } = this.options
     const secret = secretFolder === undefined ? {} : await readSecret(secretFolder)
     if (secret) {
-      // Libraries throw on an invalid certificate or key and may quote its contents. Redact the error, then retry.
+      // A library may quote an invalid certificate or key in its error. Redact the error, then retry.
       const cause = await this.connectOnce(secret, signal).catch(describeDataFreeError)
       return { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
     }

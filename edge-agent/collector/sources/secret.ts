@@ -5,7 +5,7 @@ import { join } from 'node:path'
 export interface Secret {
   readonly username?: string | undefined
   readonly password?: string | undefined
-  /** The CA certificate. It is PEM-encoded, as are `certificate` and `key`. */
+  /** The CA certificate. This field, `certificate` and `key` are PEM-encoded. */
   readonly authority?: string | undefined
   readonly certificate?: string | undefined
   readonly key?: string | undefined

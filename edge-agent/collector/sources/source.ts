@@ -25,6 +25,6 @@ export interface SensorSink {
 export interface Source {
   /** Undefined while the source is healthy. */
   readonly problem: Problem | undefined
-  /** How often each kind of event has made the stored rows less reliable. */
+  /** Number of events that made the stored rows less reliable, by kind of event. */
   readonly guessed?: Readonly<Record<string, number>>
 }

@@ -65,7 +65,7 @@ export class SensorDatabase {
     return Math.max(1, Math.floor((MAX_BATCH_SHARE * maximumBytes) / rowBytes))
   }
 
-  /** Writes rows and state in one transaction. `late` counts readings whose step already has a different row. */
+  /** Writes rows and state in one transaction. `late` counts readings that conflict with a stored step row. */
   append(rows: readonly StoredRow[], state: readonly StateChange[] = []): { stored: number; late: number } {
     this.#enforceSizeLimit()
     this.#database.exec('BEGIN IMMEDIATE')

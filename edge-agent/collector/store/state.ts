@@ -1,5 +1,5 @@
-// Key-value state that the collector needs to resume after a restart, such as open steps. It is written to the sensor's
-// database in the same transaction as the rows, so the two are always consistent.
+// Key-value state, such as open steps, that lets the collector resume after a restart. The state and the rows are
+// written to the sensor's database in one transaction, so they are always consistent.
 import { existsSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 
@@ -38,7 +38,7 @@ export class SensorState {
     return Array.from(changes, ([key, value]) => [key, value ? JSON.stringify(value()) : null])
   }
 
-  /** Requeues changes that failed to write. Newer changes take precedence. */
+  /** Requeues changes that could not be written. Newer changes take precedence. */
   requeue(changes: readonly StateChange[]): void {
     for (const [key, json] of changes) {
       if (!this.#changes.has(key)) this.#changes.set(key, json === null ? undefined : () => parse(json))

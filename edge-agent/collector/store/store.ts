@@ -37,7 +37,7 @@ export class RowBuffer {
     return rows
   }
 
-  /** Puts rows that could not be written back at the front of the buffer. */
+  /** Returns unwritten rows to the front of the buffer. */
   requeue(rows: readonly StoredRow[]): void {
     this.#rows = [...rows, ...this.#rows]
     this.#trim()
@@ -87,7 +87,7 @@ export class Store {
     return this.#buffers[sensor]?.counts ?? { stored: 0, dropped: 0 }
   }
 
-  /** Writes the selected sensors' rows and deletes expired rows. Calls must not overlap. Rejects if the thread died. */
+  /** Writes the selected sensors' rows and deletes expired rows. Calls must not overlap. Rejects on thread exit. */
   async commit(nowMs: number, includes: (sensor: number) => boolean = () => true): Promise<Outcomes> {
     if (this.#worker.exitError) throw this.#worker.exitError
     const changes = this.#buffers.map((buffer, sensor) =>

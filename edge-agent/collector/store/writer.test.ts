@@ -75,7 +75,7 @@ it.each([0, 1])('treats user_version %i as format 1 and leaves it unchanged', (v
   expect(readStored('PRAGMA user_version')).toEqual([{ user_version: version }])
 })
 
-it('neither writes nor replaces a database from a newer release', () => {
+it('does not modify or replace a database that a newer release created', () => {
   using database = new DatabaseSync(file)
   database.exec('PRAGMA user_version = 2')
   const { failure, ...counts } = createWriter().write([row(NOON, 1)], NOON)

@@ -8,7 +8,7 @@ export function sparkplugPayload(metrics: UMetric[], fields: UPayload = {}): Uin
   return encodePayload({ metrics, ...fields })
 }
 
-/** Encodes metrics as given. Unlike `sparkplugPayload`, it can omit the datatype, as Sparkplug 3.0 data does. */
+/** Encodes metrics as given. Unlike `sparkplugPayload`, this can omit datatypes, as Sparkplug 3.0 allows. */
 export function rawSparkplugPayload(
   metrics: proto.org.eclipse.tahu.protobuf.Payload.IMetric[],
   fields: UPayload = {},

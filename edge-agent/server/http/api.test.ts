@@ -224,7 +224,7 @@ describe('inference', () => {
       body: { inputs: [tensor({ parameters: { binary_data_size: 12 }, data: undefined })] },
       want: 'inputs.0.parameters.binary_data_size is 12, but 0 bytes follow the JSON',
     },
-  ])('rejects $name with 400 and a reason', async ({ body, want }) => {
+  ])('rejects an invalid request with 400 and a reason: $name', async ({ body, want }) => {
     const answer = await post('/v2/models/traffic/infer', body)
     expect(answer).toEqual({ status: 400, body: { error: expect.stringContaining(want) as string } })
   })
@@ -368,7 +368,7 @@ describe('binary and compressed bodies', () => {
     { ignored: 'binary_data_output', json: { parameters: { binary_data_output: 0 } } },
     { ignored: 'binary_data_size', json: { inputs: [tensor({ parameters: { binary_data_size: 12 } })] } },
   ])(
-    'ignores an invalid $ignored with a warning, for compatibility with 0.1.0: $headers',
+    'warns about an invalid $ignored but ignores it, as release 0.1.0 did: $headers',
     async ({ ignored, headers = {}, json }) => {
       const response = await send(Buffer.from(JSON.stringify({ inputs: [tensor()], ...json })), headers)
       expect(await response.json()).toMatchObject({ outputs: [{ data: [2, 4, 6] }] })

@@ -21,7 +21,7 @@ export function withClassNames(
   return names.flatMap((name) => all.filter((output) => output.name === name))
 }
 
-/** Finds the first output that has one score per class, or a binary classifier's positive-class probability. */
+/** Finds the first output that holds either one score per class or the probability of the positive class. */
 export function findClassOutput(
   outputs: readonly TensorValue[],
   { classes = [], threshold }: DataDescription,

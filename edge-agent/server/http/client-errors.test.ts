@@ -122,7 +122,7 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     text: 'closed',
   },
 ])(
-  'responds to $name with $status and leaves the error rate unchanged',
+  'leaves the error rate unchanged after a client error: $name (status $status)',
   async ({ model = 'traffic', init, status, text }) => {
     const response = await app.request(`/v2/models/city.${model}/infer`, { method: 'POST', ...init })
     expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(text)])

@@ -60,7 +60,7 @@ describe('missing values in a window', () => {
   it.each([
     { order: 'RowsFirst' as const, status: 200 },
     { order: 'ColumnsFirst' as const, status: 400 },
-  ])('maps a null element to its column in $order order', async ({ order, status }) => {
+  ])('maps a null element to its column (order: $order)', async ({ order, status }) => {
     const plain = modelBytes({ nodes: [node('Add', ['x', 'x'], 'y')], inputs: [x('batch', 2, 2)] })
     const columns = [{ name: 'a' }, { name: 'b', optional: true, substitute: 0 }]
     await serve(`gaps-${order}`, { columns, window: { rows: 2, order } }, plain)
@@ -165,7 +165,7 @@ describe('table requests', () => {
   it.each([
     { order: 'RowsFirst' as const, seen: [1, 5, 2, 6, 3, 7, 4, 8] },
     { order: 'ColumnsFirst' as const, seen: [1, 2, 5, 6, 3, 4, 7, 8] },
-  ])('groups consecutive rows into windows in $order order', async ({ order, seen }) => {
+  ])('groups consecutive rows into windows (order: $order)', async ({ order, seen }) => {
     const plain = modelBytes({ nodes: [node('Add', ['x', 'x'], 'y')], inputs: [x('batch', 2, 2)] })
     const columns = [{ name: 'a' }, { name: 'b' }]
     await serve(order, { columns, window: { rows: 2, order } }, plain)
@@ -199,7 +199,7 @@ describe('the predict output', () => {
     ...{ name: 'predict', datatype: 'BYTES', shape: [data.length, 1], data },
   })
 
-  it('returns class names only on request, along with other requested outputs', async () => {
+  it('returns class names only on request, and also returns the other requested outputs', async () => {
     const request = given([1, 3, 2], [5, 4, 3])
     const own = { name: 'y', datatype: 'FP32', shape: [2, 3], data: [2, 6, 4, 10, 8, 6] }
     const answers = [[], [{ name: 'predict' }], [{ name: 'predict' }, { name: 'y' }]].map(async (outputs) => {

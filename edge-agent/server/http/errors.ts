@@ -12,7 +12,7 @@ export class HttpError extends Error {
   }
 }
 
-/** Adds a Warning header. If release 0.1.0 ignored an invalid input, that input must only cause a warning. */
+/** Adds a Warning header. Invalid input that release 0.1.0 ignored must cause a warning, not an error. */
 export function warn(c: Context, text: string): void {
   if (!c.res.headers.get('Warning')?.includes(text)) c.header('Warning', `299 - "${text}"`, { append: true })
 }

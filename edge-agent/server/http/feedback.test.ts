@@ -58,7 +58,7 @@ it.each([
   { truth: 'a binary class index', model: 'alarm', given: label('FP32', [1, 1], [0]), bad: 1 },
   { truth: 'a number within tolerance', model: 'level', given: label('FP64', [1, 1], [-10.4]), bad: 0 },
   { truth: 'a number outside tolerance', model: 'level', given: label('FP64', [1, 1], [10]), bad: 1 },
-])('scores feedback given as $truth for model $model, and counts $bad samples as wrong', async ({ model, given, bad }) => {
+])('scores feedback (labels: $truth, model: $model, wrong samples: $bad)', async ({ model, given, bad }) => {
   const id = await inferAndGetId(model)
   const total = given.shape[0]
   expect(await models.post(model, { id, outputs: [given] }, 'feedback')).toEqual({
@@ -109,7 +109,7 @@ it.each([
     want: 'element 0 is not a number',
   },
   { name: 'an unknown datatype', outputs: [label('FLOAT', [2], [1, 2])], want: 'outputs.0.datatype: ' },
-])('rejects $name and keeps the cached prediction', async ({ outputs, want }) => {
+])('keeps the cached prediction when it rejects feedback: $name', async ({ outputs, want }) => {
   const id = await inferAndGetId('traffic')
   expect(await models.post('traffic', { id, outputs }, 'feedback')).toEqual({
     status: 400,

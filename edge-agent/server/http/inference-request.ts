@@ -49,7 +49,7 @@ export interface InferenceRequest {
   /** The client's request ID, or a generated one. */
   readonly id: string
   readonly inputs: readonly RequestTensor[]
-  /** The requested outputs, each mapped to true if it should be binary. An empty map requests all outputs. */
+  /** Maps each requested output to whether it should be binary. An empty map requests all outputs. */
   readonly outputs: ReadonlyMap<string, boolean>
   /** Default encoding for outputs that are not listed: true for binary. */
   readonly binary: boolean

@@ -27,7 +27,7 @@ import { InvalidOutputError, InvalidTensorError, fromJson } from './json-tensors
 /** Heap needed to convert a table, in addition to the parsed JSON. */
 const BYTES_PER_CELL = 48
 const BYTES_PER_ROW = 64
-/** Memory per sample and output. It covers a class name and the prediction cached for feedback and drift. */
+/** Memory for one sample of one output: a class name, plus the prediction cached for feedback and drift. */
 const BYTES_PER_PREDICTION = 16
 
 export interface InferenceContext extends BodyLimits {

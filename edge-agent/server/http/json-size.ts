@@ -1,4 +1,4 @@
-// Estimates how much memory parsing a JSON text will need. Its size is a poor guide: `{},` becomes 64 bytes.
+// Estimates the memory needed to parse JSON. Text length is a poor guide: `{},` takes 64 bytes once parsed.
 
 export interface JsonSize {
   /** Offset just past the outermost array or object, or the input length if it is never closed. */

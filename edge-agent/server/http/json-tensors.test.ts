@@ -133,7 +133,7 @@ describe('fromJson', () => {
     },
   ]
   it.each(invalidCases)(
-    'rejects $name and states the given and expected values',
+    'rejects a tensor and states the given and expected values: $name',
     ({ change, expected, want }) => {
       expect(() => fromJson(given(change), expected ?? input())).toThrow(want)
     },

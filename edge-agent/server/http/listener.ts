@@ -19,7 +19,7 @@ const TIMEOUTS = {
   headersTimeout: 10_000,
   requestTimeout: 30_000,
   keepAliveTimeout: 60_000,
-  // By default, Node.js checks the first two timeouts only every 30 s.
+  // By default, Node.js checks the header and request timeouts only every 30 s.
   connectionsCheckingInterval: 1_000,
 }
 /** Timeout for a client that stops reading its response. */
@@ -39,7 +39,7 @@ export interface PortOptions {
 
 export interface Port {
   readonly number: number
-  /** Reloads the certificate for new connections. If it is invalid, logs that and keeps the old certificate. */
+  /** Reloads the certificate for new connections. If the new one is invalid, logs why and keeps the old one. */
   readonly reloadCertificate: () => Promise<void>
   readonly close: () => void
 }

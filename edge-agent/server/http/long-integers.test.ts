@@ -27,6 +27,6 @@ it.each([
   { values: [[1], [2 ** 53]], depth: 2, want: true },
   { values: [1, 2 ** 53 - 1, '9007199254740993'], depth: 1, want: false },
   { values: [[[2 ** 53]]], depth: 2, want: false },
-])('hasLongInteger returns $want for $values at depth $depth', ({ values, depth, want }) => {
+])('hasLongInteger returns $want (values: $values, depth: $depth)', ({ values, depth, want }) => {
   expect(hasLongInteger(values, depth)).toBe(want)
 })

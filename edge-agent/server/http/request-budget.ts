@@ -17,7 +17,7 @@ const SMALL_SHARE = 1 / 32
 /** A stalled connection takes about 64 KiB, so all connections together use at most 1/8 of the memory limit. */
 const LIMIT_PER_CONNECTION = 512 * KIB
 const MAX_CONNECTIONS = 16_384
-/** Garbage collection blocks for tens of milliseconds, so it is only forced when it can free this much. */
+/** Garbage collection blocks for tens of milliseconds, so force it only if it can free this many bytes. */
 const GC_THRESHOLD_BYTES = 8 * MIB
 const COLLECT_INTERVAL_MS = 1_000
 const DRAIN_STEP_MS = 100
@@ -26,7 +26,7 @@ const DRAIN_STEPS = 300
 /** One request's share of the budget. */
 export interface Reservation {
   readonly bytes: number
-  /** `heapBytes` is the part of `bytes` on the JS heap. Throws 413 if it can never fit, or 503 if it may later. */
+  /** `heapBytes` is the JS heap part of `bytes`. Throws 413 if the bytes can never fit, or 503 if they may later. */
   readonly add: (bytes: number, heapBytes?: number) => void
   /** @throws HttpError 413 if this many additional bytes can never fit */
   readonly assertPossible: (bytes: number) => void
@@ -101,7 +101,7 @@ export class RequestBudget {
       this.#collect()
   }
 
-  /** Gives a model load priority over large requests, so that clients cannot take the memory that it needs. */
+  /** Gives a model load priority over large requests, so that clients cannot take the model's memory. */
   async whileLoading<Outcome>(bytes: number, load: () => Promise<Outcome>): Promise<Outcome> {
     this.#loadingBytes += bytes
     try {

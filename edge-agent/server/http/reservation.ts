@@ -1,4 +1,4 @@
-// Reserves a request's memory from the arrival of its headers until the response or a disconnect.
+// Reserves memory for a request, from when its headers arrive until the response or a disconnect.
 import { finished } from 'node:stream/promises'
 
 import type { HttpBindings } from '@hono/node-server'

@@ -1,4 +1,4 @@
-// Converts a table request (one tensor per column, as KServe and MLServer clients send it) into the model's inputs.
+// Converts a table request to model inputs. KServe and MLServer clients send tables as one tensor per column.
 import type { DescribedColumn } from '#training/data/data-description.ts'
 import { listWindowValues } from '#training/data/windows.ts'
 
@@ -145,7 +145,7 @@ function toCells({ type, data }: TensorValue): Cell[] {
   return type === 'bool' ? elements.map(Boolean) : elements
 }
 
-/** Checks that category indices are in range; otherwise they would silently match no category. */
+/** Checks that category indices are in range. An index out of range would silently match no category. */
 export function checkCategories({ data }: TensorValue, input: TensorDescription): void {
   if (!input.columns?.some(({ categories }) => categories)) return
   for (const [index, element] of data.entries()) {

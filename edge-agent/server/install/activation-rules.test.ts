@@ -65,6 +65,6 @@ it.each([
   { seconds: 60, want: { opensInSeconds: 0, lastsSeconds: 600 } },
   { seconds: 659, want: { opensInSeconds: 0, lastsSeconds: 1 } },
   { seconds: 9_999, want: { opensInSeconds: 0, lastsSeconds: 0 } },
-])('computes the window after $seconds s, if it initially opens in a minute', ({ seconds, want }) => {
+])('advances a window that opens in one minute (elapsed: $seconds s)', ({ seconds, want }) => {
   expect(advanceWindow(CLOSED, seconds)).toEqual(want)
 })

@@ -24,7 +24,7 @@ it.each([
   },
   { loaded: ['port/traffic'], expected: ['city/traffic'], path: 'city.traffic', want: 'loading: ' },
 ])(
-  'resolves $path to "$want" with $loaded loaded and $expected pending',
+  'resolves $path to "$want" (loaded: $loaded, pending: $expected)',
   ({ loaded, expected = [], path, want }) => {
     const catalog = new Catalog()
     catalog.expect([...loaded, ...expected].map(parseModelName))

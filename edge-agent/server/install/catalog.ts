@@ -1,4 +1,4 @@
-// Tracks the served models, and why any desired version is not loaded. Lookups see a switch as atomic.
+// Tracks the served models and the reasons why desired versions are not loaded. Version switches are atomic.
 import { qualifiedName } from '#federation/model-name.ts'
 import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
 

@@ -23,7 +23,7 @@ const CrashRecord = z.object({
   formatVersion,
   /** Digest of the model file. */
   digest: z.string(),
-  /** Fingerprint of pod, memory limit and software version. A different fingerprint resets the record. */
+  /** Fingerprint of the pod, memory limit and software version. The record is reset if the fingerprint changes. */
   circumstances: z.string(),
   deaths: z.int().min(0),
   /** Number of inferences that completed without a crash. */
@@ -55,7 +55,7 @@ export class CrashLoopGuard {
   /** Call before loading a version. Rejects if the version is quarantined. */
   async assertAllowed(model: ModelName, digest: string): Promise<void> {
     const record = await this.#read(model)
-    // If this process already watches the version, the record's unfinished inference is running, not crashed.
+    // If this process already watches the version, an unfinished inference is still running and is not a crash.
     if (record?.digest !== digest || this.#watched.get(this.#file(model))?.digest === digest) return
     const hasCrashed = record.isAnswering && record.boot === (await readBootId())
     const deaths = record.deaths + Number(hasCrashed)
@@ -127,7 +127,7 @@ export class CrashLoopGuard {
   }
 }
 
-/** Synchronous, so that the write precedes the inference. A process crash does not call for an fsync. */
+/** The write is synchronous, so it precedes the inference. It survives a process crash without an fsync. */
 function writeRecordSync(file: string, record: CrashRecord | undefined): void {
   try {
     if (record) writeFileSync(file, JSON.stringify(record))

@@ -1,4 +1,4 @@
-// Builds and verifies a new version by applying a delta to the active version, if that saves download bytes.
+// Builds and verifies a new version from the active version and a delta, if the delta is a smaller download.
 import { rm } from 'node:fs/promises'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'

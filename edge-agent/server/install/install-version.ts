@@ -87,7 +87,7 @@ export async function installVersion(
   await activate(context, { manifest, envelope, downloadedPath }, signal)
 }
 
-/** Returns the active version's manifest, or else the first stored manifest that verifies. */
+/** Returns the active version's manifest, or else the first stored manifest that passes verification. */
 export async function findInstalledManifest(
   { catalog, store, keys }: LoadingContext,
   model: ModelName,
@@ -143,7 +143,7 @@ async function refreshManifestIfLoaded(
   return true
 }
 
-/** Downloads or rebuilds the model file, then smoke-tests it. Returns undefined if the version is stored. */
+/** Downloads or rebuilds the model file and smoke-tests it. Returns undefined for an already stored version. */
 async function fetchAndSmokeTest(
   context: InstallerContext,
   manifest: ModelVersionManifest,

@@ -216,7 +216,7 @@ describe('installModels', () => {
   it.each([
     { name: 'a lower version number', version: 1 },
     { name: 'the same version number', version: 5 },
-  ])('accepts $name after the EdgeModel was recreated', async ({ version }) => {
+  ])('accepts a version after the EdgeModel was recreated: $name', async ({ version }) => {
     await install(offer({ version: 5 }))
     expect(await install(offer({ version, model: scalingModel(7), signed: later }))).toBe(true)
     expect(await servedFactor()).toBe(7)
@@ -352,25 +352,28 @@ describe('rejected versions', () => {
       message: /declared size of 10000000 bytes, expected at most 262144/,
     },
   ]
-  it.each(cases)('rejects $name and keeps serving the old version', async ({ give, reason, message }) => {
-    const first = offer()
-    await install(first)
-    const before = await listVersionDirs()
-    const offered = give()
-    expect(await install(offered)).toBe(false)
-    expect(context.catalog.report()).toMatchObject([
-      {
-        version: 1,
-        digest: first.manifest.model.digest,
-        failureReason: reason,
-        failedVersion: offered.wanted.version,
-      },
-    ])
-    expect(context.catalog.report()[0]?.failureMessage).toMatch(message)
-    expect(await servedFactor()).toBe(1)
-    expect(await listVersionDirs()).toEqual(before)
-    expect(await servedFactor(await start())).toBe(1)
-  })
+  it.each(cases)(
+    'keeps serving the old version when it rejects a new version: $name',
+    async ({ give, reason, message }) => {
+      const first = offer()
+      await install(first)
+      const before = await listVersionDirs()
+      const offered = give()
+      expect(await install(offered)).toBe(false)
+      expect(context.catalog.report()).toMatchObject([
+        {
+          version: 1,
+          digest: first.manifest.model.digest,
+          failureReason: reason,
+          failedVersion: offered.wanted.version,
+        },
+      ])
+      expect(context.catalog.report()[0]?.failureMessage).toMatch(message)
+      expect(await servedFactor()).toBe(1)
+      expect(await listVersionDirs()).toEqual(before)
+      expect(await servedFactor(await start())).toBe(1)
+    },
+  )
 
   it('rejects a version lower than the loaded one, even after a restart', async () => {
     await install(offer({ version: 2 }))
@@ -412,7 +415,7 @@ describe('rollback', () => {
     expect(work).toEqual({ fetched: [back.wanted.manifest.digest], tried: 0, loaded: 2 })
   })
 
-  it('adopts a newer manifest for the active version without reloading it', async () => {
+  it('adopts a newer manifest for the active version without reloading the model', async () => {
     await install(offer({ version: 2 }))
     const { thread } = context.catalog.serving(TRAFFIC) ?? {}
     const renewed = offer({ version: 2, signed: { created: LATER } })
@@ -471,7 +474,7 @@ describe('staged versions', () => {
     expect(await context.store.findStaged(TRAFFIC)).toBeUndefined()
   })
 
-  it('activates a version immediately if none is serving', async () => {
+  it('activates a version immediately if no other version is serving', async () => {
     expect(await withRules(offer({ version: 2 }), wait)).toBe(true)
     expect(await servedFactor()).toBe(2)
   })
@@ -493,7 +496,7 @@ describe('downgrade protection', () => {
     expect(await install(offer({ version: 2 }))).toBe(true)
   })
 
-  it('rejects a higher version that belongs to a deleted predecessor of the EdgeModel', async () => {
+  it('rejects a higher version that belongs to a deleted EdgeModel with the same name', async () => {
     const gone = { uid: 'gone' }
     await install(offer({ version: 5, signed: gone }))
     const recreated = { uid: 'anew', created: LATER }
@@ -588,7 +591,7 @@ describe('restoreModels', () => {
     expect(agent.catalog.serving(TRAFFIC)).toBe(before)
   })
 
-  it('serves no model that was signed with an untrusted key', async () => {
+  it('does not serve a model that was signed with an untrusted key', async () => {
     await install(offer())
     expect(await servedFactor(await start([generateKeyPairSync('ed25519').publicKey]))).toBeUndefined()
   })

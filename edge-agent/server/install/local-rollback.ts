@@ -1,4 +1,4 @@
-// Rolls back a canary that fails most requests, but only while the hub is unreachable and cannot decide.
+// Rolls back a canary if most of its requests fail. Acts only while the hub is unreachable.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import type { ServerContext } from './shadow-models.ts'

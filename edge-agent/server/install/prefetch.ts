@@ -1,4 +1,4 @@
-// Prefetches upcoming versions. It does not parse or load them, so a bad version does no harm.
+// Prefetches upcoming versions. They are not parsed or loaded, so a bad version does no harm.
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -86,7 +86,7 @@ export async function restoreVersion(
       return await loadModel(context, verified, envelope)
     })
     serving.thread.observe(await crashGuard.begin(model, digest, { isNew: false }))
-    // Not awaited: a stalled upload to the replaced version must not block the caller.
+    // Do not await this: a client's stalled request to the replaced version must not block the caller.
     catalog
       .activate(serving)
       ?.thread.retire()

@@ -1,5 +1,5 @@
 // Applies the hub's rollout rules to a desired version. A higher attempt number clears the version's recorded failures.
-// A local rollback ends once the hub requests the version as final rather than as a canary.
+// A local rollback ends once the hub requests the version and no longer marks it as a canary.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { SwitchRules } from '#federation/wire/generated/tributary.ts'
 

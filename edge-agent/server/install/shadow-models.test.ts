@@ -153,7 +153,7 @@ it('skips the comparison and logs the reason when memory is insufficient', async
 
 const activeVersion = ({ catalog }: ServerContext) => catalog.serving(MODEL)?.manifest.version
 
-it('activates the next version after it has handled 100 shadow requests', async () => {
+it('activates the next version once that version has handled 100 shadow requests', async () => {
   const context = start()
   await want(context, 1)
   const shadow = { shadowPercent: 100 }
@@ -168,7 +168,7 @@ it('activates the next version after it has handled 100 shadow requests', async 
   expect(activeVersion(context)).toBe(2)
 })
 
-it('rejects the next version when it fails most shadow requests', async () => {
+it('rejects the next version if most of its shadow requests fail', async () => {
   const context = start()
   await want(context, 1)
   await want(context, 2, { shadowPercent: 100 })
@@ -242,7 +242,7 @@ describe('local canary rollback', () => {
     return context
   }
 
-  it('rolls back a canary that fails most requests while the hub is unreachable, and persists the rollback', async () => {
+  it('rolls back a mostly failing canary when the hub is unreachable, and persists the rollback', async () => {
     expect((await runFailingCanary()).catalog.report()).toMatchObject([ROLLED_BACK])
     const restarted = start()
     await restoreModels(restarted)

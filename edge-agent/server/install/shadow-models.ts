@@ -1,5 +1,5 @@
-// Keeps the previous or next version loaded as a shadow model while the hub wants it compared with the active version.
-// Shadow models load from disk and are unloaded before an install.
+// Loads the previous or next version as a shadow model when the hub requests a comparison with the active version.
+// Shadow models are loaded from disk and are unloaded before an install.
 import type { SerialQueue } from '#lib/serial-queue.ts'
 import { computeDigest } from '#lib/digest.ts'
 
@@ -96,7 +96,7 @@ async function findNextVersion(
   return { manifest, percent, isNext: true, load: begin }
 }
 
-/** Uses a separate crash journal key: a version that crashes as a shadow may still fit in memory alone. */
+/** Uses a separate crash journal key: a version that crashes as a shadow may fit in memory when it runs alone. */
 async function load(
   { loader, store }: ServerContext,
   stored: StoredDir,

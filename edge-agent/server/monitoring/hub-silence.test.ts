@@ -4,7 +4,7 @@ import { Catalog } from '../install/catalog.ts'
 import { HubSilence } from './hub-silence.ts'
 import { AgentMetrics } from './metrics.ts'
 
-it('measures hub silence from startup, then from the last contact', async () => {
+it('measures the time since the last hub contact, or since startup if there was none', async () => {
   let now = 5_000
   const silence = new HubSilence(() => now)
   const metrics = new AgentMetrics(new Catalog(), silence)

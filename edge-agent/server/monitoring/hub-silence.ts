@@ -1,4 +1,4 @@
-// Tracks the time since the last hub contact. An offline node keeps serving, so only this shows the outage.
+// Tracks the time since the last hub contact. Offline nodes keep serving, so nothing else reveals an outage.
 export class HubSilence {
   readonly #now: () => number
   #lastContactMs: number

@@ -18,7 +18,7 @@ interface VersionCounts {
   readonly version: number
   readonly digest: string
   readonly metrics: Map<Metric, BadRatio>
-  /** Error counts of the current window. The window restarts once it has enough requests and most succeeded. */
+  /** Error counts of the current window. The window is reset once it has enough requests and most succeeded. */
   recent: BadRatio
 }
 

@@ -88,7 +88,7 @@ it('extends a day until it has 1,000 predictions', () => {
   expect(drift.getIndex(V1)).toBeGreaterThan(0.2)
 })
 
-it('computes no index before a day has passed, regardless of the number of predictions', () => {
+it('computes no drift index before a day has passed, regardless of the number of predictions', () => {
   for (let hour = 0; hour < 23; hour += 1) {
     drift.add({ manifest: V1, predictions: [classes(2000, hour % 10)], classOutput: undefined })
     nowMs += DAY / 24
@@ -121,7 +121,7 @@ it('monitors only the class output when the model has one', () => {
   const predicted = (zeros: number) => [output('number', [1, 2]), { ...classes(1000, zeros), name: 'label' }]
   for (const zeros of [5, 5, 0, 0]) {
     drift.add({ manifest: V1, predictions: predicted(zeros), classOutput: 'label' })
-    // A client may request only the output that is not the class output.
+    // A client may request the other output alone, without the class output.
     drift.add({ manifest: V1, predictions: predicted(zeros).slice(0, 1), classOutput: undefined })
     nowMs += DAY
   }

@@ -113,7 +113,7 @@ export class PredictionDrift {
     return created
   }
 
-  /** Adds a prediction to its bin. The first day has no bins yet, so it fills a uniform reservoir sample instead. */
+  /** Adds a prediction to its bin. On the first day there are no bins, so it goes into a reservoir sample. */
   #count(state: DriftState, answer: PredictedValue): void {
     const { groups, isOrdered, sample, counts } = state
     state.total += 1

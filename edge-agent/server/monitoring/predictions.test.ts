@@ -53,7 +53,7 @@ it.each([
   { name: 'NaN as the only value', a: floats([1], NaN), b: floats([1], NaN), bad: 1, total: 1 },
   { name: 'different sample counts', a: floats([2], 1, 2), b: floats([1], 1), bad: 1, total: 2 },
   { name: 'no samples', a: floats([0, 2]), b: floats([0, 2]), bad: 0, total: 0 },
-])('compares $name: $bad of $total samples differ', ({ a, b, bad, total }) => {
+])('counts the samples that differ: $name ($bad of $total)', ({ a, b, bad, total }) => {
   expect(countDifferences(toPredictions([a]), toPredictions([b]))).toEqual({ bad, total })
 })
 

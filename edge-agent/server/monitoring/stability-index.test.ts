@@ -9,7 +9,7 @@ it.each([
   { before: TENS, now: [0, ...new Array<number>(8).fill(100), 200], want: 0.596414 },
   { before: [500, 500], now: [700, 300], want: 0.1691 },
   { before: [20, 10], now: [20, 10], want: 0 },
-])('computes the index of $now against the baseline $before as $want', ({ before, now, want }) => {
+])('computes the index (current: $now, baseline: $before, expected: $want)', ({ before, now, want }) => {
   expect(stabilityIndex(before, now)).toBeCloseTo(want, 6)
 })
 

@@ -22,7 +22,7 @@ function batchSizes(inputs: readonly TensorValue[], expected: readonly TensorDes
   return inputs.flatMap(({ shape }, index) => (expected[index]?.shape[0] === -1 ? shape.slice(0, 1) : []))
 }
 
-/** Estimates memory for a copy of the inputs and for computing. Loading has already allocated one sample's. */
+/** Estimates memory for the computation and an input copy. Excludes one sample, which was allocated at load. */
 export function estimateWorkingBytes(
   inputs: readonly TensorValue[],
   { inputs: expected, bytesPerSample = 0 }: ModelDescription,

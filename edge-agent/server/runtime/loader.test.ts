@@ -133,7 +133,7 @@ it.each([
   { signal: 'SIGTERM', reason: 'LoadInterrupted' },
   { signal: 'SIGKILL', reason: 'LoadInterrupted' },
   { signal: 'SIGABRT', reason: 'ModelUnusable' },
-])('reports a smoke test killed by $signal as $reason', async ({ signal, reason }) => {
+])('reports the reason when a smoke test is killed by $signal: $reason', async ({ signal, reason }) => {
   const entry = pathToFileURL(join(folder, 'ends.mjs'))
   await writeFile(entry, `process.kill(process.pid, '${signal}')`)
   const journal = await CrashJournal.open(join(folder, 'journal'), () => 0)

@@ -25,7 +25,7 @@ export interface ModelLoader {
   readonly forget?: (digest: string) => Promise<void>
 }
 
-/** Returns a separate crash journal key for shadow loads: a model that crashes as a shadow may fit alone. */
+/** Shadow loads get their own crash journal key: a model that crashes as a shadow may fit in memory alone. */
 export function shadowJournalKey(digest: string): string {
   return `beside another: ${digest}`
 }

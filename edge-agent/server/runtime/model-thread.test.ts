@@ -52,7 +52,7 @@ it.each([
   { samples: 64, isModelFailure: true },
   { samples: 65, isModelFailure: false },
 ])(
-  'reports a timeout with $samples samples as isModelFailure=$isModelFailure',
+  'decides whether to blame the model for a timeout (samples: $samples, isModelFailure: $isModelFailure)',
   async ({ samples, isModelFailure }) => {
     const description = JSON.stringify({ inputs: [{ name: 'x', type: 'float32', shape: [-1] }], outputs: [] })
     const hanging = new URL(

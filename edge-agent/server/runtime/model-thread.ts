@@ -41,11 +41,11 @@ export class InferenceError extends Error {
 export interface RunOptions {
   /** Aborting drops the request if it is still queued. */
   readonly signal?: AbortSignal
-  /** Called when the request leaves the queue. Throwing drops the request. */
+  /** Called when the request leaves the queue. If this callback throws, the request is dropped. */
   readonly onStart?: () => void
 }
 
-/** Called when a normal-sized inference starts. The returned function is called if it ends without a crash. */
+/** Called when a normal-sized inference starts. Returns a callback for when the inference ends without a crash. */
 export type InferenceObserver = () => (() => void) | undefined
 
 type Reply = ModelReply | Failure
@@ -169,7 +169,7 @@ export class ModelThread {
 
   async #stopWorker(): Promise<void> {
     const stop = async (): Promise<number> => await this.#worker.terminate()
-    // Stopping frees GPU resources, so take the GPU lock. The wait has a timeout in case another thread hangs.
+    // Take the GPU lock, because stopping frees GPU resources. The wait times out in case another thread hangs.
     await (this.#gpu ? withGpuLock(stop, AbortSignal.timeout(this.#limits.loadMs)).catch(stop) : stop())
   }
 

@@ -53,10 +53,10 @@ export class Session {
       intraOpNumThreads: 1,
       interOpNumThreads: 1,
       executionMode: 'sequential',
-      // The arena would never release the memory of the largest batch.
+      // The arena would keep the memory of the largest batch forever.
       enableCpuMemArena: false,
       ...profile?.sessionOptions,
-      // Errors are thrown anyway, and ONNX Runtime's log would quote request data.
+      // Turn off ONNX Runtime's log, which would quote request data. Errors are still thrown.
       logSeverityLevel: 4,
     })
     const probe = () => toFeeds(onCpu.inputMetadata.map(describeTensor).map(createProbeInput))

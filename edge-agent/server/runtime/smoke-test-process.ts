@@ -1,4 +1,4 @@
-// Child process that smoke-tests a model before the server loads it. Elsewhere, this file does nothing.
+// Child process that smoke-tests a model before the server loads it. In other processes, this file is inert.
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
 import { readFileBounded } from '#lib/files/bounded.ts'

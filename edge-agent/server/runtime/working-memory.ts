@@ -7,7 +7,7 @@ import { z } from 'zod'
 
 import { memoryLimit, privateMemory } from '#lib/process/memory.ts'
 
-/** Protobuf bytes of the loop op_types. A model with loops is not profiled: its events would be unbounded. */
+/** Protobuf bytes of the loop operators. A model with loops is not profiled: its profile would be unbounded. */
 const LOOPS = ['\x22\x04Loop', '\x22\x04Scan']
 
 const NodeEvent = z.object({

@@ -35,7 +35,7 @@ const apply = async (command: OverrideCommand, nowMs = 5, path = 'city/traffic')
   await applyOverride(store, { command, path, nowMs })
 const read = async () => await readOverride(store, TRAFFIC)
 
-it('keeps the original start time when a hold is repeated, until the model is released', async () => {
+it('keeps the original start time of a repeated hold until the hold is released', async () => {
   expect(await apply('hold', 5)).toBe('city/traffic: holding the loaded version until `release city/traffic`')
   await apply('hold', 9)
   expect(await read()).toEqual({ heldSinceUnixMs: 5 })

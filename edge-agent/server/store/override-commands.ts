@@ -1,3 +1,3 @@
-// Names of the local override commands. A separate file, so that the CLI can list them without loading the server.
+// The local override commands are named here so that the CLI can list them without loading the server.
 export const OVERRIDE_COMMANDS = ['hold', 'release', 'confirm'] as const
 export type OverrideCommand = (typeof OVERRIDE_COMMANDS)[number]

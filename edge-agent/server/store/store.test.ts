@@ -61,7 +61,7 @@ async function installAndDie(
 }
 
 describe('crash safety', () => {
-  it('leaves either the old or the new version intact, wherever an install is killed', async () => {
+  it('leaves either the old or the new version intact when an install is killed at any step', async () => {
     const before = join(folder, 'before')
     for (const version of [1, 2]) await installVersion(before, publish({ version }))
     const third = publish({ version: 3 })
@@ -96,7 +96,7 @@ describe('model names', () => {
     expect(isObjectName(name)).toBe(true)
   })
 
-  it('never touches the disk for an invalid Kubernetes name', async () => {
+  it('never touches the disk when given an invalid Kubernetes name', async () => {
     const root = join(folder, 'models')
     const { manifest, envelope } = publish({ namespace: '..' })
     await expect(new ModelStore(root).stage(manifest, envelope, 'model')).rejects.toThrow(

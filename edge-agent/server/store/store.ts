@@ -165,7 +165,7 @@ export class ModelStore {
     await rm(this.folder(model), { recursive: true, force: true })
   }
 
-  /** Returns the model's directory. Its state files are stored there too, and are deleted with it. */
+  /** Returns the model's directory. The model's state files are stored there and are deleted with the directory. */
   folder({ namespace, name }: ModelName): string {
     for (const part of [namespace, name]) {
       if (!isObjectName(part)) throw new Error(`${JSON.stringify(part)} is not a Kubernetes object name`)

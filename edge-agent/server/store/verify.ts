@@ -27,7 +27,7 @@ export interface VerifiedModel<Manifest = ModelVersionManifest> {
   readonly bytes: Uint8Array
 }
 
-/** Returns the manifest if a trusted key signed it and it is for the expected model and version. */
+/** Returns the manifest if it has a trusted signature and names the expected model and version. */
 export function checkManifest(
   envelope: Uint8Array,
   expected: ModelIdentity,

@@ -14,7 +14,7 @@ it.each([
   { stored: '{"border":5}', want: { border: 5 } },
   { stored: '{"formatVersion":1,"border":5}', want: { border: 5 } },
   { stored: '{"border":', want: {} },
-])('reads $stored and rewrites it without formatVersion', async ({ stored, want }) => {
+])('reads a record and rewrites it without formatVersion: $stored', async ({ stored, want }) => {
   await writeFile(file, stored)
   const records = new SampleRecords(file)
   const record = await records.load(undefined)
@@ -23,7 +23,7 @@ it.each([
   expect(await readFile(file, 'utf8')).toBe('{"border":6}')
 })
 
-it('rejects a record of a newer release', async () => {
+it('rejects a record that a newer release wrote', async () => {
   await writeFile(file, '{"formatVersion":2,"borders":[5]}')
   await expect(new SampleRecords(file).load(undefined)).rejects.toThrow(/samples.json: format version 2 /)
 })

@@ -29,7 +29,7 @@ export type SampleRecord = z.infer<typeof SampleRecord>
 
 const Versioned = z.looseObject({ formatVersion: z.int().min(1).optional() })
 
-/** Treats a corrupt record as absent. Throws on a newer format, or training samples could end up held out. */
+/** Treats a corrupt record as absent. Throws on a newer format: ignoring it could hold out training samples. */
 async function readSampleRecord(file: string): Promise<SampleRecord> {
   const { formatVersion = 1, ...record } = (await tryReadRecord(file, Versioned)) ?? {}
   if (formatVersion > 1)

@@ -15,7 +15,7 @@ describe('choice between CPU and GPU', () => {
     ['Auto', { stepMs: 2, losses: [2, 1.9001, 1.8002] }, 'GPU Faster'],
     ['Auto', { stepMs: 2, losses: [2, 2, 2] }, 'CPU GpuFailed'],
     ['Auto', { stepMs: 2, evaluated: NaN }, 'CPU GpuFailed'],
-  ])('for device %s and GPU trial %j, chooses %s', (wanted, gpu, expected) => {
+  ])('chooses a device (configured: %s, GPU trial: %j, expected: %s)', (wanted, gpu, expected) => {
     const { device, reason } = chooseDevice(request(wanted), { cpu, gpu: { ...cpu, ...gpu } })
     expect(`${device} ${reason}`).toBe(expected)
   })

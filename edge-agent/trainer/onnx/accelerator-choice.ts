@@ -108,7 +108,7 @@ function describeGpuFailure(error: unknown): string {
   return `the GPU fails with this model: ${cause.slice(0, 300)}`
 }
 
-/** If the graphs draw random numbers, ignores the evaluation loss and, with shards, the training losses too. */
+/** For graphs that use randomness, skips the evaluation loss. If they are also sharded, skips all losses. */
 function hasMatchingLosses({ shards, uniforms }: DeviceRequest, cpu: Trial, gpu: Trial): boolean {
   if (uniforms.length > 0) return shards > 1 || isWithinTolerance(cpu.losses, gpu.losses)
   return isWithinTolerance(cpu.losses, gpu.losses) && isWithinTolerance([cpu.evaluated], [gpu.evaluated])

@@ -1,4 +1,4 @@
-// Loads a compiled model's graphs on the CPU or GPU. The campaign picks the device, or a speed trial does.
+// Loads a compiled model's graphs on the CPU or GPU. Either the campaign or a speed trial picks the device.
 import { readFile } from 'node:fs/promises'
 
 import { openFile } from '#federation/codecs/source.ts'

@@ -1,4 +1,4 @@
-// Caches the last parameters read, because a round usually trains from the parameters just evaluated.
+// Caches the last parameter file read, because a round usually starts from the file that was just evaluated.
 import { type FileHandle, open } from 'node:fs/promises'
 import { basename } from 'node:path'
 

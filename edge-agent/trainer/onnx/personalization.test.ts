@@ -75,7 +75,7 @@ async function twoRounds(trainers: Trainers, initial: Float32Array): Promise<Loc
 
 describe('local parameters', () => {
   it.each(OBJECTIVES)(
-    'zeroes only the local parameters in the update and state, with objective $type',
+    'zeroes only the local parameters in the update and the state (objective: $type)',
     async (objective) => {
       const { trainers, initial } = await trainersFor(LOCAL, objective)
       for (const { update, state } of await twoRounds(trainers, initial)) {
@@ -128,7 +128,7 @@ describe('local parameters', () => {
     async (type) => {
       const fraction = type === 'TopK' || type === 'SparseTernary' ? { fraction: 0.5 } : {}
       const codec = UploadCodec.parse({ type, ...fraction })
-      // Make most parameters local. A sparse codec then keeps more values than the update has nonzero values.
+      // Make most parameters local, so that a sparse codec has to keep some of the zeros.
       const most: Personalization = { type: 'LocalParameters', names: ['0.*'] }
       const { trainers, initial } = await trainersFor(most, { type: 'Scaffold' })
       const { manifest } = trainers.shared
@@ -148,7 +148,7 @@ describe('local parameters', () => {
 describe("Ditto's personal model", () => {
   const ditto: Personalization = { type: 'Ditto', lambda: 0.5 }
 
-  it.each(OBJECTIVES)('does not affect the shared update, with objective $type', async (objective) => {
+  it.each(OBJECTIVES)('does not affect the shared update (objective: $type)', async (objective) => {
     const { trainers, initial } = await trainersFor(ditto, objective)
     const { trainers: without } = await trainersFor(undefined, objective)
     const [got, wanted] = [await twoRounds(trainers, initial), await twoRounds(without, initial)]

@@ -59,7 +59,7 @@ export async function submitUpdate(
   if (outcome.kind === 'accepted') await commitAccepted(context, update)
 }
 
-/** Commits the last update's state if the update was accepted but the pod stopped before it found out. */
+/** Commits the last update's state if the pod stopped before learning that the update was accepted. */
 export async function recoverLastUpdate(context: SendContext, signal: AbortSignal): Promise<void> {
   const { campaign, node, http, random, outbox, state, log } = context
   const last = await outbox.newest()

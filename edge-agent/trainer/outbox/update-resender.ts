@@ -1,5 +1,5 @@
-// When an edge controller is lost, the hub requests its updates again, and this class resends them. It opens its own
-// hub connection in the background, because the pod usually talks to another controller by then.
+// Resends the updates that the hub requests after losing an edge controller. Uses a separate background connection to
+// the hub, because the pod usually talks to another controller by then.
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ControllerReference, KeptUpdates } from '#federation/wire/generated/tributary.ts'
 import type { HubHttp } from '#federation/wire/transfer/http.ts'

@@ -54,7 +54,7 @@ export function decideReaction(state: ParticipantState, assignment: Assignment):
       // A change of parent does not affect the current work.
       return { kind: 'carryOn' }
     case undefined:
-      // An assignment kind that only a newer hub knows.
+      // This case is an assignment kind that a newer hub has added.
       return { kind: 'stop', reason: 'this version does not support the assignment kind' }
   }
 }

@@ -76,7 +76,7 @@ async function findFinished(
   return await unsettled.find(round, parameters?.digest ?? '')
 }
 
-/** Copies the outbox's update before the next replaces it. The hub or a controller may still request it. */
+/** Copies the outbox's update before it is replaced, because the hub or a controller may still request it. */
 async function retainLastUpdate(
   { outbox, unsettled, hasSeenController }: WorkContext,
   round: number,

@@ -148,7 +148,7 @@ describe('Participant', () => {
     expect(jobs).toHaveLength(1)
   })
 
-  it('reports a failure and retries in a new attempt', async () => {
+  it('reports a failure, and retries the work in the next attempt at the round', async () => {
     await assign(train(1, 1000))
     jobs[0]?.fail(new TrainingFailure('DatasetMismatch', 'two columns too few'))
     await settle()
@@ -165,7 +165,7 @@ describe('Participant', () => {
       want: 'DiskUnusable',
     },
     { name: 'an unexpected error', error: new Error('unforeseen'), want: 'InternalError' },
-  ])('reports $name as $want', async ({ error, want }) => {
+  ])('reports the right failure reason for $name: $want', async ({ error, want }) => {
     await assign(train(1))
     jobs[0]?.fail(error)
     await settle()

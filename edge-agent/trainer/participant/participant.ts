@@ -47,7 +47,7 @@ export class Participant {
     return work?.kind === 'train' ? work.value.round : undefined
   }
 
-  /** The new peer may not know that the update was accepted. If it repeats the assignment, resend the update. */
+  /** A new parent may not know that the update was accepted. If it repeats the assignment, resend the update. */
   attachStream(send: (message: ParticipantMessage) => void): void {
     this.#send = send
     if (this.#lastOutcome && !this.#lastOutcome.message) this.#lastOutcome = undefined

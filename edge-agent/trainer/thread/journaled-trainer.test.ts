@@ -65,7 +65,7 @@ async function crashInRound(round: number, job = createJob(round)): Promise<void
 const succeed = async () => Promise.resolve(answer)
 
 describe('training that crashes the process', () => {
-  it('is rejected after two crashes, even in different rounds, with an error that names the remedy', async () => {
+  it('is rejected with a suggested fix after two crashes, even if they occurred in different rounds', async () => {
     await crashInRound(1)
     await crashInRound(2)
     const trainer = await start(succeed)
@@ -77,7 +77,7 @@ describe('training that crashes the process', () => {
     })
   })
 
-  it('does not block evaluations, or training that uses other graphs', async () => {
+  it('does not block evaluations, and does not block training with other graphs', async () => {
     await crashInRound(1)
     await crashInRound(2)
     const trainer = await start(succeed)

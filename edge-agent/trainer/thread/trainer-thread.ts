@@ -1,4 +1,4 @@
-// Runs the Trainer in a worker thread, so that it never blocks the gRPC stream. Restarts a crashed thread.
+// Runs the Trainer in a worker thread, so that training cannot block gRPC. Restarts the thread after a crash.
 import type { ResourceLimits } from 'node:worker_threads'
 
 import '#training/onnx/no-telemetry.ts'

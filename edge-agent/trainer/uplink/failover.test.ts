@@ -240,7 +240,7 @@ describe('parent selection', () => {
 describe('backoff before retrying a controller', () => {
   /**
    * Returns successive backoff delays in seconds. The controller keeps failing, and the hub reintroduces it immediately
-   * each time.
+   * after each failure.
    */
   function measureBackoffs(count: number, random: number, whenTried: FailoverEvent[] = []): number[] {
     let state = replay([[0, introduced(controller(1))]], undefined, random)

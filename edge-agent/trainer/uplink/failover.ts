@@ -7,7 +7,7 @@ import type { Parent } from '#federation/wire/generated/tributary.ts'
 /** The pod fails over after its parent has been unresponsive for this long. */
 export const FAILOVER_TIMEOUT_MS = 30_000
 const RETRY_BACKOFF = { initialMs: 30_000, maximumMs: 300_000 }
-/** A controller that responds for this long is considered stable, and its failure count is reset. */
+/** A controller that keeps responding for this long is considered stable, and its failure count is reset. */
 const STABLE_AFTER_MS = 60_000
 
 export interface FailoverState {
@@ -44,7 +44,7 @@ export interface EventContext {
   readonly random: number
 }
 
-/** A pod always starts at the hub, even if it has persisted a controller. */
+/** A pod always connects to the hub first, even if it has a saved controller. */
 export function createInitialState(
   persisted: Pick<FailoverState, 'parent' | 'epochs'> | undefined,
   nowMs: number,
@@ -67,12 +67,12 @@ export function applyEvent(state: FailoverState, event: FailoverEvent, context: 
   }
 }
 
-/** Returns the controller that the pod has just failed over from. Undefined once the hub sends instructions. */
+/** Returns the controller that has just failed, or undefined once the hub has sent new instructions. */
 export function getFailedController({ at, parent, failures }: FailoverState): Parent | undefined {
   return at === 'hub' && failures > 0 ? parent : undefined
 }
 
-/** Returns the earliest time at which a `timePassed` event can change the state, or undefined if it cannot. */
+/** Returns the earliest time at which a `timePassed` event can change the state, if there is such a time. */
 export function nextChangeMs({ at, parent, silentSinceMs, retryAtMs }: FailoverState): number | undefined {
   if (at === 'controller')
     return silentSinceMs === undefined ? undefined : silentSinceMs + FAILOVER_TIMEOUT_MS

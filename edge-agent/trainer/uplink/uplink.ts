@@ -53,7 +53,7 @@ export interface UplinkListener {
   readonly receive: (assignment: Assignment) => void
   /** The hub has finalized all rounds up to and including this one. */
   readonly settled: (round: number) => void
-  /** The hub requests these rounds' updates again, because the edge controller that accepted them was lost. */
+  /** The hub requests these rounds' updates again, because it lost the edge controller that accepted them. */
   readonly wanted: (rounds: readonly number[]) => void
 }
 

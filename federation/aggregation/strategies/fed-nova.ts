@@ -25,7 +25,7 @@ export function fedNova(): MergingRule {
   }
 }
 
-/** At least 1, because `validateUpdate` rejects anything else. */
+/** The result is at least 1, because `validateUpdate` rejects smaller step counts. */
 function getSteps(update: UpdateDescription): number {
   return update.steps ?? 1
 }

@@ -13,7 +13,7 @@ export function stalenessDiscount(staleness: number): number {
   return 1 / Math.sqrt(1 + staleness)
 }
 
-/** Divides last, so identical updates have an exact mean. As in FedBuff, a discount shrinks the server step. */
+/** Dividing last keeps the mean of identical updates exact. As in FedBuff, discounts shrink the server step. */
 export function meanBySamples(updates: readonly UpdateDescription[]): Combination {
   const weights = Float64Array.from(updates, ({ samples, discount = 1 }) => samples * discount)
   const divisor = updates.reduce((sum, { samples }) => sum + samples, 0)

@@ -21,7 +21,7 @@ import { Magnitudes, magnitudesSize } from './magnitudes.ts'
 import type { ByteSource } from '../source.ts'
 import { decompress } from './decompress.ts'
 
-/** Native decoders that run off the event loop. If they reject input, TypeScript decodes it to name the error. */
+/** Native decoders that run off the event loop. Rejected input is decoded again in TypeScript to get the error. */
 export type Decoders = Pick<Kernels, 'decodeIntegers' | 'decodeValues'>
 
 /** An open container with a validated header. Blocks are decoded on demand. */

@@ -31,7 +31,7 @@ export interface Contents {
   readonly magnitudes: Magnitudes
   /** One integer for each value of the layout. */
   readonly integers: Int32Array
-  /** Provides log2 of the value that one integer step represents; see Magnitudes.classes. */
+  /** Provides the log2 of each integer's scale. See Magnitudes.classes. */
   readonly units?: Units | undefined
 }
 

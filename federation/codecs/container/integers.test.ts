@@ -83,7 +83,7 @@ describe('rANS coding', () => {
     decoder.end()
   })
 
-  it('gives every used token a nonzero frequency, with a total of 4096', () => {
+  it('gives every used token a nonzero frequency and makes the frequencies sum to 4096', () => {
     expect(table.frequencies.reduce((a, b) => a + b, 0)).toBe(4096)
     expect(table.frequencies[1]).toBe(0)
     expect(table.frequencies[2]).toBeGreaterThan(0)

@@ -68,7 +68,7 @@ export function encodeBlock(tables: Tables, classes: Uint8Array, values: Int32Ar
   return new ByteWriter().varint(coded.length).bytes(coded).bytes(bits.finish()).finish()
 }
 
-/** @throws EncodingError unless the bytes encode exactly one integer per class entry */
+/** @throws EncodingError unless the bytes encode exactly `classes.length` integers */
 export function decodeBlock(tables: Tables, bytes: Uint8Array, classes: Uint8Array, into: Int32Array): void {
   const reader = new ByteReader(bytes, 'a block')
   const tokens = new RansDecoder(reader.bytes(reader.varint()))

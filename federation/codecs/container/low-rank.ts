@@ -135,7 +135,7 @@ function dot(vectors: Float64Array, rank: number, a: number, b: number): number 
   return sum
 }
 
-/** Fixed pseudo-random vectors keep encoding deterministic. A weight matrix is unlikely to be orthogonal to them. */
+/** Returns fixed pseudo-random vectors, so encoding is deterministic. Weights are rarely orthogonal to them. */
 function startingVectors(length: number, rank: number): Float64Array<ArrayBuffer> {
   let state = 1
   return Float64Array.from({ length: length * rank }, () => {

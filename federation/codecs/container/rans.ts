@@ -58,7 +58,7 @@ export class FrequencyTable {
   }
 }
 
-/** rANS is last-in, first-out: put tokens in reverse decoding order. */
+/** rANS is last-in, first-out, so the caller must write the tokens in reverse order. */
 export class RansEncoder {
   readonly #bytes: Uint8Array
   #at: number
@@ -106,7 +106,7 @@ export class RansDecoder {
     }
   }
 
-  /** Decodes the next token; throws if the table is empty. Bytes past the end read as 0, and `end` then throws. */
+  /** Decodes a token. Throws if the table is empty. Reading past the input yields zeros and makes `end()` throw. */
   take(table: FrequencyTable): number {
     const slot = this.#state & MASK
     const token = table.tokens[slot] as number

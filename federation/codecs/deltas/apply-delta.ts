@@ -6,7 +6,7 @@ import { applyQuantizedDelta } from './quantized-delta.ts'
 import { QUANTIZED_KIND } from '../quantized.ts'
 import type { ByteSource } from '../source.ts'
 
-/** Reproduces the hub's parameters bit for bit from the same `base`. Throws EncodingError for an invalid delta. */
+/** Reproduces the hub's parameters exactly, given the hub's `base`. Throws EncodingError for an invalid delta. */
 export async function applyDelta(
   base: Float32Array,
   delta: ByteSource,

@@ -109,7 +109,7 @@ describe('quantized parameter deltas', () => {
     { type: 'Int8' as const, error: 0.0147 },
     { type: 'Int4' as const, error: 0.099 },
   ])(
-    'lets a node reproduce the published bits with $type, within the error bound',
+    'lets a node reproduce the published parameters exactly, and stays within the error bound ($type)',
     async ({ type, error }) => {
       const quantization = getQuantization(type, 16)
       const { published, delta } = await encodeQuantizedDelta({ base, next, layout, quantization, seed: 5 })
@@ -123,7 +123,7 @@ describe('quantized parameter deltas', () => {
     },
   )
 
-  it('keeps running state unquantized, with no carried error', async () => {
+  it('does not quantize the running state or carry an error forward for it', async () => {
     const own = updateLayout([
       { shape: [3], trainable: true },
       { shape: [1], trainable: false },

@@ -37,7 +37,7 @@ export async function encodeQuantizedDelta(request: QuantizedDeltaRequest): Prom
   return { published, delta, carry: zeroExact(computeResidual(published, request), layout) }
 }
 
-/** Computes next + carry − given. TypedArray.from with a callback would take ten times the memory of this loop. */
+/** Computes `next + carry − given`. A loop needs a tenth of the memory that TypedArray.from would use. */
 function computeResidual(
   given: Float32Array,
   { next, carry }: QuantizedDeltaRequest,
@@ -48,7 +48,7 @@ function computeResidual(
   return residual
 }
 
-/** Zeroes the carry for running state, which is never quantized. A carry could make a small variance negative. */
+/** Clears the carry of the running state, which is never quantized. A carry could make a variance negative. */
 function zeroExact(values: Float32Array<ArrayBuffer>, { matrices }: Layout): Float32Array<ArrayBuffer> {
   for (const { group, offset, length } of matrices) {
     if (group === EXACT) values.fill(0, offset, offset + length)

@@ -1,4 +1,4 @@
-// Generates seeded updates: noisy low-rank matrices with zero rows and columns, vectors, and running state.
+// Generates seeded updates: vectors, running state and noisy low-rank matrices. Some rows and columns are 0.
 import { Random } from '#training/random.ts'
 import { type Layout, updateLayout } from '../layout.ts'
 

@@ -33,7 +33,7 @@ export function requireController(identity: ReviewedIdentity, campaign: Campaign
   if (namespace === campaign.plan.namespace && podName !== undefined) {
     if (zone?.pod === podName) return zone
     if (campaign.presence.controllers.isFenced(name, podName)) throw fencedError(name, podName)
-    // Retryable, because a pod can start before the plan that names it arrives.
+    // This error is retryable, because a pod can start before the hub has received the new plan.
     const detail = `the plan of campaign ${campaign.uid} does not name ${caller} for zone ${name.slice(0, 64)}`
     throw new RequestError('unavailable', 'TierUnknown', detail)
   }

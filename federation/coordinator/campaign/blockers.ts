@@ -19,7 +19,7 @@ export class Blockers {
   /** Why the runner's last reconcile failed. */
   #passFailure: Blocker | undefined
   #shortage: DiskShortage | undefined
-  /** Why publishing the newest round's parameters failed. */
+  /** The reason that the newest round's parameters could not be published. */
   #publishFailure: Blocker | undefined
 
   constructor(onChange: () => void) {

@@ -125,7 +125,7 @@ describe('a node that its edge controller has abandoned', () => {
     expect([...getRoundFacts(campaign, round).failed]).toEqual(want)
   })
 
-  it('does not count as failed after it has fallen back to the hub', () => {
+  it('is not treated as failed once it has switched to the hub', () => {
     campaign.presence.controllers.report('east', { ...report, givenUp: ['b'] })
     campaign.presence.controllers.recordUnreachable('b', campaign.plan.tiers[0]!, LOST_AFTER_MS)
     expect([...getRoundFacts(campaign, round).failed]).toEqual([])
@@ -185,7 +185,7 @@ describe('referencedBlobs', () => {
     expect(campaign.referencedBlobs()).toEqual([...parameters, 'moment 1', 'moment 2'])
   })
 
-  it('keeps only the final parameters of a finished campaign, unless a merge is pending', async () => {
+  it('keeps only the final parameters once the campaign has finished and no merge is pending', async () => {
     await campaign.applyPlan(validateCampaignPlan(campaignPlan(over)), 0)
     expect(campaign.referencedBlobs()).toEqual(['parameters 1'])
     await campaign.current?.save('commit', { closedMs: 0, updates: [] })
@@ -241,7 +241,7 @@ describe('validateCampaignPlan', () => {
       said: 'training.training.batchSize',
       change: { training: { ...planned, training: '{"loss":{"type":"Huber"},"optimizer":{"type":"SGD"}}' } },
     },
-  ])('rejects a plan with the error $said', ({ said, change }) => {
+  ])('rejects an invalid plan (error: $said)', ({ said, change }) => {
     expect(() => validateCampaignPlan(campaignPlan(change))).toThrow(said)
   })
 })

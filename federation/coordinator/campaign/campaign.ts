@@ -41,7 +41,7 @@ export class Campaign {
   readonly download: DownloadType
   /** Set if a late update may be merged in a later round instead of being dropped. */
   readonly lateRule: LateRule | undefined
-  /** Accepted updates, indexed by the round that merges them. */
+  /** Accepted updates, indexed by the round in which they are merged. */
   readonly counted = new CountedUpdates()
   readonly presence: Presence
   /** With FedBuff all nodes compete for one buffer, so per-node changes must run exclusively. */
@@ -155,7 +155,7 @@ export class Campaign {
     this.#observers.changed()
   }
 
-  /** Like `changed`, for a change that affects only these nodes and their zones. */
+  /** Like `changed()`, but for a change that affects only these nodes and their zones. */
   changedFor(...nodes: readonly string[]): void {
     const zones = nodes.flatMap((node) => this.presence.getZone(node)?.name ?? [])
     this.#observers.changed(this.#sharesBuffer ? undefined : [...nodes, ...zones.map(zoneKey)])
@@ -165,7 +165,7 @@ export class Campaign {
     this.#startedMs = nowMs
   }
 
-  /** Tells pods and edge controllers to clean up. Not persisted, because the campaign is deleted next. */
+  /** Tells pods and edge controllers to clean up. This is not saved, as the campaign is about to be deleted. */
   end(reason: string): void {
     this.#plan = { ...this.#plan, finished: true, finishedReason: reason, controllersStay: false }
     this.#observers.notify()

@@ -2,7 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { ChangeQueue } from './change-queue.ts'
 
-/** Creates changes that finish on demand, and logs when each begins and ends. */
+/** Creates changes that finish on demand. A log records the start and the end of each change. */
 function createChanges(queue: ChangeQueue) {
   const seen: string[] = []
   const ends = new Map<string, () => void>()

@@ -3,7 +3,7 @@ import { CountedUpdates } from './counted-updates.ts'
 
 const facts = { digest: `sha256:${'0'.repeat(64)}`, size: 16, samples: 1, steps: 1, loss: 0, acceptedMs: 0 }
 
-it('indexes an update under its `countsIn` round, or else under the round it was trained from', () => {
+it('indexes an update by its `countsIn` round, and by its training round if `countsIn` is absent', () => {
   const counted = new CountedUpdates()
   counted.add(3, { participant: 'a', countsIn: 5, ...facts })
   counted.add(5, { participant: 'b', ...facts })

@@ -11,12 +11,12 @@ export interface RoundFacts {
   /** Nodes that may send an update in the current attempt. */
   readonly participants: readonly string[]
   readonly minimumUpdates: number
-  /** Number of updates that closes the round early. Absent: wait for all participants. */
+  /** The round closes early once it has this many updates. If unset, the round waits for all participants. */
   readonly bufferSize?: number | undefined
   readonly deadlineMs: number
   /** The plan currently has no round. The deadline is suspended and accepted updates are kept. */
   readonly paused: boolean
-  /** Participants whose update, on time or late, was accepted for this round's merge. */
+  /** Participants that have an accepted update in this round's merge. Late updates are included. */
   readonly accepted: ReadonlySet<string>
   /** Participants that cannot train in this attempt. The participant or its edge controller reports this. */
   readonly failed: ReadonlySet<string>

@@ -18,10 +18,10 @@ export function getReserveBytes({ current, strategy, plan, hubRules }: Campaign)
   return RECORDS_RESERVE_BYTES + (merged + offered) * (current?.attempt.base.size ?? 0)
 }
 
-/** Extra disk space per merge, in multiples of the parameter size: delta, quantized parameters and their error. */
+/** Extra space per merge for the delta, the quantized parameters and their error, in parameter-file sizes. */
 const DELTA_OVERHEAD = { Full: 0, Delta: 1, Int8: 3, Int4: 3 } as const
 
-/** Runs an upload. If the update does not fit, the upload fails and DiskFull is reported until space is free. */
+/** Runs an upload. If the update does not fit, rejects it and reports DiskFull until there is enough space. */
 export async function withDiskSpace<T>(
   space: DiskSpace,
   campaign: Campaign,

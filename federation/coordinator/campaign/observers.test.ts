@@ -48,7 +48,7 @@ describe('Observers', () => {
     expect(calls).toBe(0)
   })
 
-  it('notifies the observer of one node about that node and the campaign, but not about other nodes', () => {
+  it('does not notify a per-node observer about other nodes, only about its own node and the campaign', () => {
     const notified: string[] = []
     for (const node of ['a', 'b']) observers.add(() => notified.push(node), node)
     observers.changed(['a'])
@@ -64,7 +64,7 @@ describe('Observers', () => {
     expect([notified, calls]).toEqual([['a', 'b', 'a', 'b'], 3])
   })
 
-  it('cools down for nine times the duration of a slow notification', () => {
+  it('pauses after a slow notification for nine times as long as the notification took', () => {
     observers.add(() => vi.advanceTimersByTime(10))
     observers.changed()
     vi.advanceTimersByTime(0)
@@ -75,7 +75,7 @@ describe('Observers', () => {
     expect(calls).toBe(2)
   })
 
-  it('caps the cooldown at two seconds after a one-hour machine suspend', () => {
+  it('limits the cooldown to two seconds, even if the machine was suspended for an hour', () => {
     const end = observers.add(() => vi.advanceTimersByTime(3_600_000))
     observers.changed()
     vi.advanceTimersByTime(0)

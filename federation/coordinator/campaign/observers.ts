@@ -1,5 +1,5 @@
-// Throttles change notifications to about 10% of the time. After a quiet period a change is reported at once; otherwise
-// changes are coalesced. An observer of one node or zone also receives campaign-wide changes.
+// Throttles change notifications so that they use about 10% of the time. The first change after a quiet period is
+// reported at once. Later changes are coalesced. Node and zone observers also see campaign-wide changes.
 
 const MIN_COOLDOWN_MS = 5
 /** The cooldown is the duration of the last notification multiplied by this factor. */
@@ -8,7 +8,7 @@ const COOLDOWN_FACTOR = 9
 const MAX_COOLDOWN_MS = 2_000
 
 export class Observers {
-  /** Maps each observer to the key it watches; undefined watches everything. */
+  /** Maps each observer to the key that it watches. An observer without a key watches everything. */
   readonly #observers = new Map<() => void, string | undefined>()
   /** Keys changed since the last notification. */
   #changed: 'nothing' | 'all' | Set<string> = 'nothing'

@@ -29,7 +29,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-it('deletes update files but keeps their records, recycling only the files of accepted updates', async () => {
+it('keeps the records when it removes update files, and recycles a file only if its update was accepted', async () => {
   await round.dropUpdateBytes(spares)
   expect(await readdir(round.uploadDirectory('a'))).toEqual(['update.json'])
   expect(await readdir(round.uploadDirectory('b'))).toEqual([])

@@ -45,13 +45,13 @@ export class Round {
   commit: CommitRecord | undefined
   result: ResultRecord | undefined
   closed: ClosedRecord | undefined
-  /** By node. Includes the members of zone sums. */
+  /** The accepted updates, keyed by node. The members of zone sums are included. */
   readonly updates = new Map<string, UpdateRecord>()
   /** Accepted zone sums, by `sumKey`. */
   readonly sums = new Map<string, SumRecord>()
   /** Nodes whose update to this round arrived too late to be merged. */
   readonly dropped = new Map<string, DroppedRecord>()
-  /** Nodes that sent a different update after one was accepted. */
+  /** Nodes that sent a second, different update after their first update was accepted. */
   readonly conflicts = new Map<string, ConflictRecord>()
   readonly failures = new Map<string, FailureRecord>()
   readonly evaluations = new Map<string, EvaluationRecord>()

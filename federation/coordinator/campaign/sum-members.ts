@@ -2,7 +2,7 @@
 import { computeDigest } from '#lib/digest.ts'
 import type { SumRecord, MemberRecord, UpdateRecord } from '../store/records.ts'
 
-/** Identifies a zone sum within the round it was trained from. The sum's directory has the same name. */
+/** A zone sum's key, which is also its directory name. It is unique within the round the sum was trained from. */
 export function sumKey(zone: string, offer: string): string {
   return `${zone}/${offer.slice('sha256:'.length)}`
 }

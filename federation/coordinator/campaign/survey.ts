@@ -6,7 +6,7 @@ import type { BlobReference } from '../store/blobs.ts'
 import type { Round } from './round.ts'
 
 export class Survey {
-  /** The survey sets the input scales of this model version. */
+  /** The model version whose input scales are computed from the survey. */
   readonly model: BlobReference
   readonly plan: SurveyPlan
   readonly #total: SurveyAggregator

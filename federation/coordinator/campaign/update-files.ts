@@ -19,7 +19,7 @@ export async function dropUpdateFiles(
   digest: string | undefined,
   spares: SpareFiles,
 ): Promise<void> {
-  // Delete unaccepted files instead of recycling them, because a request may still be writing to one.
+  // Delete unaccepted files instead of recycling them, because a request may still be writing to such a file.
   await dropUnaccepted(directory, digest)
   if (digest !== undefined) await spares.discard(updateFilePath(directory, digest))
 }

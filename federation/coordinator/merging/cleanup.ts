@@ -32,7 +32,7 @@ export async function dropCommittedBytes(
   for (const { path } of listSums(campaign, committed)) await spares.discard(path)
 }
 
-/** Skips an update if the round it was trained from has been deleted, along with that round's files. */
+/** Skips updates whose training round has been deleted, because their files were deleted with that round. */
 function withRetainedUpdates(
   { rounds }: Campaign,
   { number, commit }: Round,

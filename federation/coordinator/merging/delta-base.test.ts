@@ -8,13 +8,16 @@ const blob = (digest: string) => ({ digest, size: 1 })
 it.each([
   { learns: 'the model', graphs: {}, against: 'version' },
   { learns: 'adapters', graphs: { base: blob('weights') }, against: 'previous round' },
-])('when training $learns, uses the $against as the base of the final quantized delta', ({ graphs, against }) => {
-  const campaign = {
-    plan: { round: { round: 3, rounds: 3 } },
-    download: 'Int8',
-    rounds: new Map(),
-    start: { baseDigest: 'file', parameters: blob('version'), graphs },
-  } as unknown as Campaign
-  const round = { number: 3, attempt: { base: blob('previous round') } } as unknown as Round
-  expect(chooseDeltaBase(campaign, round, undefined).attempt.base.digest).toBe(against)
-})
+])(
+  'chooses the base of the final quantized delta (trained: $learns, base: $against)',
+  ({ graphs, against }) => {
+    const campaign = {
+      plan: { round: { round: 3, rounds: 3 } },
+      download: 'Int8',
+      rounds: new Map(),
+      start: { baseDigest: 'file', parameters: blob('version'), graphs },
+    } as unknown as Campaign
+    const round = { number: 3, attempt: { base: blob('previous round') } } as unknown as Round
+    expect(chooseDeltaBase(campaign, round, undefined).attempt.base.digest).toBe(against)
+  },
+)

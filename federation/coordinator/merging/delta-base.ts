@@ -1,5 +1,5 @@
-// Chooses the base of a quantized delta, normally the previous round. The last round becomes a published version, so
-// its base is the previous model version, which agents already have.
+// Chooses the base of a quantized delta, which is normally the previous round. The final round is published as a model
+// version, so its delta is based on the previous version. Agents already have that version.
 import { isQuantized } from '#federation/codecs/configuration.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
@@ -47,7 +47,7 @@ function getPreviousVersion(
   { start, rounds }: Campaign,
   published: Published,
 ): { readonly digest: string; readonly parameters: BlobReference } | undefined {
-  // A version does not contain the adapters. One delta for all their rounds would lose accuracy and save nothing.
+  // Versions do not contain adapters. One delta across all adapter rounds would lose accuracy and save nothing.
   if (start?.graphs.base) return undefined
   const digest = published?.digest ?? start?.baseDigest
   const parameters = published ? rounds.get(published.round)?.result?.parameters : start?.parameters

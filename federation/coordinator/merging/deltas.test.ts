@@ -19,7 +19,7 @@ it.each([
   { bytes: 15, offered: 1 },
   { bytes: 16, offered: 0 },
 ])(
-  'offers $offered delta(s) when a delta of $bytes bytes replaces 16 bytes of parameters',
+  'offers a delta only if it is smaller than the 16 bytes of parameters (offered: $offered, size: $bytes)',
   async (testCase) => {
     const path = join(directory, 'made')
     const compiler = {

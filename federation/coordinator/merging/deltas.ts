@@ -17,7 +17,7 @@ export interface DeltaContext {
 
 export interface DeltaBase {
   readonly campaign: string
-  /** `base` is the round's starting parameters, or those of the previous version. */
+  /** `base` is either the round's starting parameters or the parameters of the previous model version. */
   readonly attempt: Pick<AttemptRecord, 'round' | 'base' | 'state'>
   /** Existing deltas that lead to `attempt.base`. */
   readonly earlier: Deltas

@@ -33,7 +33,7 @@ describe('maskRanges', () => {
   it.each([
     { name: 'read in one piece', slices: [10] },
     { name: 'read in slices that split ranges', slices: [3, 3, 3, 1] },
-  ])('returns zeros for local parameters when $name', async ({ slices }) => {
+  ])('returns zeros for local parameters ($name)', async ({ slices }) => {
     const reader = await maskRanges(inFile, [trained, running])()
     const got: number[] = []
     for (const length of slices) {

@@ -12,7 +12,7 @@ describe('rebaseRunningState', () => {
   it.each([
     { name: 'read in one piece', slices: [7] },
     { name: 'read in slices that split the running state', slices: [2, 2, 1, 2] },
-  ])('rebases only the running state when $name', async ({ slices }) => {
+  ])('rebases only the running state ($name)', async ({ slices }) => {
     const reader = await rebaseRunningState(inMemory(UPDATE), { from, into, running })()
     const got: number[] = []
     for (const length of slices) {

@@ -1,16 +1,15 @@
 // Rebases a stale update's running state (such as BatchNorm statistics) onto the current parameters. The merged value
-// then lies between the current value and the nodes' values. Without this, a decrease measured from an older variance
-// could make the current variance negative.
+// then lies between the current value and the nodes' values. Otherwise, a variance could turn negative.
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import type { Range } from '#training/compiler/personalization.ts'
 
 export interface Bases {
-  /** The parameters that the update was trained from (`from`) and is merged into (`into`). */
+  /** The update was trained from the parameters in `from`. It is merged into the parameters in `into`. */
   readonly from: OpenReader
   readonly into: OpenReader
   /** Range of the running state within the parameters. */
   readonly running: Range
-  /** Weight already applied to the update: the total samples of a zone sum. Default 1. */
+  /** The factor by which the update is already scaled. For a zone sum, it is the sample count. Defaults to 1. */
   readonly samples?: number
 }
 

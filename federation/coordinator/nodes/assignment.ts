@@ -39,7 +39,7 @@ function assignWork(campaign: Campaign, node: string): Assignment {
   return { kind: { $case: 'parent', value: route.parent } }
 }
 
-/** The hub surveys nodes directly. They move to their edge controllers when training starts. */
+/** The hub surveys the nodes directly. The nodes switch to their edge controllers when training starts. */
 function assignSurvey(campaign: Campaign, survey: Survey, node: string): Assignment {
   const { current, plan } = campaign
   if (!current?.isChosen(node) || current.isShort()) return idle('WaitingForRound')

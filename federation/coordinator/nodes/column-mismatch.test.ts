@@ -26,6 +26,9 @@ it.each([
     others: [],
   },
   { told: 'nothing yet', rounds: [], others: [] },
-])('when nodes report $told, lists $others as mismatched', ({ rounds, others }) => {
-  expect([...findColumnMismatches(rounds)]).toEqual(others)
-})
+])(
+  'lists the nodes whose columns differ from the majority (reported: $told, mismatched: $others)',
+  ({ rounds, others }) => {
+    expect([...findColumnMismatches(rounds)]).toEqual(others)
+  },
+)

@@ -1,5 +1,5 @@
-// Finds nodes whose columns, or column order, differ from the majority's. If the EdgeModel names no columns, file order
-// determines the model's input, so a mismatch would otherwise go unnoticed.
+// Finds nodes whose columns or column order differ from those of most nodes. If the EdgeModel names no columns, the
+// model reads them in file order, so a mismatch would otherwise go unnoticed.
 import type { Round } from '../campaign/round.ts'
 
 /** Uses the newest round that has evaluations. */

@@ -1,4 +1,4 @@
-// Records the evaluations, survey summaries and failures that training pods report. Duplicates are harmless.
+// Records what training pods report: evaluations, survey summaries and failures. Duplicates are harmless.
 import { isDigest } from '#lib/digest.ts'
 import type {
   AggregatorMessage,
@@ -81,7 +81,7 @@ export async function recordEvaluation(
   campaign.changedFor(node)
 }
 
-/** Ignored once the campaign has started. */
+/** Records a node's data summary. The summary is ignored once the campaign has started. */
 export async function recordSummary(campaign: Campaign, node: string, summary: DataSummary): Promise<void> {
   if (campaign.start || !campaign.current?.isChosen(node)) return
   const message = campaign.survey?.add(node, summary)

@@ -37,7 +37,7 @@ export class ParticipantHandler {
     this.#recordLeftController(hello)
   }
 
-  /** A pod that reconnects too late never sends its update. Record that update as dropped, so the status shows it. */
+  /** Records an update as dropped if its pod reconnected too late to send it, so that the status shows the loss. */
   async recordIfLate(): Promise<void> {
     const round = this.#campaign.rounds.get(this.#helloRound)
     if (round) await recordLateUpdates(this.#campaign, round, this.#node)
@@ -99,7 +99,7 @@ export class ParticipantHandler {
   }
 }
 
-/** The round that a pod is training for once it has this assignment. 0 if the pod abandons its training. */
+/** Returns the round that the pod trains for after this assignment, or 0 if the pod abandons its training. */
 export function nextTrainingRound({ kind }: Assignment, before = 0): number {
   if (kind?.$case === 'train') return kind.value.round
   return kind?.$case === 'idle' && WAITING_IDLE_REASONS.has(kind.value.reason) ? before : 0
@@ -107,7 +107,7 @@ export function nextTrainingRound({ kind }: Assignment, before = 0): number {
 
 const MAX_ZONE_NAME_LENGTH = 253
 
-/** A pod reports which updates it still stores. This limits the size of that list. */
+/** Limits the size of the list of stored updates that a pod reports. */
 export function sanitizeKeptUpdates(kept: KeptUpdates | undefined): KeptUpdate[] {
   const updates = (kept?.updates ?? []).slice(0, RETAINED_ROUNDS)
   return updates.filter(({ acceptedBy }) => (acceptedBy?.tier.length ?? 0) <= MAX_ZONE_NAME_LENGTH)

@@ -26,7 +26,7 @@ describe('validateEvaluation', () => {
     { said: 'metric accuracy is -1000000000001', change: { metrics: { accuracy: -1_000_000_000_001 } } },
     { said: 'samples are 0; expected an integer from 1', change: { samples: 0 } },
     { said: 'samples are 1000000001', change: { samples: 1_000_000_001 } },
-  ])('rejects an evaluation with the error $said', ({ said, change }) => {
+  ])('rejects an invalid evaluation (error: $said)', ({ said, change }) => {
     expect(validateEvaluation({ ...good, ...change })).toContain(said)
   })
 })
@@ -39,7 +39,7 @@ describe('meanMetrics', () => {
     expect(meanMetrics(evaluations)['loss']).toBeCloseTo(1e12, -2)
   })
 
-  it('omits the mean if values recorded by an older hub make it overflow', () => {
+  it('omits the mean when it overflows because of values that an older hub recorded', () => {
     const evaluations = ['a', 'b'].map((participant) => {
       return { participant, samples: 10, metrics: { loss: 1e308, accuracy: 1 } }
     })

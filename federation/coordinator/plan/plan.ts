@@ -104,7 +104,7 @@ const CampaignPlanSchema = z
       .enum([LateUpdates.UNSPECIFIED, LateUpdates.DROP, LateUpdates.CARRY, LateUpdates.DISCOUNT])
       .default(LateUpdates.DROP)
       .transform((chosen) => (chosen === LateUpdates.UNSPECIFIED ? LateUpdates.DROP : chosen)),
-    // Absent in older plans, whose edge controllers stop with the campaign.
+    // Absent in older plans. With such a plan, the edge controllers stop when the campaign finishes.
     controllersStay: z.boolean().default(false),
   })
   .refine((plan) => new Set(plan.participants.map(({ node }) => node)).size === plan.participants.length, {
@@ -154,7 +154,7 @@ export function parseStrategy({ strategy }: Pick<Configurations, 'strategy'>): S
   return StrategyConfiguration.parse(JSON.parse(strategy))
 }
 
-/** Also true when the plan has no round, because no later round is known. */
+/** Whether this is the last round. A plan without a round gives true, because no later round is known. */
 export function isLastRound({ round }: Pick<CheckedCampaignPlan, 'round'>, number: number): boolean {
   return number >= (round?.rounds ?? number)
 }

@@ -31,7 +31,7 @@ describe('zones in a plan', () => {
     { tiers: [{ ...east, epoch: 0 }], says: 'tiers.0.epoch' },
     { tiers: [{ ...east, name: '..' }], says: 'tiers.0.name' },
     { tiers: [{ ...east, name: 'a/b' }], says: 'tiers.0.name' },
-  ])('rejects invalid zones with the error $says', ({ tiers, says }) => {
+  ])('rejects invalid zones (error: $says)', ({ tiers, says }) => {
     expect(() => validateCampaignPlan(campaignPlan({ tiers }))).toThrow(says)
   })
 
@@ -52,7 +52,7 @@ describe('zones in a plan', () => {
     expect(withNewestEpochs([east], [newer])).toEqual([newer])
   })
 
-  it('caches one map per plan that finds a zone by name or by node', () => {
+  it('caches the zone map of each plan, and finds a zone by name or by node', () => {
     const plan = { tiers: [east, west] }
     const zones = getZoneMap(plan)
     expect(getZoneMap(plan)).toBe(zones)

@@ -1,4 +1,4 @@
-// Constant-time lookup of a node's zone, because a plan can have thousands of nodes. Pure.
+// Finds a node's zone in constant time, because a plan can have thousands of nodes.
 import type { PlannedZone } from './zones.ts'
 
 export class ZoneMap {

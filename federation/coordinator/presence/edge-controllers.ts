@@ -7,7 +7,7 @@ import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
 import { ControllerRecord } from '../store/records.ts'
 import { FallbackNodes } from './fallback-nodes.ts'
 
-/** How long a disconnected controller still counts as available. Pods wait equally long for a silent controller. */
+/** A disconnected controller is treated as available for this long. Pods use the same timeout. */
 export const LOST_AFTER_MS = 30_000
 const MAX_FENCED = 100
 
@@ -37,7 +37,7 @@ export class EdgeControllers {
   readonly #onChange: () => void
   /** By zone. */
   readonly #states = new Map<string, ControllerState>()
-  /** Reset for a zone whenever its controller connects or disconnects. */
+  /** A zone's entries are cleared whenever its controller connects or disconnects. */
   readonly #fallback: FallbackNodes
 
   constructor(campaignDirectory: string, onChange: () => void) {
@@ -80,7 +80,7 @@ export class EdgeControllers {
     return this.#states.get(zone)?.connection !== undefined
   }
 
-  /** 0 if the controller never connected. After a restart the time is unknown, so `processStartMs` is used. */
+  /** Returns 0 if the controller never connected. Returns `processStartMs` if a restart has erased the time. */
   lastSeenMs(zone: PlannedZone, processStartMs: number): number {
     return this.#states.get(zone.name)?.lastSeenMs ?? (this.#getHello(zone) ? processStartMs : 0)
   }

@@ -24,7 +24,7 @@ it('keeps a node in fallback until the retry delay has passed since its last rep
   expect(nodes.listNodes('east')).toEqual(['a', 'b'])
 })
 
-it('ignores a report that a node is connected until its fallback has expired', () => {
+it('ignores reports that a node is connected while the node is in fallback', () => {
   nodes.markConnected('east', 'a')
   expect(nodes.listNodes('east')).toEqual(['a', 'b'])
   vi.advanceTimersByTime(RETRY_AFTER_MS)

@@ -1,5 +1,5 @@
-// Tracks nodes that cannot reach their edge controller although the hub can (firewall, wrong address, clock skew). Only
-// the nodes can detect this. They fall back to the hub for a while, then retry the controller.
+// Tracks nodes that cannot reach an edge controller that the hub can reach (firewall, wrong address, clock skew). Only
+// a node can detect this problem. It falls back to the hub for a while, then retries the controller.
 
 /** Delay before a node retries its controller. Each failed retry costs the node a 30 s timeout. */
 export const RETRY_AFTER_MS = 600_000
@@ -32,7 +32,7 @@ export class FallbackNodes {
     return [...(this.#zones.get(zone)?.keys() ?? [])].sort()
   }
 
-  /** The controller reports the node as connected. During the fallback such a report is stale and ignored. */
+  /** Records a controller's report that the node is connected. During a fallback, the report is ignored as stale. */
   markConnected(zone: string, node: string): void {
     if (!this.isInFallback(zone, node)) this.#zones.get(zone)?.delete(node)
   }

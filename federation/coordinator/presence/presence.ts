@@ -113,13 +113,13 @@ export class Presence {
     return stream === undefined ? (this.getReportedState(node) ?? progress) : progress
   }
 
-  /** Nodes that their controllers abandoned in this attempt. This process has run the campaign since `startedMs`. */
+  /** Lists the nodes that their controllers abandoned in this attempt. `startedMs` is the campaign's load time. */
   listAbandoned({ round, attempt, openedMs }: AttemptRecord, startedMs: number): string[] {
     // After a restart the hub does not know which nodes it assigned directly, so any node may still be training.
     if (startedMs > openedMs) return []
     const reports = this.#getPlan().tiers.map(({ name }) => this.controllers.getReport(name))
     const attemptReports = reports.filter((report) => report?.round === round && report.attempt === attempt)
-    // A node that began training with the hub finishes that training even after it returns to its controller.
+    // A node that began training with the hub finishes that training, even if it has returned to its controller.
     const isTrainingHere = (node: string): boolean =>
       this.getRoute(node).to === 'here' || this.get(node).assignedMs >= openedMs
     return attemptReports.flatMap((report) => report?.givenUp ?? []).filter((node) => !isTrainingHere(node))

@@ -32,14 +32,17 @@ describe('blob response headers', () => {
       ...{ start: 4, status: 206, length: 6, range: 'bytes 4-9/10' },
     },
     { asks: 'GET', headers: { 'if-none-match': `"x", W/"${DIGEST}"` }, status: 304 },
-  ])('answers $asks (headers $headers) with status $status', ({ asks, headers, ...expected }) => {
-    expect(send(asks, headers)).toEqual({
-      start: undefined,
-      length: undefined,
-      range: undefined,
-      ...expected,
-    })
-  })
+  ])(
+    'answers with the expected status (request: $asks, headers: $headers, status: $status)',
+    ({ asks, headers, ...expected }) => {
+      expect(send(asks, headers)).toEqual({
+        start: undefined,
+        length: undefined,
+        range: undefined,
+        ...expected,
+      })
+    },
+  )
 
   it('returns 416 with the blob size when the range starts beyond the end', () => {
     expect(() => send('GET', { range: 'bytes=10-' })).toThrow(
@@ -47,7 +50,7 @@ describe('blob response headers', () => {
     )
   })
 
-  it('returns 405 with the allowed methods for any other method', () => {
+  it('answers an unsupported method with 405 and lists the allowed methods', () => {
     expect(() => requireMethod(exchange('DELETE', {}), ['GET', 'HEAD'])).toThrow(
       expect.objectContaining({ httpStatus: 405, headers: { allow: 'GET, HEAD' } }) as Error,
     )

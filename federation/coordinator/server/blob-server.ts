@@ -76,7 +76,7 @@ export class BlobServer {
   }
 }
 
-/** Calls back after `ms` without a `touch`. */
+/** Invokes the callback if `touch()` has not been called for `ms` milliseconds. */
 export class IdleTimer {
   readonly #timer: NodeJS.Timeout
 

@@ -1,11 +1,12 @@
-// Many simultaneous clients over real TLS. Bytes sent while a connection is queued must not be lost.
+// Tests many simultaneous clients over real TLS. A queued connection must not lose the bytes that its client has
+// already sent.
 import { once } from 'node:events'
 import { connect, type TLSSocket } from 'node:tls'
 import { expect, it } from 'vitest'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { startMuxServer } from './server.ts'
 
-it('serves all simultaneous clients when only one connection may be pending', async () => {
+it('serves all simultaneous clients even with a limit of one pending connection', async () => {
   const { key, certificate } = await testCertificate()
   const server = await startMuxServer({
     key,

@@ -57,7 +57,7 @@ it('reserves some slots for HTTP requests', () => {
   expect(connections.claim(connect(9).client, 'request')).toBe(true)
 })
 
-it('queues excess connections and closes those that send no request in time', () => {
+it('queues excess connections, and closes a connection that sends no request in time', () => {
   vi.useFakeTimers()
   try {
     const { connections, connect, refused: rejected, open } = createConnections(2, 2)

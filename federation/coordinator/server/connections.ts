@@ -16,14 +16,14 @@ export interface ConnectionLimits {
 
 /** `full`: no slot was free. `crowded`: the queue was full. */
 export type RejectionReason = 'full' | 'crowded'
-/** The kind of caller that claims a slot. `always` succeeds even when all slots are taken. */
+/** The kind of caller that claims a slot. A claim of kind `always` succeeds even when all slots are taken. */
 export type Claim = 'always' | 'request' | 'stream'
 
 interface Connection {
   readonly socket: Socket
   /** Begins TLS. */
   readonly begin: () => void
-  /** Times out a queued connection. Restarted when the connection becomes pending. */
+  /** The timeout of a queued connection. The timer restarts when the connection becomes pending. */
   timer: NodeJS.Timeout | undefined
   isPending: boolean
 }
@@ -32,7 +32,7 @@ export const DEFAULT_MAX_CONNECTIONS = 20_000
 const MAX_PENDING = 500
 /** How long a connection may stay queued, and then how long it may stay pending. Client timeouts are similar. */
 const WAIT_MS = 20_000
-/** Share of slots that streams cannot take, so that connected pods can still upload their updates. */
+/** The fraction of slots reserved for HTTP requests, so that connected pods can still upload their updates. */
 const REQUEST_SHARE = 1 / 8
 
 export class Connections {

@@ -34,7 +34,7 @@ interface AnyCall {
   getPath(): string
 }
 
-/** A unary method whose handler is an async function of identity and request. */
+/** Creates a unary method. Its async handler receives the caller's identity and the request. */
 export function unary<Request, Response>(
   context: CallContext,
   handler: (request: Request, identity: ReviewedIdentity) => Promise<Response>,

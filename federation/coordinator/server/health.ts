@@ -9,7 +9,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 export type HealthCheck = () => string | undefined
 
 export interface HealthOptions {
-  /** 0 takes any free port. */
+  /** With port 0, the server listens on any free port. */
   port: number
   /** Defaults to all addresses. */
   host?: string | undefined

@@ -56,7 +56,7 @@ describe('Authenticator', () => {
     expect(asked).toHaveLength(2)
   })
 
-  it('reports a failed review as unavailable and does not cache it', async () => {
+  it('reports "unavailable" when a review fails, and does not cache the failure', async () => {
     const { identities, asked } = setUp({ good: new Error('API server is down') })
     for (let turn = 1; turn <= 2; turn++) {
       const attempt = identities.identify('Bearer good')
@@ -77,7 +77,7 @@ describe('Authenticator', () => {
     expect(asked).toEqual([])
   })
 
-  it('limits concurrent reviews and reports unavailable when the queue is full', async () => {
+  it('limits concurrent reviews and reports "unavailable" when the queue is full', async () => {
     const answers: ((identity: ReviewedIdentity) => void)[] = []
     const review = async (): Promise<ReviewedIdentity> => new Promise((resolve) => answers.push(resolve))
     const limits = { running: 2, waiting: 1, waitMs: 60_000 }
@@ -96,7 +96,7 @@ describe('Authenticator', () => {
     expect(await Promise.all([b, c])).toEqual([podIdentity, podIdentity])
   })
 
-  it('reports unavailable after a queue timeout, without leaking a slot', async () => {
+  it('reports "unavailable" after a queue timeout, without leaking a slot', async () => {
     const answers: ((identity: ReviewedIdentity) => void)[] = []
     const review = async (): Promise<ReviewedIdentity> => new Promise((resolve) => answers.push(resolve))
     const identities = new Authenticator(review, { now: () => 0 }, { running: 1, waiting: 9, waitMs: 1 })
@@ -116,7 +116,7 @@ describe('Authenticator', () => {
     { name: 'an empty token', header: 'Bearer ' },
     { name: 'a token with a line break', header: 'Bearer a\nb' },
     { name: 'a token of 20 KiB', header: `Bearer ${'x'.repeat(20 * 1024)}` },
-  ])('skips the token review and rejects an authorization header with $name', async ({ header }) => {
+  ])('rejects a malformed authorization header without a token review ($name)', async ({ header }) => {
     const { identities, asked } = setUp({})
     await expect(identities.identify(header)).rejects.toMatchObject({ reason: 'TokenMissing' })
     expect(asked).toEqual([])

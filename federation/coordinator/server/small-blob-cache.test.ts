@@ -11,7 +11,7 @@ function createCache(sizes: Map<string, number>) {
   return { read, store, blobs: new SmallBlobCache(store) }
 }
 
-it('reads a small blob once for all callers and never reads a large one', async () => {
+it('reads a small blob once for all callers, and never loads a large blob', async () => {
   const { read, blobs } = createCache(
     new Map([
       ['small', 3],

@@ -69,7 +69,7 @@ describe('offline token verification', () => {
       },
     ],
   ]
-  it.each(invalidTokens)('rejects a token %s', async (_what, make) => {
+  it.each(invalidTokens)('rejects an invalid token (%s)', async (_what, make) => {
     expect(await createKeyReviewer(() => keys, clock)(await make())).toBeUndefined()
   })
 

@@ -1,6 +1,5 @@
-// Content-addressed file store: blobs are immutable and writes are idempotent. `sweep` deletes blobs that no record
-// references. A writer protects a new blob by running inside `hold` until the referencing record is persisted. Because
-// `hold` blocks all sweeps, slow writers use `pin` instead, which protects only one blob.
+// Stores immutable blobs by digest. `sweep()` deletes blobs that no record references. To protect a new blob until its
+// record is saved, a writer calls `hold()`, which blocks all sweeps. A slow writer calls `pin()` instead.
 import { createHash, type Hash } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'
 import { open, readFile, rename, rm, type FileHandle } from 'node:fs/promises'
@@ -101,7 +100,7 @@ export class BlobStore {
     }
   }
 
-  /** Deletes all unreferenced blobs, now or as soon as no `hold` is active. */
+  /** Deletes all unreferenced blobs. If a `hold()` call is running, the deletion waits for it. */
   sweep(referenced: () => ReadonlySet<string>): void {
     this.#sweepWaiting = () => {
       this.#sweepWaiting = undefined

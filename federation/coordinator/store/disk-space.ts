@@ -44,7 +44,7 @@ const RESERVATION_TTL_MS = 60_000
 
 export class DiskSpace {
   readonly #context: DiskSpaceContext
-  /** Bytes still expected, by upload directory. A request's bytes are subtracted only when the request ends. */
+  /** The bytes still expected for each upload directory. The number decreases only when a request ends. */
   readonly #reservations = new Map<string, { readonly bytes: number; readonly untilMs: number }>()
   #dropping: Promise<void> | undefined
 
@@ -52,7 +52,7 @@ export class DiskSpace {
     this.#context = context
   }
 
-  /** Reserves space for the whole update and runs the request. If it cannot, throws DiskFull before any write. */
+  /** Reserves space for the whole update and runs `work`. Throws DiskFull before any write if space is short. */
   async reserve<T>(request: SpaceRequest, work: () => Promise<T>): Promise<T> {
     const dir = dirname(request.path)
     const bytes = request.length - request.offset
@@ -104,7 +104,7 @@ export class DiskSpace {
     return (await this.#freeFor(request, isReserved)) - (request.length - request.offset) >= request.left
   }
 
-  /** Bytes free for this update. If `isReserved`, ignores other reservations so that no byte is counted twice. */
+  /** Returns the space free for this update. With `isReserved`, ignores reservations to avoid double counting. */
   async #freeFor({ directory, length, offset }: SpaceRequest, isReserved: boolean): Promise<number> {
     return isReserved ? freeBytes(directory) : (await this.free(directory)) + (length - offset)
   }

@@ -40,7 +40,7 @@ describe('checkVolumeFormat', () => {
       prepare: async () => writeFormat(VOLUME_FORMAT + 1),
       said: `in format ${VOLUME_FORMAT + 1}`,
     },
-  ])('rejects $name and names the remedy', async ({ prepare, said }) => {
+  ])('rejects an incompatible volume and explains the remedy ($name)', async ({ prepare, said }) => {
     await prepare()
     await expect(checkVolumeFormat(directory)).rejects.toThrow(said)
     await expect(checkVolumeFormat(directory)).rejects.toThrow(/remove the campaigns directory/)

@@ -9,7 +9,7 @@ export const VOLUME_FORMAT = 2
 
 const FormatRecord = z.object({ format: z.number() })
 
-/** Marks a volume that has no campaigns with the current format. Rejects newer formats and old-format campaigns. */
+/** Writes the current format to a volume without campaigns. Rejects a newer format or old-format campaigns. */
 export async function checkVolumeFormat(directory: string): Promise<void> {
   const path = join(directory, 'format.json')
   const found = (await readRecord(path, FormatRecord))?.format ?? 1

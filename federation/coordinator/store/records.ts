@@ -89,7 +89,7 @@ export const AttemptRecord = z.object({
   participants: z.array(z.string()),
   /** Nodes selected only in earlier attempts. Their updates to this round are still valid. */
   askedBefore: z.array(z.string()).optional(),
-  /** Edge controller only: nodes whose updates an earlier attempt committed for forwarding to the hub. */
+  /** Set only on an edge controller. Lists the nodes whose updates an earlier attempt committed to forward. */
   handedOn: z.array(z.string()).optional(),
   minimumUpdates: z.number(),
   openedMs: z.number(),
@@ -114,7 +114,7 @@ export type AttemptRecord = z.infer<typeof AttemptRecord>
 /** An update, stored under the round it was trained from. The update is accepted once this record is persisted. */
 export const UpdateRecord = z.object({
   participant: z.string(),
-  /** The round that merges the update. Defaults to the round it is stored under. */
+  /** The round in which the update is merged. Defaults to the round that the update is stored under. */
   countsIn: z.number().optional(),
   digest: z.string(),
   /** Size of the update's file; 0 if it arrived in a zone sum. */
@@ -124,7 +124,7 @@ export const UpdateRecord = z.object({
   loss: z.number(),
   initialLoss: z.number().optional(),
   acceptedMs: z.number(),
-  /** Key of the zone sum that contains the update, if any. Such records have no file of their own. */
+  /** The key of the zone sum that contains the update, if any. An update in a sum has no file of its own. */
   through: z.string().optional(),
 })
 export type UpdateRecord = z.infer<typeof UpdateRecord>
@@ -148,7 +148,7 @@ export const SumRecord = OfferRecord.extend({
   epoch: z.number(),
   /** Digest of the member list. */
   offer: z.string(),
-  /** The round that merges the sum. Defaults to the round it is stored under. */
+  /** The round in which the sum is merged. Defaults to the round that the sum is stored under. */
   countsIn: z.number().optional(),
   digest: z.string(),
   size: z.number(),
@@ -171,7 +171,7 @@ export type ControllerRecord = z.infer<typeof ControllerRecord>
 export const DroppedRecord = z.object({ participant: z.string() })
 export type DroppedRecord = z.infer<typeof DroppedRecord>
 
-/** The first upload that was rejected because a different update had been accepted for the same key. */
+/** Records the first upload that was rejected for conflicting with an already accepted update. */
 export const ConflictRecord = z.object({
   participant: z.string(),
   accepted: z.string(),
@@ -256,11 +256,11 @@ export const VersionRecord = z.object({
       baseDigest: z.string(),
       /** Graph descriptor of the campaign. */
       manifest: BlobRecord,
-      /** In order; the first applies to the older version. */
+      /** The deltas in order. The first delta applies to the older version. */
       deltas: z.array(BlobRecord),
     })
     .optional(),
-  /** A re-signed manifest. Agents need it if their installed version was signed later than this version. */
+  /** A re-signed manifest. An agent needs it if the agent's installed version has a newer signature. */
   renewed: z.object({ manifest: BlobRecord, createdMs: z.number() }).optional(),
 })
 export type VersionRecord = z.infer<typeof VersionRecord>

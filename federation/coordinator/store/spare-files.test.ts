@@ -36,14 +36,14 @@ describe('SpareFiles', () => {
     expect(await files()).toEqual(['new'])
   })
 
-  it('deletes one spare when an update has a different size', async () => {
+  it('deletes one spare file when no spare matches the size of an update', async () => {
     await discardFile('old', SIZE)
     await discardFile('older', SIZE)
     expect(await spares.take(SIZE + 1, join(directory, 'new'))).toBe(false)
     expect([await files(), await countSpares()]).toEqual([[], 1])
   })
 
-  it('deletes a small file and ignores a missing one', async () => {
+  it('deletes a small file instead of keeping it, and ignores a missing file', async () => {
     await discardFile('small', 1000)
     await spares.discard(join(directory, 'never'))
     expect([await files(), await countSpares()]).toEqual([[], 0])
@@ -78,7 +78,7 @@ describe('SpareFiles', () => {
     expect([await files(), await countSpares()]).toEqual([[], 1])
   })
 
-  it('keeps its spares when an update is too small to use one', async () => {
+  it('keeps its spare files when an update is too small for recycling', async () => {
     await discardFile('old', SIZE)
     expect(await spares.take(1000, join(directory, 'new'))).toBe(false)
     expect(await countSpares()).toBe(1)

@@ -13,7 +13,7 @@ const MAX_POOL_BYTES = 1024 * 1024 * 1024
 
 export class SpareFiles {
   readonly #directory: string
-  /** Size by path, oldest first. */
+  /** Maps the path of each spare file to its size. The oldest file comes first. */
   readonly #spares = new Map<string, number>()
   #bytes = 0
 

@@ -68,7 +68,7 @@ describe('crash cleanup', () => {
     expect(await readdir(join(root, 'campaigns'))).toEqual([])
   })
 
-  it('keeps names that merely end in .tmp', async () => {
+  it('keeps files whose names merely end in .tmp', async () => {
     await writeRecord(join(root, 'updates/edge.tmp/update.json'), { x: 1 })
     await writeRecord(join(root, 'updates/edge.1.tmp/update.json'), { x: 2 })
     await removeTemporaryFiles(root)
@@ -102,7 +102,7 @@ describe('BlobStore', () => {
     expect(await readFile(blobs.path(first.digest), 'utf8')).toBe('hello')
   })
 
-  it('completes nested writes after a transient full disk', async () => {
+  it('completes nested writes after the disk was briefly full', async () => {
     const spares = new SpareFiles(root)
     await spares.open()
     const merged = join(root, 'merged')

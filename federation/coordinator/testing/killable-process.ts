@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 
 import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
 
-/** Lines of output quoted in the error if the process exits before it is ready. */
+/** If the process exits before it is ready, the error quotes this many lines of its output. */
 const LAST_LINES = 20
 
 export interface ProgramFile {

@@ -58,12 +58,15 @@ describe('a late update at the hub', () => {
     { late: CARRY, rounds: 2, want: { round: 2 } },
     { late: DISCOUNT, rounds: 2, want: { round: 2 } },
     { late: CARRY, rounds: 1, want: { round: 2 } },
-  ])('with lateUpdates $late and $rounds opened rounds, has the outcome $want', async ({ late, rounds, want }) => {
-    const campaign = await withFirstRoundClosed(late, { rounds })
-    expect(placeUpdate(campaign, getRound(campaign, 1), 'b')).toEqual(want)
-  })
+  ])(
+    'has the expected outcome (lateUpdates: $late, opened rounds: $rounds, outcome: $want)',
+    async ({ late, rounds, want }) => {
+      const campaign = await withFirstRoundClosed(late, { rounds })
+      expect(placeUpdate(campaign, getRound(campaign, 1), 'b')).toEqual(want)
+    },
+  )
 
-  it("blocks the node's next update once it is placed in the last round", async () => {
+  it("blocks the node's next update after being placed in the last round", async () => {
     const campaign = await withFirstRoundClosed(CARRY)
     const { round, ...plan } = campaignPlan({ lateUpdates: CARRY })
     await campaign.applyPlan(validateCampaignPlan({ ...plan, round: { ...round!, round: 2, rounds: 2 } }), 0)
@@ -85,7 +88,7 @@ describe('a late update at the hub', () => {
     })
   })
 
-  it('is reported once per node when dropped, even after a restart', async () => {
+  it('is reported as dropped only once per node, even after a restart', async () => {
     const campaign = await withFirstRoundClosed(DROP)
     const first = getRound(campaign, 1)
     for (let turn = 0; turn < 2; turn++) await recordLateUpdates(campaign, first, 'b')
@@ -121,13 +124,16 @@ describe('a late update at an edge controller', () => {
   it.each([
     { takesLate: true, want: { round: 2 } },
     { takesLate: false, want: { refusal: 'round 2 no longer accepts updates' } },
-  ])('has outcome $want after a missed quorum (takesLate: $takesLate)', async ({ takesLate, want }) => {
-    const campaign = await withFirstRoundClosed(DROP)
-    campaign.setHubRules({ ...parent, takesLate })
-    const second = getRound(campaign, 2)
-    await second.save('short', SHORT)
-    expect(placeUpdate(campaign, second, 'b')).toEqual(want)
-  })
+  ])(
+    'has the expected outcome ($want) after a missed quorum (takesLate: $takesLate)',
+    async ({ takesLate, want }) => {
+      const campaign = await withFirstRoundClosed(DROP)
+      campaign.setHubRules({ ...parent, takesLate })
+      const second = getRound(campaign, 2)
+      await second.save('short', SHORT)
+      expect(placeUpdate(campaign, second, 'b')).toEqual(want)
+    },
+  )
 
   it('gets a retryable error while its round may reopen', async () => {
     const campaign = await withFirstRoundClosed(DROP)
@@ -154,7 +160,7 @@ describe('a late update at an edge controller', () => {
     },
   )
 
-  it('is awaited by the hub when only the controller reports that the node is training', async () => {
+  it('is awaited by the hub even if only the controller knows that the node is training', async () => {
     const campaign = await withFirstRoundClosed(CARRY)
     const tiers = [tierNode('east', ['b'])]
     await campaign.applyPlan(validateCampaignPlan(campaignPlan({ lateUpdates: CARRY, tiers })), 0)
@@ -177,14 +183,17 @@ describe('recovery of updates lost with an edge controller', () => {
   it.each([
     { late: CARRY, want: [1] },
     { late: DROP, want: [] },
-  ])('requests an update for a closed round only while that update can still be merged (lateUpdates: $late)', async ({ late, want }) => {
-    const campaign = await withFirstRoundClosed(late)
-    campaign.presence.update('b', { kept: keeps(by(1), by(1)) })
-    expect(findLostUpdates(campaign, 'b')).toEqual(want)
-    if (late === DROP) return
-    await acceptUpdate(campaign, getRound(campaign, 1), { participant: 'b', ...facts })
-    expect(findLostUpdates(campaign, 'b')).toEqual([])
-  })
+  ])(
+    'requests an update for a closed round only while that update can still be merged (lateUpdates: $late)',
+    async ({ late, want }) => {
+      const campaign = await withFirstRoundClosed(late)
+      campaign.presence.update('b', { kept: keeps(by(1), by(1)) })
+      expect(findLostUpdates(campaign, 'b')).toEqual(want)
+      if (late === DROP) return
+      await acceptUpdate(campaign, getRound(campaign, 1), { participant: 'b', ...facts })
+      expect(findLostUpdates(campaign, 'b')).toEqual([])
+    },
+  )
 
   /**
    * Puts node b in zone east. The zone's second controller reports that it is collecting round `collects`. If
@@ -240,7 +249,7 @@ describe('recovery of updates lost with an edge controller', () => {
       ...{ name: 'except the newest, which the controller will request', kept: keeps(by(1), by(1)) },
       ...{ collects: 2, kind: 'parent', want: [1] },
     },
-  ])('requests updates $name', async ({ kept, collects, kind, want }) => {
+  ])('requests the expected updates ($name)', async ({ kept, collects, kind, want }) => {
     const campaign = await inZone(collects)
     campaign.presence.update('b', { kept })
     const assignment = computeAssignment(campaign, 'b')
@@ -249,7 +258,7 @@ describe('recovery of updates lost with an edge controller', () => {
   })
 
   it.each([DROP, CARRY])(
-    'between attempts, asks a node for its update while it moves to a new controller (lateUpdates: %s)',
+    'requests an update between attempts from a node that is moving to a new controller (lateUpdates: %s)',
     async (late) => {
       const campaign = await inZone(0, late)
       campaign.presence.update('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
@@ -259,7 +268,7 @@ describe('recovery of updates lost with an edge controller', () => {
     },
   )
 
-  it('asks a node that changed zones for its update to the current round', async () => {
+  it("requests the current round's update from a node that changed zones", async () => {
     const campaign = await inZone(2)
     campaign.presence.update('b', { kept: [{ round: 2, acceptedBy: by(1, 'west') }] })
     expect(computeAssignment(campaign, 'b')).toMatchObject({
@@ -274,7 +283,7 @@ describe('recovery of updates lost with an edge controller', () => {
     { takesLate: true, want: 1 },
     { takesLate: false, want: 2 },
   ])(
-    'lets a controller request an update missing from its closed round (takesLate: $takesLate)',
+    'lets a controller request an update that is missing from a round it has closed (takesLate: $takesLate)',
     async ({ takesLate, want }) => {
       const campaign = await withFirstRoundClosed(DROP)
       campaign.setHubRules({ settledRound: 0, takesLate })
@@ -298,7 +307,7 @@ describe('recovery of updates lost with an edge controller', () => {
     },
   )
 
-  it.each([DROP, CARRY])('with %s, requests an update between two attempts', async (late) => {
+  it.each([DROP, CARRY])('requests an update between two attempts (lateUpdates: %s)', async (late) => {
     const campaign = await withFirstRoundClosed(late)
     campaign.presence.update('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
     await getRound(campaign, 2).save('short', SHORT)
@@ -313,14 +322,14 @@ describe('recovery of updates lost with an edge controller', () => {
     expect(findLostUpdates(campaign, 'b')).toEqual([1])
   })
 
-  it('reserves the current round for the update that the node is training in its zone', async () => {
+  it("reserves the node's place in the current round while the node is training with its zone", async () => {
     const campaign = await inZone(2)
     expect(placeDirectUpload(campaign, getRound(campaign, 1), 'b')).toEqual({ round: 3 })
     expect(placeUpdate(campaign, getRound(campaign, 1), 'b')).toEqual({ round: 2 })
     campaign.presence.controllers.stop()
   })
 
-  it('limits the number of stored updates that a pod reports, and the length of their zone names', () => {
+  it("limits the number of updates and the length of zone names in a pod's report of stored updates", () => {
     const long = { round: 1, acceptedBy: by(1, 'z'.repeat(254)) }
     const many = Array.from({ length: 30 }, (_, index) => ({ round: index + 1 }))
     expect(sanitizeKeptUpdates({ updates: [long, { round: 2 }] })).toEqual([{ round: 2 }])
@@ -336,7 +345,7 @@ describe('a pod that is training from round 3', () => {
     { kind: { $case: 'idle', value: { reason: 'RoundDone' } }, want: 0 },
     { kind: { $case: 'evaluate', value: { round: 4 } as EvaluateAssignment }, want: 0 },
     { kind: { $case: 'train', value: { round: 4 } as TrainAssignment }, want: 4 },
-  ] as const)('trains from round $want after the assignment $kind', ({ kind, want }) => {
+  ] as const)('trains from the expected round ($want) after an assignment ($kind)', ({ kind, want }) => {
     expect(nextTrainingRound({ kind }, 3)).toBe(want)
   })
 })
@@ -368,11 +377,14 @@ describe('selectEvaluators', () => {
     { late: DROP, trains: 1, want: ['a', 'b'] },
     { late: CARRY, trains: 0, want: ['a', 'b'] },
     { late: CARRY, trains: 1, want: ['a'] },
-  ])('with lateUpdates $late, selects the nodes $want when node b is training from round $trains', async ({ late, trains, want }) => {
-    const campaign = await withFirstRoundClosed(late, { rounds: 1 })
-    campaign.presence.update('b', { trainsFrom: trains })
-    expect(selectEvaluators(campaign, getRound(campaign, 1))).toEqual(want)
-  })
+  ])(
+    'selects the expected nodes (lateUpdates: $late, nodes: $want, node b trains from round $trains)',
+    async ({ late, trains, want }) => {
+      const campaign = await withFirstRoundClosed(late, { rounds: 1 })
+      campaign.presence.update('b', { trainsFrom: trains })
+      expect(selectEvaluators(campaign, getRound(campaign, 1))).toEqual(want)
+    },
+  )
 })
 
 describe('lateUpdates in a plan', () => {
@@ -386,7 +398,7 @@ describe('lateUpdates in a plan', () => {
     { strategy: { type: 'FedNova' } },
     { strategy: { type: 'Median' } },
     { strategy: { type: 'FedBuff', bufferSize: 2 } },
-  ])('cannot be CARRY with $strategy.type', ({ strategy }) => {
+  ])('cannot be CARRY with the strategy $strategy.type', ({ strategy }) => {
     const training = { ...(campaignPlan().training as TrainingPlan), strategy: JSON.stringify(strategy) }
     expect(() => createPlan({ training, lateUpdates: CARRY })).toThrow(
       `lateUpdates: is CARRY; ${strategy.type} is not a plain sample-weighted mean and requires DROP`,

@@ -12,7 +12,7 @@ export function roundClosedError(campaign: Campaign, round: Round, detail: strin
     : new RequestError('gone', 'RoundClosed', detail)
 }
 
-/** Throws if the update is too late. Returns false if an update from the node is already accepted, as in a sum. */
+/** Throws if the update is too late. Returns false if the node already has an accepted update, e.g. in a sum. */
 export async function acceptUpdate(
   campaign: Campaign,
   round: Round,
@@ -29,7 +29,7 @@ export async function acceptUpdate(
   })
 }
 
-/** Records, once per node, that its update was too late for this round. Shown in the status. */
+/** Records once per node that the node's update was too late for this round. The status shows these nodes. */
 export async function recordLateUpdates(
   campaign: Campaign,
   round: Round,
@@ -37,7 +37,7 @@ export async function recordLateUpdates(
 ): Promise<void> {
   const isNew = (participant: string): boolean =>
     !round.dropped.has(participant) && isLate(campaign, round, participant)
-  // Sequential, so that a large zone does not block other nodes.
+  // Handle the nodes one at a time, so that a large zone does not block other nodes.
   for (const participant of participants.filter(isNew)) {
     await applyNodeChange(campaign, participant, async () => {
       if (!isNew(participant)) return false
@@ -57,7 +57,7 @@ export async function recordZoneDrop(campaign: Campaign, round: Round, participa
   })
 }
 
-/** Records, once per node, that it sent an update that differs from the accepted one. Shown in the status. */
+/** Records a conflict once per node: the node's new update differs from its accepted one. The status shows it. */
 export async function saveConflict(
   campaign: Campaign,
   round: Round,

@@ -126,7 +126,7 @@ describe('acceptSum', () => {
     expect([...(again?.counted.get(1).keys() ?? [])].sort()).toEqual(['a', 'b'])
   })
 
-  it.each(cases)('accepts no member of the sum when $what', async ({ before, nodes, reason, counts }) => {
+  it.each(cases)('rejects the whole sum ($what)', async ({ before, nodes, reason, counts }) => {
     await before()
     await expect(accept('east', nodes)).rejects.toMatchObject({ reason })
     expect(countedNodes()).toEqual(counts)
@@ -141,7 +141,7 @@ describe('acceptSum', () => {
     expect(countedNodes()).toEqual(['a', 'b'])
   })
 
-  it('counts a member once when its direct upload arrives after the sum', async () => {
+  it('does not count a member twice when its direct upload arrives after the sum', async () => {
     await accept('east', ['a', 'b'])
     const update = { participant: 'b', size: 16, ...own, acceptedMs: 3_000 }
     expect(await acceptUpdate(campaign, round, update)).toBe(false)
@@ -176,7 +176,7 @@ describe('answerOffer', () => {
     expect(countedNodes()).toEqual([])
   })
 
-  it('answers a repeated offer in the same way after the sum was delivered', async () => {
+  it('repeats its original answer when an offer is resent after the sum was delivered', async () => {
     await accept('east', ['a'])
     const { counted } = await answerOffer(campaign, round, { tier: 'east', members: members('a') })
     expect(counted).toEqual([])

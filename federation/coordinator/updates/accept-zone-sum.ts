@@ -104,7 +104,7 @@ function findUnplaceable(
   throw new RequestError('gone', 'RoundClosed', detail)
 }
 
-/** Returns the first round that still fits every member. If there is none, throws so that the sender re-offers. */
+/** Returns the first round that fits every member. If none fits, throws so that the sender makes a new offer. */
 export function placeSum(campaign: Campaign, round: Round, members: readonly MemberRecord[]): number {
   const placement = placeUpdate(campaign, round, ...members.map(({ node }) => node))
   if ('round' in placement) return placement.round

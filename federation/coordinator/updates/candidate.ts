@@ -1,4 +1,4 @@
-// An upload awaiting acceptance: a node's update or a zone sum. They differ only in headers and validation.
+// An upload awaiting acceptance: a node's update or a zone sum. The two differ only in headers and validation.
 import type { IncomingHttpHeaders } from 'node:http'
 import { rm } from 'node:fs/promises'
 import type { UpdateCheck } from '#federation/aggregation/check-update.ts'

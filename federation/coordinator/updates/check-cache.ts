@@ -28,7 +28,7 @@ export class UploadCheckCache {
     this.#kernels = kernels
   }
 
-  /** Returns a check that has processed the file's first `size` bytes. The caller owns it until `put`. */
+  /** Returns a check that has processed the file's first `size` bytes. The caller owns it until calling `put()`. */
   async take(path: string, file: FileHandle, { size, codec }: PartialUpload): Promise<UpdateCheck> {
     const cached = this.#entries.get(path)
     this.#entries.delete(path)

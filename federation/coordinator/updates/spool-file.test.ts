@@ -29,7 +29,7 @@ const open = async (whole?: number): Promise<SpoolFile> => SpoolFile.open({ path
 const names = async (): Promise<string[]> => readdir(uploadDir)
 
 describe('SpoolFile with a matching spare file', () => {
-  it('overwrites the spare and renames it once complete', async () => {
+  it('overwrites the spare file and renames it when the upload is complete', async () => {
     const file = await open(SIZE)
     await file.handle.write(NEW, 0, SIZE, 0)
     expect([file.size, (await names()).includes('x.update')]).toEqual([0, false])
@@ -58,7 +58,7 @@ describe('SpoolFile with a matching spare file', () => {
     expect(await names()).toEqual([])
   })
 
-  it('fails to finish if the file is longer than the update', async () => {
+  it('rejects finish() if the file is longer than the update', async () => {
     const file = await open(SIZE)
     await expect(file.finish(30_000)).rejects.toThrow('not 30000 bytes')
     await file.close()

@@ -13,7 +13,7 @@ export interface TransferHeaders {
   readonly parameters: string
 }
 
-/** Headers of a node's update. For a zone sum, the offer carries these statistics. */
+/** The headers of a node's update. A zone sum has these statistics in its offer instead. */
 export interface UpdateHeaders extends TransferHeaders {
   readonly samples: number
   readonly steps: number

@@ -109,7 +109,7 @@ export class Uploads {
 
   async #drop(target: UploadTarget): Promise<void> {
     const { campaign, round, participant, offered } = target
-    // The merge's cleanup has already run, so delete the files that arrived after it here.
+    // The cleanup after the merge has already run, so files that arrived later must be deleted here.
     const drop = async (): Promise<void> => dropUnaccepted(target.directory, getAccepted(target)?.digest)
     if (round.result) await this.#lock.run(getLockKey(target), doNothing, drop)
     const nodes = offered ? offered.members.map(({ node }) => node) : [participant]
@@ -205,7 +205,7 @@ function getCodecType({ campaign, offered }: UploadTarget): UploadCodec['type'] 
   return offered ? 'Float32' : campaign.codec.type
 }
 
-/** No-op stop callback for operations too short to need preempting. */
+/** A no-op stop callback for operations that are too short to be worth preempting. */
 const doNothing = (): void => undefined
 
 function respondPartial({ response }: Exchange, offset: number): string {

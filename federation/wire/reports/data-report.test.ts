@@ -24,7 +24,7 @@ it.each([
     skipped: { missingLabel: 10, missingValue: 10 },
     want: '75.0 % of the data is dropped: missingLabel 10, missingValue 10',
   },
-])('decides whether to warn about $name', ({ rows, skipped, want }) => {
+])('warns only if too much data is dropped ($name)', ({ rows, skipped, want }) => {
   expect(describeLoss({ rows, samples: rows, skipped, notes: [] })).toBe(want)
 })
 

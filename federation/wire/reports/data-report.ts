@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 import { SKIP_REASONS, type SkipReason } from './skipped.ts'
 
-/** Applies to a single report and to a sum of reports. */
+/** This limit applies both to a single report and to a sum of reports. */
 export const MAX_REASONS = 64
 export const MAX_NOTES = 10
 export const MAX_NOTE_LENGTH = 512
@@ -13,7 +13,7 @@ const WARNING_SHARE = 0.01
 /** Capped so that fleet-wide sums remain safe integers. */
 const Count = z.int().min(0).max(1e11)
 
-/** Accepts reasons that a later release adds. */
+/** The schema also accepts unknown reasons, because a later release may add some. */
 export const SkipCounts = z
   .record(z.string().regex(/^[a-z][A-Za-z0-9]{0,62}$/), Count)
   .refine((counts) => Object.keys(counts).length <= MAX_REASONS)
@@ -64,7 +64,7 @@ export function describeData(report: DataReport): string[] {
   return [...(counts ? [`${samples} samples; skipped: ${counts}`] : []), ...(loss ? [loss] : []), ...notes]
 }
 
-/** Excludes `gap`: windows that would span a gap never existed, so they are not lost data. */
+/** Excludes the `gap` reason. A window is never built across a gap, so no data is lost. */
 function filterLosses(skipped: SkipCounts, unit: 'row' | 'sample'): SkipCounts {
   const isLoss = (reason: string): boolean =>
     reason !== 'gap' &&

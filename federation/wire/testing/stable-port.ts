@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, type Server, createServer } from 'node:net'
 
-/** Below Linux's ephemeral range, so no outgoing connection takes the port while the server is down. */
+/** These ports are below Linux's ephemeral range, so outgoing connections cannot take a stopped server's port. */
 const STABLE_PORTS = { first: 20_000, count: 12_000 }
 const MAX_TRIES = 50
 

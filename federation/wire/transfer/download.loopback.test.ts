@@ -101,7 +101,7 @@ describe('downloadBlob', () => {
   it.each([
     { name: 'is corrupt', left: randomBytes(5000) },
     { name: 'is longer than the blob', left: randomBytes(300_001) },
-  ])('restarts from zero when the partial file $name', async ({ left }) => {
+  ])('restarts from zero when the partial file is unusable (it $name)', async ({ left }) => {
     await writeFile(partialPath(), left)
     const path = await downloadBlob(blob, dir, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
@@ -150,7 +150,7 @@ describe('downloadBlob', () => {
       name: 'omits content-length and sends megabytes extra',
       fault: { extraBytes: 5_000_000, hideLength: true },
     },
-  ])('never writes more than the expected size when the hub $name', async ({ fault }) => {
+  ])('never writes more than the expected size (the hub $name)', async ({ fault }) => {
     hub.faults = [fault]
     await expect(downloadBlob(blob, dir, options())).rejects.toMatchObject({ reason: 'BlobSizeMismatch' })
     expect((await stat(partialPath())).size).toBeLessThanOrEqual(blob.size)
@@ -166,7 +166,7 @@ describe('downloadBlob', () => {
   it.each([
     { status: 403, title: 'NotForThisPod' },
     { status: 404, title: 'UnknownBlob' },
-  ])('does not retry status $status and reports its reason', async ({ status, title }) => {
+  ])('reports the reason for status $status and does not retry', async ({ status, title }) => {
     hub.faults = [{ status, title }]
     await expect(downloadBlob(blob, dir, options())).rejects.toMatchObject({ reason: title })
     expect(hub.requests).toHaveLength(1)
@@ -221,13 +221,10 @@ describe('downloadBlob', () => {
     { digest: `sha256:${'A'.repeat(64)}`, size: 1 },
     { digest: `sha256:${'a'.repeat(64)}`, size: 3 * 1024 ** 3 },
     { digest: `sha256:${'a'.repeat(64)}`, size: -1 },
-  ])(
-    'sends no request for an invalid blob reference (digest $digest, size $size)',
-    async (announced) => {
-      await expect(downloadBlob(announced, dir, options())).rejects.toThrow(/expected sha256|expected 0 to/)
-      expect(hub.requests).toEqual([])
-    },
-  )
+  ])('sends no request for an invalid blob reference (digest $digest, size $size)', async (announced) => {
+    await expect(downloadBlob(announced, dir, options())).rejects.toThrow(/expected sha256|expected 0 to/)
+    expect(hub.requests).toEqual([])
+  })
 })
 
 describe('download TLS', () => {

@@ -39,7 +39,7 @@ export interface DownloadOptions {
 }
 
 const DEFAULT_STALLED_ATTEMPTS = 8
-/** Maximum number of completed downloads that may have a digest mismatch. */
+/** The download fails after this many digest mismatches. */
 const MAX_CORRUPT = 3
 /** Retryable 4xx statuses: token rotation, timeout, overload. */
 const RETRYABLE_STATUSES = new Set([401, 408, 425, 429])

@@ -128,7 +128,7 @@ export async function exchange(
 
 export function abortOnStall(outgoing: ClientRequest, pace: MinThroughput): void {
   const transferred = () => (outgoing.socket ? outgoing.socket.bytesRead + outgoing.socket.bytesWritten : 0)
-  /** The byte count recorded at each check in the window, oldest first. */
+  /** The byte count that each check in the window recorded, oldest first. */
   let samples = [0]
   outgoing.once('socket', () => {
     samples = samples.map(transferred)

@@ -41,7 +41,7 @@ describe('Pacer at 1000 bytes per second', () => {
     expect(sent.map(([nowMs = 0, bytes = 0]) => pacer.waitMs(bytes, nowMs))).toEqual(waits)
   })
 
-  it('keeps to the rate for 20 seconds, give or take the catch-up allowance and one chunk', () => {
+  it('maintains the rate for 20 seconds, with a tolerance of one chunk plus the catch-up allowance', () => {
     const pacer = new Pacer(1000)
     let [now, total] = [0, 0]
     while (now < 20_000) {

@@ -1,5 +1,5 @@
-// Limits a sender to an even byte rate by computing a delay after each chunk. A slow disk or receiver can put the
-// sender behind. It may then make up at most 100 ms, so no second exceeds the rate by much.
+// Limits a sender to an even byte rate by computing a delay after each chunk. A sender that falls behind, for example
+// on a slow disk, may catch up by at most 100 ms. This keeps bursts small.
 
 /** A lower rate would be indistinguishable from a stalled connection. */
 export const MIN_BYTES_PER_SECOND = 1024

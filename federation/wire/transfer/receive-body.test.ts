@@ -40,7 +40,7 @@ describe('receiveBody', () => {
     { name: 'more chunks than one batch', length: 3_000, piece: 1 },
     { name: 'more bytes than one batch', length: 5_000_000, piece: 65_536 },
     { name: 'chunks larger than a batch', length: 5_000_000, piece: 1_500_000 },
-  ])('writes and validates a body of $name', async ({ length, piece }) => {
+  ])('writes and validates the body ($name)', async ({ length, piece }) => {
     const body = new PassThrough()
     const all = bytes(length)
     const received = receive(body)

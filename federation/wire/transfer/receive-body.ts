@@ -63,7 +63,7 @@ export async function replayIntoCheck(check: BodyCheck, file: FileHandle, end: n
   }
 }
 
-/** Fsyncs early so the final fsync is fast. Empties the file on failure, as the kernel reports an error only once. */
+/** Fsyncs early to shorten the final fsync. Empties the file on error, since the kernel reports errors once. */
 class BackgroundFlusher {
   readonly #file: FileHandle
   #running: Promise<void> | undefined

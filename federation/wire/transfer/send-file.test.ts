@@ -21,7 +21,7 @@ afterEach(async () => {
   await rm(dir, { recursive: true })
 })
 
-/** Copies each chunk asynchronously, like a socket, to expose premature buffer reuse. */
+/** Copies each chunk asynchronously, like a socket. This exposes a sender that reuses its buffer too early. */
 class Slow extends Writable {
   readonly pieces: Buffer[] = []
   override _write(piece: Buffer, _encoding: string, done: () => void): void {
@@ -50,7 +50,7 @@ describe('sendFile', () => {
     expect([counted, outgoing.writableEnded]).toEqual([end - start, false])
   })
 
-  it('splits the file into chunks and reports each to the pacer', async () => {
+  it('splits the file into chunks and reports each chunk to the pacer', async () => {
     const outgoing = new Slow()
     const pacer = new Pacer(2_000_000)
     const waitMs = vi.spyOn(pacer, 'waitMs').mockReturnValue(0)
@@ -65,7 +65,7 @@ describe('sendFile', () => {
   })
 
   it.each(['before', 'while'] as const)(
-    'rejects if the connection closes %s the file is sent',
+    'rejects if the connection closes (%s the file is sent)',
     async (when) => {
       const outgoing = new Writable({ write: () => undefined })
       outgoing.on('error', () => undefined)

@@ -59,7 +59,7 @@ function options(changes: Partial<UploadOptions> = {}): UploadOptions {
 }
 
 describe('uploadUpdate', () => {
-  it('uploads in chunks with the metadata headers', async () => {
+  it('uploads the update in chunks and sends the metadata headers', async () => {
     expect(await uploadUpdate(update, options())).toEqual({ kind: 'accepted' })
     const state = hub.uploads.get(PATH)!
     expect(state.received.equals(BYTES)).toBe(true)
@@ -80,7 +80,7 @@ describe('uploadUpdate', () => {
     ])
   })
 
-  it('sends a partial sum with its offer digest instead of training metadata', async () => {
+  it('sends the offer digest instead of training metadata when it uploads a partial sum', async () => {
     const { samples: _samples, steps: _steps, loss: _loss, ...file } = update
     const members = computeDigest(Buffer.from('the members'))
     expect(await uploadUpdate({ ...file, members }, options())).toEqual({ kind: 'accepted' })
@@ -178,7 +178,7 @@ describe('uploadUpdate', () => {
     { status: 409, title: 'OtherBytesAccepted' },
     { status: 413, title: 'TooLarge' },
     { status: 422, title: 'UpdateRefused' },
-  ])('does not retry after $status $title', async ({ status, title }) => {
+  ])('does not retry after a final error (status $status, $title)', async ({ status, title }) => {
     hub.verdict = { status, title, detail: 'for a reason' }
     expect(await uploadUpdate(update, options())).toEqual({
       kind: 'refused',

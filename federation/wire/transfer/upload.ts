@@ -22,7 +22,7 @@ interface UpdateFile {
   readonly digest: string
   /** Digest of the global parameters that training started from. */
   readonly parameters: string
-  /** True on the first attempt, which skips the HEAD request for the resume offset. */
+  /** Set this on the first attempt to skip the HEAD request that queries the resume offset. */
   readonly neverSent?: boolean
 }
 
@@ -83,7 +83,7 @@ export async function uploadUpdate(update: AnyUpdate, options: UploadOptions): P
 export type UpdateId = Pick<Update, 'campaign' | 'round' | 'participant' | 'digest'> &
   Partial<Pick<IntermediateUpdate, 'members'>>
 
-/** Whether the hub has accepted exactly this update. An unknown update gives false. Retries until the hub responds. */
+/** Asks whether the hub has accepted exactly this update, and retries until the hub responds. */
 export async function isAccepted(update: UpdateId, options: UploadOptions): Promise<boolean> {
   const backoff = new Backoff(options.random, options.backoff)
   return await retryUntilAborted(

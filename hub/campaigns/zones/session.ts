@@ -41,7 +41,7 @@ export interface SessionParts {
   readonly campaign: Campaign
 }
 
-/** Keys rotate rarely, and old keys stay valid as long as the tokens they signed. */
+/** Keys rotate rarely, and an old key stays valid until the tokens that it signed have expired. */
 const KEYS_REFRESH_MS = 10 * 60_000
 const KEYS_RETRY_MS = 10_000
 const MAX_ADDRESS_LENGTH = 300
@@ -54,7 +54,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   #keys: TokenKeys | undefined
   #keysTimer: NodeJS.Timeout | undefined
   #sent = ''
-  /** The fraction of the attempt's time that remains. Never changes once sent: the controller runs its own timer. */
+  /** The fraction of the attempt's time that is left. It is fixed once sent, as the controller has its own timer. */
   #timeLeft = { attempt: '', share: 1 }
   #closed = false
 

@@ -27,7 +27,7 @@ describe('validateOffer', () => {
     { members: [member('a', { steps: 0 })], says: 'steps is 0' },
     { members: [member('a', { loss: Number.NaN })], says: 'loss is NaN' },
     { members: [member('a', { loss: 1e13 })], says: 'loss is 10000000000000' },
-  ])('rejects an offer with the error $says', ({ members, says }) => {
+  ])('rejects an invalid offer (error: $says)', ({ members, says }) => {
     expect(() => validateOffer(offer(members))).toThrow(says)
   })
 

@@ -1,4 +1,4 @@
-// Computes an edge controller's assignment: everything it needs to run its zone's rounds on its own. Pure.
+// Computes an edge controller's assignment, which contains everything needed to run the zone's rounds.
 import type {
   CampaignPlan,
   CampaignStart,
@@ -54,7 +54,7 @@ function buildZoneRound(
     attempt: attempt.attempt,
     participants,
     minimumUpdates: Math.min(zone.minimumUpdates, participants.length),
-    // A controller that starts mid-round gets less time, or its sum would arrive after the round closes.
+    // A controller that starts mid-round gets less time. Otherwise its sum would arrive after the round closes.
     deadlineSeconds: Math.max(1, Math.ceil(zone.deadlineSeconds * left)),
     rounds: Math.max(attempt.round, plan.round?.rounds ?? 0),
     population: attempt.population,

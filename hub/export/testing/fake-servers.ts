@@ -35,7 +35,7 @@ function createFakeServer(handle: Handler, objects: Map<string, Buffer>): FakeSe
 
 export interface RegistryOptions {
   readonly hasReferrers?: boolean
-  /** The WWW-Authenticate challenge for unauthenticated requests, and the Authorization header that is accepted. */
+  /** Unauthenticated requests get `challenge` in WWW-Authenticate. `authorization` is the accepted header value. */
   readonly challenge?: string
   readonly authorization?: string
   /** The origin of upload URLs. */

@@ -50,7 +50,7 @@ it('does not pass until half of the nodes have reported counts', () => {
   expect(evaluateGate(gate, nodes.slice(0, 4), []).verdict).toBe('Passed')
 })
 
-it('lists nodes on which the candidate exceeds the limit, unless the stable version did too', () => {
+it('lists the nodes on which the candidate exceeds the limit but the stable version did not', () => {
   const gate = { metric: 'errorRate', atMost: 0.02 }
   const [bad, good] = [
     { bad: 20, total: 20 },
@@ -66,7 +66,7 @@ it('lists nodes on which the candidate exceeds the limit, unless the stable vers
 
 // `make faults T=e2e/faults/gates` runs a longer version of this test.
 it.each([false, true])(
-  'wrongly fails at most 5 % of fleets whose error rate equals the limit, even with repeated evaluation (uneven: %s)',
+  'keeps false failures within 5 % when a gate is evaluated repeatedly at its limit (uneven: %s)',
   (isUneven) => {
     const setting = { fleets: 100, looks: 100, nodes: 5, answers: 10, limit: 0.02, isUneven }
     const falseFailures = countFalseFailures(setting)

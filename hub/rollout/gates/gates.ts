@@ -21,7 +21,7 @@ export interface Gate {
   readonly limitSeconds?: number | undefined
 }
 
-/** One node's counts for one metric, for the candidate and the stable version (`before`). */
+/** One node's counts for a single metric. `before` has the counts of the stable version. */
 export interface NodeCounts {
   readonly node: string
   readonly candidate: Count | undefined
@@ -61,7 +61,7 @@ function checkAbsoluteLimit(limit: number, { low, high }: Interval): GateVerdict
   return low > limit ? 'Failed' : high <= limit ? 'Passed' : 'Undecided'
 }
 
-/** Compares two confidence intervals, each with half of the error probability. */
+/** Compares two confidence intervals. Each interval uses half of the allowed error probability. */
 function checkRelativeLimit(
   { worseByAtMost = 0 }: Gate,
   counted: readonly Count[],
@@ -77,7 +77,7 @@ function getLimit({ atMost, worseByAtMost = 0 }: Gate, before: readonly Count[])
   return atMost ?? computeInterval(poolCounts(before), ALPHA / 2).high + worseByAtMost
 }
 
-/** Tests each node separately, with a Bonferroni correction so that large steps do not fail nodes by chance. */
+/** Tests each node separately. A Bonferroni correction keeps nodes in large steps from failing by chance. */
 function findFailedNodes(limit: number, nodes: readonly NodeCounts[]): string[] {
   const error = ALPHA / Math.max(1, nodes.length)
   const isBad = (count: Count | undefined): boolean => count !== undefined && isAbove(count, limit, error)

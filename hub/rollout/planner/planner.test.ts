@@ -143,7 +143,7 @@ describe('rolling out a new version', () => {
     expect([planned.reason, chosen(planned)]).toEqual(['AwaitingPin', 'a'])
   })
 
-  it('stays on the step after the progress deadline and resumes once nodes serve the version', () => {
+  it('stays at the current step after the progress deadline, until the nodes serve the version', () => {
     const late = { nowMs: 20_000, progress: ON_STEP_1 }
     expect(plan(late).reason).toBe('ProgressDeadlineExceeded')
     const nodes = [node('a', { version: 2 }), node('b'), node('c')]

@@ -161,13 +161,13 @@ function gatherEvidence(
 ): StepEvidence {
   const members = selected.filter(({ isHeld }) => !isHeld)
   const connected = members.filter(({ isConnected }) => isConnected)
-  // Include nodes that are only shadowing the version, so that it can fail before any client sees it.
+  // Include nodes that run only a shadow trial, so that a bad version is caught before any client sees it.
   const measured = candidate.isRetry ? connected.filter(({ wasNotified: wasSent }) => wasSent) : connected
   const gates = spec.gates.map((gate) => ({ gate, result: evaluateGate(gate, candidate.version, measured) }))
   return { spec, candidate, members, connected, gates }
 }
 
-/** Once a step completes or is promoted, its offline nodes no longer block later steps. */
+/** Nodes that are offline when a step completes or is promoted do not block later steps. */
 function excuseOffline(nodes: readonly FleetNode[], candidate: Candidate): Candidate {
   const offline = nodes.filter(
     (node) => !node.isConnected && (node.wasNotified || node.version === candidate.version),

@@ -47,7 +47,7 @@ export const Progress = z.object({
   gates: z.array(GateRecord).optional(),
   /** Earlier stable versions, ascending. These are the rollback targets if the stable version is rejected. */
   previous: z.array(z.int()).optional(),
-  /** The newest version when the pin was set. Nodes that missed the pin roll back from this version and below. */
+  /** The newest version at the time of the pin. Nodes that missed the pin roll back from versions up to this one. */
   pinnedAway: z.int().optional(),
   /** Sent as `SwitchRules.attempt`; increases with each retry. */
   attempt: z.int().optional(),
@@ -82,7 +82,7 @@ export function withStable(progress: Progress, stable: number): Progress {
   return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS) }
 }
 
-/** Rebuilds `Progress.previous` from a backup. The list ends at `named` (status.rollout.previousVersion). */
+/** Rebuilds `Progress.previous` from a backup. The list ends with status.rollout.previousVersion (`named`). */
 export function restorePrevious(
   backup: Progress | undefined,
   stable: number,

@@ -24,7 +24,7 @@ export function hasFailed(node: FleetNode, version: number): boolean {
   return node.wasNotified && node.failedVersion === version
 }
 
-/** The budget includes the step's disconnected nodes, so that a hub restart does not lower it. */
+/** Disconnected nodes count toward the step's size, so that a hub restart does not lower the budget. */
 export function getFailureBudget({ spec, members }: StepEvidence): number {
   return resolveCount(spec.maxFailedNodes, members.length, Math.floor)
 }

@@ -44,7 +44,7 @@ function describeCount(evidence: StepEvidence): string {
 function findNodeWait(evidence: StepEvidence, count: string): StepWait | undefined {
   const { spec, candidate, members, connected } = evidence
   const { version, step } = candidate
-  // Only step 1 must match a node. A later step without matches is judged by the nodes of earlier steps.
+  // Only step 1 must match a node. If a later step matches none, the nodes of earlier steps decide its outcome.
   if (step === 0 && spec.steps[0]?.selected?.size === 0)
     return { reason: 'NoMatchingNodes', message: describeEmptySelector(0) }
   const budgetLeft = getFailureBudget(evidence) - members.filter((node) => hasFailed(node, version)).length
@@ -57,7 +57,7 @@ function findNodeWait(evidence: StepEvidence, count: string): StepWait | undefin
     return { reason, message: `${count}; the step is blocked because ${lost}` }
   }
   const lacking = connected.filter((node) => node.version !== version && !hasFailed(node, version))
-  // A blocked node (e.g. with a full disk) is not the version's fault. Tolerate it within the failure budget.
+  // The version is not to blame if a node is blocked, e.g. by a full disk. Tolerate such nodes up to the budget.
   const isTolerated =
     lacking.every((node) => isBlocked(node, version)) && lacking.length + lostCanaries.length <= budgetLeft
   if (!isTolerated || listServingNodes(evidence).length === 0)

@@ -57,8 +57,8 @@ export function resolveCount(portion: CountOrPercent, all: number, round: (count
 }
 
 /**
- * Selects nodes for the last entry of `steps`, in the order of `nodes`. Recipients of the version stay selected;
- * otherwise a crashing version would spread. Only connected nodes not on hold yield results, so they are preferred.
+ * Selects nodes for the last entry of `steps`, in the order of `nodes`. Nodes that received the version stay selected,
+ * so a crashing version cannot spread. Prefers nodes that can yield results: connected and not on hold.
  */
 export function selectStepNodes(
   nodes: readonly FleetNode[],

@@ -52,7 +52,7 @@ export function applyRequests(input: Input, before: Progress): { progress: Progr
   return { progress, warnings }
 }
 
-/** Call after a restore, when the hub cannot tell which requests it handled. A repeat could skip a soak time. */
+/** Call after a restore: the hub may have handled the requests already, and a repeat could skip a soak time. */
 export function markRequestsHandled(spec: RolloutSpec, progress: Progress): Progress {
   let marked = progress
   for (const field of ['retry', 'promote'] as const) {

@@ -11,7 +11,7 @@ export function planWith(rollout: object): ModelPlan {
   return modelPlan({ servingNodes: NODES, rollout: plan })
 }
 
-/** Loads the desired version. Like a real agent, it accepts a lower version only if it was signed later. */
+/** A fake agent that loads the desired version. It downgrades only if the lower version was signed later. */
 export class Agent {
   readonly node: string
   version = 0

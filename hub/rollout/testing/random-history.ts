@@ -82,7 +82,7 @@ export class RandomHistory {
     node.counts.clear()
   }
 
-  /** Simulates fixing an external cause of failure. Agents keep their counts, as 0.2.0 agents do. */
+  /** Simulates the repair of an external fault. The agents keep their prediction counts, as 0.2.0 agents do. */
   #repairAndRetry(): void {
     const { refused = [], stable = 0, candidate = 0 } = this.#hub.decider.state ?? {}
     const version = refused.at(-1) ?? 0

@@ -17,7 +17,7 @@ export function bundleName(source: string): string {
   return source.replaceAll('/', '-').replace(/\.ts$/, '.mjs')
 }
 
-/** This query parameter marks a preload module that patches source files and so cannot work on a bundle. */
+/** This query parameter marks a preload module that patches source files. Such a module cannot patch a bundle. */
 export const CHANGES_SOURCES = 'mutant'
 
 /** Returns the entry's bundle. Returns the source file if no bundle exists or a preload patches the sources. */

@@ -1,4 +1,4 @@
-// Exhausts its file descriptors and then tries to spawn a child.
+// A test program that uses up its file descriptors and then tries to spawn a child.
 import { closeSync, openSync } from 'node:fs'
 import { runInChild } from '../child.ts'
 

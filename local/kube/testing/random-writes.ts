@@ -13,7 +13,7 @@ interface Write {
   removed: string[]
   labels: Record<string, string>
   finalizers: string[] | undefined
-  /** Which UID and resourceVersion the write requires: none, the latest ones, the original ones, or a wrong UID. */
+  /** The write's precondition: none, the latest UID and resourceVersion, their first values, or a wrong UID. */
   precondition: 'none' | 'latest' | 'first' | 'foreign'
 }
 

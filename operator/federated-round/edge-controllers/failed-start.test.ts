@@ -136,7 +136,7 @@ describe('edge controller whose pod fails to start', () => {
     expect(events).toMatchObject([{ type: 'Warning', reason: 'ControllersMissing' }])
   })
 
-  it('emits ControllerReplaced when it moves', () => {
+  it('emits ControllerReplaced when the controller is moved', () => {
     const observed = observe({ seconds: 60 })
     const note =
       'zone north: edge controller replaced; epoch 2 is on node b: the pod failed to run on node a: ImagePullBackOff: no such image'
@@ -147,7 +147,7 @@ describe('edge controller whose pod fails to start', () => {
     })
   })
 
-  it('cycles through all nodes of the zone with exponential backoff if none can run it', () => {
+  it('tries each node of the zone in turn, with exponential backoff, if no node can run the controller', () => {
     const nodes = ['a', 'b', 'c', 'd'].map((name) => at(name))
     let status: FederatedRoundStatus | undefined
     const visitedNodes: string[] = []

@@ -62,7 +62,7 @@ describe('edge controller pod', () => {
     expect(spec?.containers[0]?.env).toContainEqual(limit)
   })
 
-  it('stores state in a host directory per zone and campaign, owned by its user', () => {
+  it("stores its state in a host directory that is specific to the zone and campaign and owned by the pod's user", () => {
     const { volumes, initContainers, containers, securityContext } = buildPod().spec ?? {}
     const paths = volumes?.flatMap(({ name, hostPath }) => (hostPath ? [[name, hostPath.path]] : []))
     const dir = '/var/lib/tributary-campaigns/.controllers/North_1'

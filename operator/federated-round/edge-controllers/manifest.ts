@@ -89,7 +89,7 @@ function buildContainer(
   }
 }
 
-/** One directory per zone with a subdirectory per campaign. `.controllers` cannot be a campaign UID. */
+/** Each zone has a directory, with a subdirectory per campaign. `.controllers` never clashes with a UID. */
 function buildHostVolumes(
   campaign: FederatedRound,
   zone: string,

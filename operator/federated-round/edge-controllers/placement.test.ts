@@ -31,7 +31,7 @@ const available = (observed: Observation) =>
   decide(observed).status?.conditions?.find(({ type }) => type === 'ControllersAvailable')
 
 describe('zones', () => {
-  it('places one controller in each zone, and leaves unlabeled nodes to the hub', () => {
+  it('places a controller in each zone and lets unlabeled nodes connect directly to the hub', () => {
     const { tiers, plan, created } = decideZones(observeZones({}))
     expect(tiers.map(({ zone, epoch }) => [zone, epoch])).toEqual([
       ['north', 1],
@@ -52,7 +52,7 @@ describe('zones', () => {
     expect(tiers.map(({ zone }) => zone)).toEqual(['p1'])
   })
 
-  it('creates no zones for a flat campaign', () => {
+  it('creates no zones for a campaign without edge controllers', () => {
     const observed = { ...observeZones({}), campaign: aCampaign() }
     expect(decideZones(observed)).toMatchObject({ tiers: [], plan: [], created: [] })
     expect(available(observed)).toBeUndefined()
@@ -110,7 +110,7 @@ describe('controller node selection', () => {
     expect(north(observed)?.node).toBe('g')
   })
 
-  it('reports NoNode and leaves the zone to the hub if no node qualifies', () => {
+  it("reports NoNode and lets the zone's nodes connect directly to the hub if no node qualifies", () => {
     const observed = observeZones({
       zones: { controller: { nodeSelector: { matchLabels: { gateway: 'yes' } } } },
     })
@@ -409,7 +409,7 @@ describe('zone plan', () => {
     { minUpdates: '100%', deadlineSeconds: undefined, want: [3, 48] },
     { minUpdates: '1%', deadlineSeconds: undefined, want: [1, 48] },
   ])(
-    'resolves minUpdates $minUpdates and deadlineSeconds $deadlineSeconds to the quorum and deadline $want',
+    'resolves the quorum and deadline (minUpdates: $minUpdates, deadlineSeconds: $deadlineSeconds, expected: $want)',
     ({ want, ...zones }) => {
       // Three of the zone's four nodes are participants; the round's deadline is 60 s.
       const fleet = ['a', 'b', 'c', 'z'].map((name) => inZone('north', name))
@@ -488,7 +488,7 @@ describe('zone status', () => {
     expect(decide(observed).status?.zonesProgress).toBe(shown)
   })
 
-  it('reports DiskFull in a condition and a warning, and clears it when space is freed', () => {
+  it('reports DiskFull in a condition and a warning, and clears the condition when space is freed', () => {
     const problem = { problemReason: 'DiskFull', problemMessage: '0 bytes left' }
     const [full, healthy] = [problem, {}].map((found) => {
       const states = [
@@ -526,7 +526,7 @@ describe('zone status', () => {
       lost: 0,
       want: 'NotConnected',
     },
-  ])('is $want for a running controller pod that $name', ({ placed, heard, lost = 60, want }) => {
+  ])('reports $want if a running controller pod $name', ({ placed, heard, lost = 60, want }) => {
     const placedAt = new Date(ago(placed)).toISOString()
     const observed = observeZones({
       tiers: [aZoneStatus('a', { placedAt })],

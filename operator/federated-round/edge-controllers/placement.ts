@@ -122,7 +122,7 @@ function shouldNodesWait({ observed, zones }: ZoneFacts, before: Placement): boo
   return whenLost === 'Replace' && observed.now - getLastContactMs(observed, before) < lostAfterSeconds * 1000
 }
 
-/** When the controller last reached the hub. Infinity while connected; the epoch's start if it never connected. */
+/** When the controller last reached the hub: Infinity if connected now, the epoch's start if never connected. */
 function getLastContactMs(observed: Observation, placement: Placement): number {
   const state = findControllerState(observed, placement)
   if (state?.connected) return Infinity
@@ -198,7 +198,7 @@ function listEligibleNodes({ observed, zones, nodes }: ZoneFacts): NodeView[] {
   )
 }
 
-/** Picks the node after `last` ('' for the first placement) in a fixed, salted hash order. */
+/** Picks the node that follows `last` in a fixed order of salted hashes. `last` is '' for the first placement. */
 function pickNextNode(nodes: NodeView[], salt: string, last: string): string | undefined {
   const hashName = (name: string): string => createHash('sha256').update(`${salt}/${name}`).digest('hex')
   const ranked = nodes

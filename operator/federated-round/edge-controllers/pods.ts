@@ -30,7 +30,7 @@ export function createEdgeControllers(observed: Observation, placements: Placeme
     }))
 }
 
-/** Uses the node's bandwidth limit. A non-training node gets the zone's lowest limit: the link is often shared. */
+/** Uses the node's bandwidth limit. Non-training nodes get the zone's lowest limit, as links are often shared. */
 function getControllerRateLimit(
   observed: Observation,
   node: string,

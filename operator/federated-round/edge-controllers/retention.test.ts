@@ -34,7 +34,10 @@ interface Given {
   spec?: object
 }
 
-/** Zone north has nodes a and b, with a controller on a; c has no zone. The only round published version 2. */
+/**
+ * Zone north has nodes a and b, and its controller runs on node a. Node c has no zone. The campaign's only round
+ * published version 2.
+ */
 function observe(given: Given): Observation {
   const { agents, completedAt, connected = true, publishedVersion = 2 } = given
   return anObservation({
@@ -89,11 +92,14 @@ describe('edge controller retention after completion', () => {
         changes: { hub: { kind: 'unreachable', message: 'refused' } },
       },
     },
-  ])('keeps the controllers, but no other pods, while an agent may still need the version: $name', ({ given }) => {
-    const { trainingPodsGo, controllerGoes, requeueAfterMs } = outcome(observe(given))
-    expect({ trainingPodsGo, controllerGoes }).toEqual({ trainingPodsGo: true, controllerGoes: false })
-    expect(requeueAfterMs).toBeGreaterThan(0)
-  })
+  ])(
+    'keeps the controllers, but no other pods, while an agent may still need the version: $name',
+    ({ given }) => {
+      const { trainingPodsGo, controllerGoes, requeueAfterMs } = outcome(observe(given))
+      expect({ trainingPodsGo, controllerGoes }).toEqual({ trainingPodsGo: true, controllerGoes: false })
+      expect(requeueAfterMs).toBeGreaterThan(0)
+    },
+  )
 
   it('includes controllers in the final plan, so that they keep distributing the version', () => {
     expect(outcome(observe({ agents: behind })).told).toEqual({ finished: true, stay: true, tiers: 1 })

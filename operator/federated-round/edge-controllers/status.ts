@@ -13,7 +13,7 @@ import { describePodProblem } from './pod-state.ts'
 const AVAILABLE_STATES = ['Connected', 'Delivered', 'QuorumNotReached']
 const MAX_LISTED_ZONES = 5
 
-/** Once the campaign is over, omits the pod UIDs, which only serve to detect deleted pods. */
+/** Omits the pod UIDs once the campaign is over, because they are needed only to detect deleted pods. */
 export function buildZonesStatus(
   observed: Observation,
   placements: Placement[],

@@ -84,7 +84,7 @@ describe('node availability', () => {
     { name: 'that is cordoned, with a pod', given: { node: { unschedulable: true }, pod: {} } },
     { name: 'whose pod is new', given: { pod: pending } },
     { name: 'without enough memory for its pod', given: { pod: noMemory }, why: 'PodPending' },
-  ])('reports the exclusion reason $why for a node $name', ({ given, why }) => {
+  ])('excludes a node with reason $why: $name', ({ given, why }) => {
     const { actions, status } = decide(observe(given))
     const plan = actions.find((action) => action.kind === 'applyCampaign')?.plan
     expect(plan?.round?.participants).toEqual(why === undefined ? ['a', 'b', 'c'] : undefined)

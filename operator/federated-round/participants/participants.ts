@@ -82,7 +82,7 @@ export function sampleParticipants(
   return [...attempt.keep, ...sampled].sort(compareNames)
 }
 
-/** Lists nodes still training for an earlier round. Skips disconnected pods, which must not block a slot. */
+/** Lists nodes still training for an earlier round. Skips disconnected pods, so that they do not occupy a slot. */
 export function listTrainingNodes(usable: readonly Candidate[], states: ParticipantState[]): string[] {
   const trains = ({ connected, trainsFrom }: ParticipantState): boolean => connected && trainsFrom > 0
   const training = new Set(states.filter(trains).map(({ node }) => node))

@@ -30,7 +30,7 @@ export function findProfileError({
   return { reason: 'LinkUnknown', message }
 }
 
-/** Whether one profile collects both the data set and its labels from sensors. Only then do the devices match. */
+/** Whether the same profile collects the data set and its labels from sensors, so that the devices match. */
 export function hasLabels(
   profiles: readonly Pick<DataProfile, 'spec'>[],
   dataset: string,

@@ -36,7 +36,7 @@ describe('completed campaign restored with a new UID', () => {
   it.each([
     { name: 'without a status', status: undefined },
     { name: 'with the status of an earlier round', status: running.status },
-  ])('stays completed $name, even before its model is restored', ({ status }) => {
+  ])('stays completed even before its model is restored: $name', ({ status }) => {
     const decision = decide({ ...restored(getRecord(completed), { status }), model: undefined })
     expect(ready(decision)).toMatchObject({ status: 'True', reason: 'Restored' })
     const { history } = completed.status ?? {}
@@ -72,7 +72,7 @@ describe('completed campaign with no record in the hub', () => {
       hub: inRound3,
       first: ['applyCampaign'],
     },
-  ])('keeps its status and stores a completion record $name', ({ hub, first }) => {
+  ])('keeps its status and stores a completion record: $name', ({ hub, first }) => {
     const decision = decide(anObservation({ campaign, hub, recorded: recorded('') }))
     expect(decision.status).toEqual(legacyStatus)
     expect(kinds(decision)).toEqual([...first, 'recordCampaign'])
@@ -95,7 +95,7 @@ describe('running campaign restored with a new UID', () => {
     { name: 'without a status', record: getRecord(running), status: undefined, when: 'before it completed' },
     { name: 'with its status', record: '', status: running.status, when: 'in round 3' },
     { name: 'with a status from release 0.2.0', record: '', status: legacyStatus, when: 'in round 3' },
-  ])('restarts from round 1 $name, and reports the restart once', ({ record, status, when }) => {
+  ])('restarts from round 1 and reports the restart once: $name', ({ record, status, when }) => {
     const decision = decide(restored(record, { status }))
     const after = decision.status ?? {}
     expect(after).toMatchObject({ phase: 'Training', round: 0, history: [] })
@@ -142,7 +142,7 @@ describe('identifyCampaign', () => {
     { spec: { suspend: true }, isSame: true },
     { spec: { rounds: 4 }, isSame: false },
     { spec: { training: { loss: { type: 'SoftmaxCrossEntropy' }, seed: 7 } }, isSame: false },
-  ])('compares spec digests after the change $spec (equal: $isSame)', ({ spec, isSame }) => {
+  ])('compares spec digests after a change (change: $spec, equal: $isSame)', ({ spec, isSame }) => {
     expect(digest(aCampaign(spec)) === digest(aCampaign())).toBe(isSame)
   })
 

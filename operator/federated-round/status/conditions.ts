@@ -38,7 +38,7 @@ export function buildConditions(
   ]
 }
 
-/** A completed campaign that was restored gets none: its final status would keep a stale ModelNotFound forever. */
+/** Omitted for a restored, completed campaign, whose final status would keep a stale ModelNotFound forever. */
 function buildPrerequisiteConditions(
   observed: Observation,
   situation: Situation,

@@ -24,7 +24,7 @@ it('shows only totals in status.data when no rows are skipped', () => {
   expect(statusWith({}).data).toEqual(TOTALS)
 })
 
-it('warns once about a node that drops data, even if the fraction it drops changes', () => {
+it('warns only once about a node that drops data, even if the dropped fraction changes', () => {
   const [none, first, later] = [statusWith({}), statusWith(dropping('5 %')), statusWith(dropping('6 %'))]
   expect(first.data).toEqual({ ...TOTALS, ...dropping('5 %') })
   expect(deriveEvents(none, first)).toEqual([{ type: 'Warning', reason: 'DataDropped', note: 'a: 5 %' }])

@@ -7,7 +7,7 @@ export function deriveEvents(
   before: FederatedRoundStatus | undefined,
   after: FederatedRoundStatus,
 ): StatusEvent[] {
-  // A restored campaign's rounds and version are old, so emit no events for them.
+  // The rounds and the version of a restored campaign are not new, so emit no events for them.
   const isRestored = after.conditions?.some(({ reason }) => reason === 'Restored')
   return [
     ...restartEvents(before, after),

@@ -22,7 +22,7 @@ const unreadable = { reason: 'DatasetUnreadable', message: 'data set /data/sampl
 const reported = [{ node: 'b', ...unreadable }]
 const completion = { minUpdates: 2, deadlineSeconds: 60, maxAttempts: 1 }
 
-/** The only attempt has closed: a's update was accepted, b reported a failure, and c sent nothing. */
+/** The only attempt has closed. Node a's update was accepted, node b reported a failure, and node c sent nothing. */
 const belowQuorum = aHubState({
   current: aRoundState({ phase: Phase.SHORT, received: 1, closedUnixMs: T0 + 5 * SECOND }),
   participants: [

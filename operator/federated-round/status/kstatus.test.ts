@@ -57,7 +57,7 @@ describe('kstatus', () => {
       given: { campaign: aCampaign({}, { deleting: true }) },
       want: 'Terminating',
     },
-  ])('classifies a campaign $name as $want', ({ given, want }) => {
+  ])('classifies a campaign (case: $name, expected: $want)', ({ given, want }) => {
     expect(classify(given.campaign ?? aCampaign(), given)).toBe(want)
   })
 

@@ -144,7 +144,7 @@ function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
   }
 }
 
-/** Never decreases: a published version stays in the status even if the hub has lost it. */
+/** The reported version never decreases: it stays in the status even if the hub has lost that version. */
 function buildVersionStatus(observed: Observation): Partial<FederatedRoundStatus> {
   const reported = Number(observed.campaign.status?.modelVersion?.slice(1) ?? 0)
   const version = Math.max(getPublishedVersion(observed) ?? 0, reported)

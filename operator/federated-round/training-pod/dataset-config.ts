@@ -19,7 +19,7 @@ export interface ModelDataConfig {
   labelColumns?: string[]
   /** Class names in the label columns, class 0 first. If absent, labels are numeric. */
   labelClasses?: readonly string[]
-  /** Descending thresholds for numeric labels: class 0 is at or above the first, class 1 is below it, and so on. */
+  /** Descending thresholds for numeric labels. A label's class is the number of thresholds that it falls below. */
   labelLimits?: readonly number[]
   /** Forecast horizon: the label comes from this many rows after the last input row. */
   ahead?: number

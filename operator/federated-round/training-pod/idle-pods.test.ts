@@ -64,7 +64,7 @@ describe('idle training pod', () => {
       given: { spec: { ...zones, lateUpdates: 'Carry' } },
     },
     { name: 'if its node is selected for the next round', given: { phase: Phase.DONE } },
-  ])('is kept $name', ({ given }) => {
+  ])('is not deleted: $name', ({ given }) => {
     expect(actions(given)).not.toContain('uid-a')
   })
 })

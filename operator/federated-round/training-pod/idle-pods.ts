@@ -6,7 +6,7 @@ import type { Observation } from '../types.ts'
 
 /** A pod is deleted after this many idle rounds. In the last rounds, pods stay so that they can clean up. */
 const IDLE_ROUNDS = 5
-/** A longer limit for zones with late updates. If a controller loses an update, the node must resend it. */
+/** A longer limit for zones that use late updates, because nodes must resend updates that a controller loses. */
 const IDLE_ROUNDS_WITH_RESEND = 10
 
 export function findIdlePods({ campaign, hub, pods }: Observation, round: RoundPlan): PodView[] {

@@ -1,4 +1,4 @@
-// A training pod's data set location and bandwidth limit, from its DeviceProfile. A change replaces the pod.
+// The data set location and bandwidth limit from a DeviceProfile. A training pod is replaced if they change.
 import type { EnvironmentVariable, Pod, PodSpec } from '#operator/kube/resources.ts'
 import { memoize } from '#lib/memoize.ts'
 import type { TrainingPod } from '../types.ts'

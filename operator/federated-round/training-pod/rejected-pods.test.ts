@@ -55,7 +55,7 @@ describe('campaign with rejected pods', () => {
       seen: { ...open, campaign, hub: belowQuorum(3) },
       reason: 'QuorumNotReached',
     },
-  ])("is not Ready and includes the API server's message $name", ({ seen: observed, reason }) => {
+  ])("is not Ready and reports the API server's message: $name", ({ seen: observed, reason }) => {
     expect(ready(observed)).toMatchObject({ status: 'False', reason })
     expect(ready(observed)?.message).toContain('exceeded quota')
   })
@@ -84,9 +84,12 @@ describe('RejectedPods', () => {
     { status: 500, message: 'etcdserver: leader changed', counts: false },
     { status: 409, message: 'Operation cannot be fulfilled on resourcequotas', counts: false },
     { status: 0, message: 'no answer', counts: false },
-  ])('classifies status $status ($message) (is a rejection: $counts)', async ({ status, message, counts }) => {
-    expect(await fail(new RejectedPods(), 0, status, message)).toBe(counts ? message : undefined)
-  })
+  ])(
+    'recognizes rejections (status: $status, message: $message, rejection: $counts)',
+    async ({ status, message, counts }) => {
+      expect(await fail(new RejectedPods(), 0, status, message)).toBe(counts ? message : undefined)
+    },
+  )
 
   it('keeps a rejection message for a minute, and clears it after a successful creation', async () => {
     const rejected = new RejectedPods()

@@ -3,7 +3,7 @@
 import { ApiError } from '#operator/kube/errors.ts'
 import type { Action, Observation, Rejection } from '../types.ts'
 
-/** Keep a message at least this long, because each change writes the status and so triggers an immediate retry. */
+/** Keep a message at least this long. A new message causes a status write, which triggers an immediate retry. */
 const MESSAGE_TTL_MS = 60_000
 
 export class RejectedPods {
@@ -38,7 +38,7 @@ export class RejectedPods {
   }
 }
 
-/** Admission returns 403; validation returns 400 or 422. A webhook picks its own code, or causes 500 if down. */
+/** Admission returns 403 and validation 400 or 422. A webhook may return any code; one that is down causes 500. */
 function isRejection(error: unknown): error is ApiError {
   if (!(error instanceof ApiError)) return false
   return [400, 403, 422].includes(error.status) || /admission webhook|calling webhook/.test(error.message)

@@ -123,15 +123,21 @@ describe('training pod storage', () => {
 })
 
 describe('training pod priority', () => {
-  it.each([{ priorityClassName: 'batch' }, {}])('uses the priorityClassName of template %j', (template) => {
-    expect(buildPodSpec({ template }).priorityClassName).toBe(template.priorityClassName)
-  })
+  it.each([{ priorityClassName: 'batch' }, {}])(
+    'takes priorityClassName from the template: %j',
+    (template) => {
+      expect(buildPodSpec({ template }).priorityClassName).toBe(template.priorityClassName)
+    },
+  )
 })
 
 describe('training pod runtime', () => {
-  it.each([{ runtimeClassName: 'nvidia' }, {}])('uses the runtimeClassName of template %j', (template) => {
-    expect(buildPodSpec({ template }).runtimeClassName).toBe(template.runtimeClassName)
-  })
+  it.each([{ runtimeClassName: 'nvidia' }, {}])(
+    'takes runtimeClassName from the template: %j',
+    (template) => {
+      expect(buildPodSpec({ template }).runtimeClassName).toBe(template.runtimeClassName)
+    },
+  )
 })
 
 describe('training pod environment', () => {
@@ -197,7 +203,7 @@ describe('transfer.linkFraction', () => {
     { bandwidth: '1Ki', linkFraction: 0.5, want: 1024 },
     { bandwidth: 10_000, linkFraction: 1, want: 10_000 },
   ])(
-    'limits bandwidth $bandwidth at fraction $linkFraction to $want bytes per second',
+    'computes the bandwidth limit (bandwidth: $bandwidth, linkFraction: $linkFraction, bytes per second: $want)',
     ({ bandwidth, linkFraction, want }) => {
       const profiles = [profile('gateway', { link: { bandwidth } })]
       const [candidate] = findCandidates(limited(linkFraction), profiles, [aNode('a')])
@@ -205,7 +211,7 @@ describe('transfer.linkFraction', () => {
     },
   )
 
-  it('sets no bandwidth limit when unset', () => {
+  it('sets no bandwidth limit without linkFraction', () => {
     const [candidate] = findCandidates(
       aCampaign(),
       [profile('gateway', { link: { bandwidth: '1Mi' } })],

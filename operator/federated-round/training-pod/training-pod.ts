@@ -136,7 +136,7 @@ export const tolerateOffline = (tolerationSeconds?: number): Toleration[] =>
     ...(tolerationSeconds !== undefined && { tolerationSeconds }),
   }))
 
-/** The kubelet renews tokens at least daily. With one extra day, a token always has maxOfflineSeconds left. */
+/** The kubelet renews tokens at least daily. The extra day keeps the remaining life above maxOfflineSeconds. */
 function getTokenSeconds(maxOfflineSeconds: number): number {
   return Math.max(EDGE_TOKEN_SECONDS, maxOfflineSeconds + 86_400)
 }

@@ -12,7 +12,7 @@ export type Fault =
   | { kind: 'dropResponse' }
   /** The response is truncated after this many bytes. */
   | { kind: 'truncate'; bytes: number }
-  /** A watch delivers `afterEvents` events, then ends as `then` specifies. */
+  /** A watch delivers `afterEvents` events. The `then` field specifies how the watch ends. */
   | { kind: 'stream'; afterEvents: number; then: StreamEnd }
   /** Every watch event is delivered twice. */
   | { kind: 'duplicateEvents' }
@@ -35,7 +35,7 @@ export type EventFate =
   | 'twice'
   /** Delays this event and those after it. */
   | { delayMs: number }
-  /** Drops this event and all others for this long, then ends the watch with 410 Expired. */
+  /** Drops all events for this long, starting with the current one. Then ends the watch with 410 Expired. */
   | { lostForMs: number }
 
 export type StreamEnd =

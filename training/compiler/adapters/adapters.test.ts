@@ -208,12 +208,12 @@ describe('adapter configuration', () => {
     [{ adapters: { ...LORA, alsoTrain: ['head'] } }, MLP, 'adapters.alsoTrain: "head" matches no parameter'],
     [{ adapters: { ...LORA, alsoTrain: ['*'] } }, MLP, 'train it without adapters'],
     [{ adapters: LORA, frozen: ['w1'] }, MLP, 'leave frozen out'],
-  ])('rejects %j and suggests a remedy', async (settings, parts, message) => {
+  ])('suggests a remedy when it rejects %j', async (settings, parts, message) => {
     await expect(compile(settings, parts)).rejects.toThrow(message)
   })
 })
 
-describe.each(['Float32', 'Int8'] as const)('%s base weights', (baseWeights) => {
+describe.each(['Float32', 'Int8'] as const)('base weights stored as %s', (baseWeights) => {
   const file = 'torch/tokens-script.onnx'
   const golden = getGolden(file)
   const compile = async (settings: Settings = {}) =>

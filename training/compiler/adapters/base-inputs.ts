@@ -44,7 +44,7 @@ function insertDequantization(graph: Graph, weights: Weights, names: GraphBuilde
       },
     )
   }
-  // List the copies first. ONNX Runtime then computes a copy after a node's other inputs, so it is short-lived.
+  // With the copies listed first, ONNX Runtime computes each copy just before its use, which saves memory.
   const nodes = [...copies.nodes, ...others.nodes]
   return removeDeadNodes({
     ...graph,

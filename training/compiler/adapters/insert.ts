@@ -103,7 +103,7 @@ function emitNodes(builder: GraphBuilder, plain: PreparedModel, adapters: readon
   return fixed
 }
 
-/** Adds the adapter to the weight itself. This suits any use of the weight, but needs a full-size gradient. */
+/** Adds the adapter directly to the weight. This works for any operator, but needs a full-size gradient. */
 function emitSum(builder: GraphBuilder, { weight, down, up, scale, transposed }: Adapter): string {
   const product = builder.add('Gemm', [up.name, down.name], { alpha: float(scale) })
   const change = transposed ? transpose(builder, product) : builder.reshape(product, weight.value.shape)

@@ -10,7 +10,7 @@ import { type Golden, predictions, buildTrainRequest, maxAbsoluteError } from '.
 
 const read = (name: string): Buffer => readFileSync(new URL(`../../testdata/${name}`, import.meta.url))
 
-it('adapters give the same losses and final predictions as PEFT when both start from the same values', async () => {
+it('adapters match the losses and final predictions of PEFT, given equal initial values', async () => {
   const configuration = readConfiguration({
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: 'SGD', momentum: 0.9 },

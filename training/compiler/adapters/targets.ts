@@ -87,7 +87,7 @@ function toTarget(weight: ModelParameter, nodes: readonly Node[]): Target[] {
   ]
 }
 
-/** @param isTransposed true if the value is the weight's transpose, false if it is the weight, else undefined */
+/** `isTransposed` is true for the weight's transpose, false for the weight itself, and undefined otherwise. */
 function findUses(value: string, nodes: readonly Node[], isTransposed: boolean | undefined): WeightUse[] {
   return nodes
     .filter(({ inputs }) => inputs.includes(value))

@@ -1,6 +1,6 @@
 /*
- * Rewrites convolutions to the blocked channel layout (NCHWc) where that is faster. Data is reordered only if it is not
- * already blocked. In weights, the blocks of output and input channels are the innermost axes.
+ * Rewrites convolutions to use the blocked channel layout (NCHWc) where that is faster. Data is reordered only if it is
+ * not already blocked. A weight's innermost axes are its output and input channel blocks.
  */
 import type { AttributeProto, GraphProto, NodeProto } from 'onnx-buf'
 

@@ -64,13 +64,13 @@ const UNCHANGED: Case[] = [
 ]
 
 describe('specializeForCpu', () => {
-  it.each(CASES)('preserves the result of a convolution with $name', async (given) => {
+  it.each(CASES)('preserves the result of a convolution: $name', async (given) => {
     const graph = convolutionGraph(given)
     expect(await listOperators(graph)).toContain((await hasBlocks()) ? 'com.microsoft.nchwc Conv' : ' Conv')
     expect(await difference(graph)).toBeLessThan(2e-6)
   })
 
-  it.each(UNCHANGED)('does not rewrite a convolution with $name', async (given) => {
+  it.each(UNCHANGED)('leaves the convolution unchanged: $name', async (given) => {
     const file = write(convolutionGraph(given))
     expect(await specializeForCpu(file)).toBe(file)
   })
@@ -164,7 +164,7 @@ async function listOperators(graph: Graph): Promise<string[]> {
   return (model.graph?.node ?? []).map(({ domain, opType }) => `${domain} ${opType}`)
 }
 
-/** Returns the largest output difference relative to the largest output. */
+/** Returns the largest difference between the two graphs' outputs, divided by the largest output value. */
 async function difference(graph: Graph): Promise<number> {
   const random = new Random(1, 0)
   const feeds = Object.fromEntries(

@@ -7,7 +7,7 @@ import type { Adapters } from '../../configuration.ts'
 import { type Base, elementCount } from '../../manifest.ts'
 
 export interface BaseWeight extends ModelParameter {
-  /** Set for an int8 weight. Names the graph inputs: `levels` for integers, `steps` for row scales. */
+  /** Set only for an int8 weight. `levels` names the input for the integers, and `steps` for the row scales. */
   rounded?: { levels: string; steps: string }
 }
 

@@ -1,6 +1,6 @@
 /*
- * Strips a final Softmax or Sigmoid so that a classification loss gets logits. The loss then stays exact where
- * probabilities round to 0 or 1. Post-processed probabilities are treated as logits, with a warning.
+ * Strips a final Softmax or Sigmoid so that a classification loss receives logits. This keeps the loss exact where
+ * probabilities round to 0 or 1. Post-processed probabilities are treated as logits and cause a warning.
  */
 import { findClassAxis } from './class-axis.ts'
 import { getLossActivation, type Loss, listLosses } from '../../configuration.ts'
@@ -18,8 +18,8 @@ export interface Head {
 const ACTIVATIONS = ['Softmax', 'LogSoftmax', 'Sigmoid']
 
 /**
- * If only these operators follow an activation that does not match the loss, the mismatch is an error. If other
- * operators follow, it is only a warning, for backward compatibility.
+ * An activation that does not match the loss is an error if it is followed only by these operators. If other operators
+ * follow it, the mismatch is only a warning, for backward compatibility.
  */
 const PASS_THROUGH = {
   Softmax: ['Identity'],

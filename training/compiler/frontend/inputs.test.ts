@@ -155,7 +155,8 @@ describe('an integer input', () => {
     const parameters = new Float32Array(10)
     const request = { parameters, samples, epochs: 1, learningRate: 0.5, seed: 1 }
     const trained = await trainer.trainEpochs(request)
-    // At 0 the slope of the squared error is -2. Each use of an element has weight 1/3, and each sample 1/2.
+    // At 0, the slope of the squared error is -2. Each use of an element has weight 1/3, and each sample has weight
+    // 1/2.
     const rows = [1, 3, 0, 0, 2].flatMap((uses) => [uses / 6, uses / 6])
     for (const [index, value] of rows.entries()) expect(trained.parameters[index]).toBeCloseTo(value, 5)
     await trainer.close()
@@ -188,7 +189,7 @@ describe('an integer input', () => {
     await trainer.close()
   })
 
-  it('keeps its shape in the graph descriptor', async () => {
+  it('has its original shape in the graph descriptor', async () => {
     const trainer = await loadTrainer({
       inputs: [{ ...x('batch', 3, 1), type: 'int32' }],
       nodes: [

@@ -83,7 +83,7 @@ function formatSize(size: Size): string {
   return typeof size === 'string' ? quote(size) : String(size)
 }
 
-/** Adds the graph's single sample input and derives the model's inputs from it. They keep their original names. */
+/** Adds one graph input for the samples, and derives the model's inputs from it under their original names. */
 export function emitInputs(
   builder: GraphBuilder,
   inputs: readonly ValueInfo[],
@@ -128,7 +128,7 @@ function permute(shape: Shape, order: readonly number[] = []): number[] {
   return order.map((axis) => shape[axis] ?? 1)
 }
 
-/** Restores an input's shape, type and name from its part of the row. `order` is its axis order in a sample. */
+/** Rebuilds a model input from its slice of the sample row. `order` gives the order of its axes in a sample. */
 function appendInput(
   builder: GraphBuilder,
   { name, type }: ValueInfo,

@@ -33,7 +33,7 @@ export interface PreparedModel {
   /** `base` lists the frozen weights, and `adapted` the weights with an adapter. Both are empty without adapters. */
   base: BaseWeight[]
   adapted: AdaptedWeight[]
-  /** The nodes to compile. A node that read a split initializer now reads its own parameter. */
+  /** The nodes to compile. If a shared initializer was split, each node refers to its own copy. */
   nodes: Node[]
   /** Constant values read by `nodes`. The discovery run computes their contents. */
   constants: Set<string>
@@ -80,7 +80,7 @@ export function selectOutput(model: Model, name: string | undefined): Model {
   throw new ModelError(`output is ${quote(name)}; the model has ${formatList(model.outputs, 'output')}`)
 }
 
-/** Rejects any use of a BatchNormalization's training-only outputs, even by an untrained model output. */
+/** Rejects a model that uses the training-only outputs of a BatchNormalization, even in an untrained branch. */
 function assertInferable({ nodes, outputs }: Model): void {
   const used = new Set([...nodes.flatMap(({ inputs }) => inputs), ...outputs.map(({ name }) => name)])
   for (const node of nodes) {

@@ -7,7 +7,10 @@ import { readModel } from '../../onnx/read.ts'
 import { listParameters } from './prepare.ts'
 import { filled, modelBytes, node, weight } from '../../testdata/models.ts'
 
-/** Returns the trainable parameters other than `w` when a number of this shape is used in a formula. */
+/**
+ * Builds a model whose formula uses a single-element tensor of the given shape. Returns its trainable parameters except
+ * `w`.
+ */
 function listTrainable(
   name: string,
   shape: number[],
@@ -42,7 +45,7 @@ describe('single-element initializers', () => {
   })
 
   it.each(['val_47', 'onnx::Mul_12', '/attention/Constant_3_output_0'])(
-    'keeps the exporter-generated constant %s fixed for any shape',
+    'never trains an exporter-generated constant, whatever its shape: %s',
     (name) => {
       for (const shape of [[], [1], [1, 1]]) expect(listTrainable(name, shape)).toEqual([])
     },

@@ -38,7 +38,7 @@ const ARITHMETIC: ReadonlySet<string> = new Set(['Add', 'Sub', 'Mul', 'Div', 'Su
 
 interface InitializerInfo {
   shape: readonly number[]
-  /** According to the exporter's metadata: a module parameter, an exporter-generated constant, or unknown. */
+  /** Where the initializer comes from, according to the exporter's metadata. */
   origin: 'parameter' | 'exporter' | 'unknown'
 }
 

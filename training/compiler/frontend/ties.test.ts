@@ -69,7 +69,7 @@ describe("tied parameters from PyTorch's older exporter", () => {
     expect(listConsumers(subject)).toEqual([['a*', 'b*'], ['a'], ['b']])
   })
 
-  it('keeps a weight tied between two layers of a block, separately in each copy of the block', () => {
+  it('ties a shared weight within each copy of a block, but not across the copies', () => {
     const subject = model(
       [
         identity('0.a.bias', '1.a.bias'),
@@ -138,7 +138,7 @@ describe("tied parameters from PyTorch's newer exporter", () => {
     ])
   })
 
-  it('separates a learned scalar from an equal formula constant', () => {
+  it('separates a learned scalar from a formula constant that has the same value', () => {
     const formula = [node('Mul', ['x', 'scale'], 'h'), node('Add', ['h', 'scale'], 'y')]
     const notes = {
       parameters: new Set(['scale']),

@@ -7,7 +7,7 @@ import type { FrameworkNames, Use } from '../../onnx/framework-names.ts'
 import type { Model } from '../../onnx/read.ts'
 import type { Role } from './roles.ts'
 
-/** Identifies a layer by its first unshared parameter: the name that nodes read, and the underlying initializer. */
+/** A layer is identified by its first unshared parameter. Holds that parameter's name and its initializer. */
 interface LayerMark {
   name: string
   initializer: string
@@ -36,7 +36,7 @@ export class TieResolver {
   readonly #ownValues = new Set<string>()
   readonly #marks = new Map<string, LayerMark>()
 
-  /** @param uses the uses of each initializer that is not a default fill */
+  /** `uses` lists where each initializer is used. It omits initializers that have a default fill value. */
   constructor(model: Model, names: FrameworkNames, uses: Iterable<readonly [string, readonly Use[]]>) {
     this.#model = model
     this.#names = names
@@ -52,7 +52,7 @@ export class TieResolver {
     for (const layer of enclosingLayers(mark.name)) if (!this.#marks.has(layer)) this.#marks.set(layer, mark)
   }
 
-  /** Keeps only the uses that read a parameter. Exporters merge a learned 0.5 with a formula's constant 0.5. */
+  /** Drops the uses that are formula constants. Exporters may merge a learned 0.5 with a constant 0.5. */
   filterParameterUses<Each extends Use>(initializer: string, uses: readonly Each[]): readonly Each[] {
     const known = uses.filter((use) => this.#names.findOwner(initializer, use) !== undefined)
     return known.length === 0 ? uses : known
@@ -78,7 +78,7 @@ export class TieResolver {
     return [...groups.values()]
   }
 
-  /** Gives each use its own parameter. A layer's Slices stay together: attention slices one bias into Q, K and V. */
+  /** Gives each use its own parameter. Slices in one layer share theirs, as Q, K and V share an attention bias. */
   splitUses<Each extends Use>(uses: readonly Each[]): Each[][] {
     const isSlice = ({ node }: Use): boolean => this.#model.nodes[node]?.op === 'Slice'
     return [...Map.groupBy(uses, (use) => (isSlice(use) && this.#getLayer(use)) || use).values()]

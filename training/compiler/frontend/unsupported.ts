@@ -1,4 +1,4 @@
-/* Error messages for untrainable operators: one per operator type, with its location and a remedy. */
+/* Builds one error message per untrainable operator type. Each message gives a location and a remedy. */
 import { ModelError } from '../../errors.ts'
 import { describeNode, type Graph, type Node } from '../../graph/graph.ts'
 import { hasLinearForm } from '../../onnx/transforms/linear-operators.ts'

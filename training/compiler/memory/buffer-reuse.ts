@@ -1,6 +1,6 @@
 /*
- * Simulates ONNX Runtime's buffer reuse: views share their source's buffer, and a result may overwrite a single-use
- * operand or take a dead buffer of the same shape. A buffer is live from its first use to its last.
+ * Simulates ONNX Runtime's buffer reuse. A view shares its source's buffer. A result may overwrite a single-use operand
+ * or reuse a dead buffer of the same shape. A buffer is live from its first use to its last use.
  */
 import { type Node, getValuesRead } from '../../graph/graph.ts'
 import type { Shapes } from '../../onnx/shape-inference.ts'

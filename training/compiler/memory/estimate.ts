@@ -43,8 +43,8 @@ export function estimateTrainingBytes({ held, base, files, arenas, shards }: Tra
 }
 
 /**
- * Parameters and optimizer state are counted twice (before and after a step). Host updates need one copy, plus each
- * shard's gradients. Also includes the objective's vectors and onnxruntime-node's copy of each output.
+ * Counts parameters and optimizer state twice (before and after a step), or once with host updates, which add each
+ * shard's gradients. Also counts the objective's vectors and onnxruntime-node's output copies.
  */
 export function countHeldElements(
   optimizer: Optimizer,
@@ -65,7 +65,7 @@ export function countHeldElements(
   return vectors * elements(parameters) + stateCount + elements(constants)
 }
 
-/** Estimates one session's peak arena size. Includes one batch, not all `samples` rows of the data set. */
+/** Estimates the peak arena size of one session. The estimate counts one batch rather than the whole data set. */
 export async function estimateArenaBytes(graph: Graph, samples: number): Promise<number> {
   const sized = (shape: ValueInfo['shape']): ValueInfo['shape'] =>
     shape.map((size) => (size === 'samples' ? samples : size))

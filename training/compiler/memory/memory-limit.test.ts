@@ -118,7 +118,7 @@ describe('memory plans', () => {
   })
 
   it.each(SUBJECTS.filter(({ name }) => !/resnet|mobilenet|unet/.test(name)))(
-    'changes the results by at most 2e-6 when micro-batches are used: $name',
+    'micro-batching changes the results by at most 2e-6: $name',
     async (subject) => {
       const want = await trainWithPlan(SINGLE, subject)
       for (const plan of [{ microBatches: 2 }, { microBatches: 4 }, { microBatches: 2, segments: 2 }]) {

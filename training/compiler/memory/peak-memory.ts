@@ -105,7 +105,7 @@ function sortByExecutionOrder({ nodes }: Graph): Node[] {
   return order
 }
 
-/** Convolution scratch memory is the larger of one sample's im2col buffer and the blocked input plus output. */
+/** A convolution needs scratch memory for either one sample's im2col buffer or the blocked input and output. */
 function scratchBytes(node: Node, shapes: Shapes): number {
   const { op, inputs, outputs } = node
   const [x = '', w = ''] = inputs

@@ -1,6 +1,6 @@
 /*
- * Plans for fitting a training step into a memory limit, cheapest first: unchanged, one step per call, activation
- * recomputation, micro-batching, and both. The compiler builds each candidate to estimate its memory.
+ * A memory plan fits a training step into a memory limit. From cheapest to costliest, the plans are: no change, one
+ * step per call, activation recomputation, micro-batching, and recomputation with micro-batching.
  */
 import { ModelError } from '../../errors.ts'
 
@@ -9,7 +9,7 @@ export interface MemoryPlan {
   microBatches: number
   /** Number of forward-pass segments; all but the last are recomputed. 1 disables recomputation. */
   segments: number
-  /** Forces one step per call, however cheap a step is. */
+  /** Runs only one step per call, even if the steps are cheap. */
   singleStep: boolean
 }
 
@@ -41,7 +41,7 @@ export function listMemoryPlans({
   return [single, ...recomputing, ...parts, ...both]
 }
 
-/** Returns divisors of the batch size, from 2 up to the size itself. Each is at least 1.5 times the previous. */
+/** Returns batch size divisors from 2 up to the batch size. Each is at least 1.5 times the previous divisor. */
 function listMicroBatchCounts(batchSize: number): number[] {
   const divisors = Array.from({ length: batchSize }, (_, index) => index + 1).filter(
     (each) => batchSize % each === 0,

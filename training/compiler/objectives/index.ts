@@ -1,4 +1,4 @@
-/* Local objectives of federated strategies. Their terms are added to the gradient before clipping and weight decay. */
+/* A strategy's local objective adds a term to the gradient before clipping and weight decay are applied. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Objective } from '../../configuration.ts'
 import type { Trainable } from '../optimizers/gradient.ts'

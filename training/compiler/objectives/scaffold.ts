@@ -1,4 +1,4 @@
-/* SCAFFOLD (Karimireddy et al., 2020) steps along g + c - cᵢ, with server (c) and client (cᵢ) control variates. */
+/* SCAFFOLD (Karimireddy et al., 2020) uses g + c - cᵢ. c is the server's control variate, cᵢ the client's. */
 import { addScaled } from '../optimizers/gradient.ts'
 import type { GradientRule, ObjectiveContext } from './objective.ts'
 

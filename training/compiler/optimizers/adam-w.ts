@@ -1,4 +1,4 @@
-/* torch.optim.AdamW (Loshchilov and Hutter, 2019): decay scales w by 1 - rate · decay, bypassing the moments. */
+/* torch.optim.AdamW (Loshchilov and Hutter, 2019). Weight decay directly multiplies w by (1 - rate · decay). */
 import { adamStep } from './adam.ts'
 import type { OptimizerContext, OptimizerOptions, UpdateRule } from './optimizer.ts'
 

@@ -55,12 +55,12 @@ const ADAM = { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'Adam' 
 const CNN = readFileSync(new URL('../../testdata/cnn.onnx', import.meta.url))
 
 describe('host-side optimizer step', () => {
-  it.each(OPTIMIZERS)('is bit-identical to the in-graph step for $name', async ({ optimizer }) => {
+  it.each(OPTIMIZERS)('is bit-identical to the in-graph step: $name', async ({ optimizer }) => {
     const [want, got] = await trainInBothModes(CNN, { ...ADAM, optimizer })
     expect(got).toEqual(want)
   })
 
-  it('is close to the in-graph step for plain SGD, whose learning rate is folded into products', async () => {
+  it('only approximates the in-graph step for plain SGD, because the graph folds the learning rate into products', async () => {
     const [want, got] = await trainInBothModes(CNN, { ...ADAM, optimizer: { type: 'SGD' } })
     for (const [index, value] of want.parameters.entries())
       expect(got.parameters[index]).toBeCloseTo(value, 5)
@@ -71,7 +71,7 @@ describe('host-side optimizer step', () => {
     { name: 'clipping by value', more: { gradientClipping: { type: 'Value', maximum: 0.01 } } },
     { name: 'a proximal term', more: { objective: { type: 'Proximal', mu: 0.5 } } },
     { name: 'a frozen parameter', more: { frozen: ['*bias'] } },
-  ])('is bit-identical to the in-graph step with $name', async ({ more }) => {
+  ])('is bit-identical to the in-graph step (variant: $name)', async ({ more }) => {
     const [want, got] = await trainInBothModes(CNN, { ...ADAM, ...more })
     expect(got).toEqual(want)
   })
@@ -147,7 +147,7 @@ it('computes a weighted sum of the gradients of several shards', () => {
   expect(vectors[0]).toEqual(Float32Array.of(5.5, 9))
 })
 
-it("uses two registers for Adam and initializes Yogi's state from initialAccumulator", () => {
+it("compiles Adam to two registers and starts Yogi's state at initialAccumulator", () => {
   const adam = buildHostStep(Optimizer.parse({ type: 'Adam' }))
   expect(adam.state).toEqual([0, 0])
   expect(adam.program).toMatchObject({ vectors: 4, registers: 2, scalars: 4 })

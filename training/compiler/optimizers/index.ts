@@ -1,4 +1,4 @@
-/* The optimizers, one per file, matching torch.optim. Weight decay is added to the gradient, except in AdamW. */
+/* The optimizers match those of torch.optim. All except AdamW add the weight decay to the gradient. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Optimizer } from '../../configuration.ts'
 import { addScaled, type Trainable } from './gradient.ts'
@@ -26,7 +26,7 @@ export interface Update {
   corrections?: Corrections
 }
 
-/** For host updates: gives each gradient its own distinct graph output and emits no optimizer. */
+/** Gives each gradient its own graph output. Used instead of an optimizer when the host updates the parameters. */
 export function emitGradientOutputs(
   builder: GraphBuilder,
   trainable: readonly Trainable[],

@@ -1,6 +1,6 @@
 /*
- * torch.optim.SGD without dampening: m' = momentum · m + g; w' = w - rate · m'. Nesterov steps along g + momentum · m'.
- * A gradient's Gemm absorbs the momentum update, or the parameter update if there is no momentum.
+ * torch.optim.SGD without dampening: m' = momentum · m + g; w' = w - rate · m'. The Nesterov direction is g + momentum
+ * · m'. The update of m (or of w, without momentum) is fused into the gradient's Gemm.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { findFusableGemm, addScaled, type Trainable } from './gradient.ts'

@@ -1,4 +1,4 @@
-/* Merges duplicate nodes, except outputs and subgraphs. This is safe, as compiled graphs are deterministic. */
+/* Merges duplicate nodes, which is safe as the graphs are deterministic. Skips graph outputs and subgraphs. */
 import type { Attribute, Graph, Node } from '../../graph/graph.ts'
 
 export function mergeDuplicateNodes(graph: Graph): Graph {

@@ -1,4 +1,4 @@
-/* The optimization passes in order; each keeps results bit-identical. Folding and recomputation run afterwards. */
+/* The optimization passes, in order. No pass changes the results. Folding and recomputation run afterwards. */
 import type { Graph } from '../../graph/graph.ts'
 import { mergeDuplicateNodes } from './duplicates.ts'
 import { removeDeadNodes } from '../../graph/dead-code.ts'

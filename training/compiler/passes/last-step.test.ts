@@ -96,39 +96,42 @@ describe('rewriteLastSteps', () => {
     { op: 'LSTM', gates: 4 },
     { op: 'GRU', gates: 3 },
     { op: 'RNN', gates: 1 },
-  ])('trains $op to the same bits as when the Gather is not rewritten', async ({ op, gates }) => {
-    const train = async (between: Node[]): Promise<unknown> => {
-      const bytes = modelBytes({
-        inputs: [x('batch', STEPS, 2)],
-        nodes: buildNodes({ op, between }),
-        initializers: {
-          w: weight(1, gates * 3, 2),
-          r: weight(1, gates * 3, 3),
-          direction: int64Tensor([1]),
-          index: int64Tensor([-1], []),
-        },
-      })
-      const compiled = await compileTraining(readModel(bytes), {
-        loss: { type: 'MeanSquaredError' },
-        optimizer: { type: 'SGD' },
-        batchSize: 2,
-      })
-      const trainer = await LocalTrainer.load(compiled)
-      const { parameters, epochLosses } = await trainer.trainEpochs({
-        parameters: new Float32Array(compiled.initialParameters.buffer),
-        samples: {
-          x: Float32Array.from(someNumbers(4 * STEPS * 2, 3)),
-          y: Float32Array.from(someNumbers(4 * 3, 5)),
-          count: 4,
-        },
-        epochs: 2,
-        learningRate: 0.1,
-        seed: 1,
-      })
-      await trainer.close()
-      return { parameters, epochLosses }
-    }
-    const unpicked = [node('Cast', ['squeezed'], 'same', { to: int(1) })]
-    expect(await train([])).toEqual(await train(unpicked))
-  })
+  ])(
+    'gives bit-identical training results with and without the Gather rewrite: $op',
+    async ({ op, gates }) => {
+      const train = async (between: Node[]): Promise<unknown> => {
+        const bytes = modelBytes({
+          inputs: [x('batch', STEPS, 2)],
+          nodes: buildNodes({ op, between }),
+          initializers: {
+            w: weight(1, gates * 3, 2),
+            r: weight(1, gates * 3, 3),
+            direction: int64Tensor([1]),
+            index: int64Tensor([-1], []),
+          },
+        })
+        const compiled = await compileTraining(readModel(bytes), {
+          loss: { type: 'MeanSquaredError' },
+          optimizer: { type: 'SGD' },
+          batchSize: 2,
+        })
+        const trainer = await LocalTrainer.load(compiled)
+        const { parameters, epochLosses } = await trainer.trainEpochs({
+          parameters: new Float32Array(compiled.initialParameters.buffer),
+          samples: {
+            x: Float32Array.from(someNumbers(4 * STEPS * 2, 3)),
+            y: Float32Array.from(someNumbers(4 * 3, 5)),
+            count: 4,
+          },
+          epochs: 2,
+          learningRate: 0.1,
+          seed: 1,
+        })
+        await trainer.close()
+        return { parameters, epochLosses }
+      }
+      const unpicked = [node('Cast', ['squeezed'], 'same', { to: int(1) })]
+      expect(await train([])).toEqual(await train(unpicked))
+    },
+  )
 })

@@ -72,7 +72,7 @@ class Checkpointer {
     )
   }
 
-  /** Chooses cuts that split the saved activations evenly and have few bytes crossing them. */
+  /** Chooses cut points that split the saved activations evenly. Prefers points that few bytes cross. */
   cuts(segments: number): number[] {
     const read = new Set(this.backward.flatMap((node) => listReads(node)))
     const saved = this.forward.map(({ outputs }) =>
@@ -122,7 +122,7 @@ class Checkpointer {
       this.backward,
       this.backward.flatMap((node) => (after.has(node) ? listReads(node) : [])),
     )
-    // Pick a gradient that is computed before any node reads the segment. Depending on it then creates no cycle.
+    // To avoid a cycle, depend on a gradient that is computed before any node reads the segment.
     const first = this.backward.findIndex((node) => flowing.has(node) && after.has(node))
     const arrived = this.backward
       .slice(0, Math.max(first, 0))
@@ -242,7 +242,7 @@ class Segment {
     this.count += 1
   }
 
-  /** Returns a checkpoint value. A batch-dependent value is gated so that it is ready only after the gradient. */
+  /** Returns a checkpoint. If the checkpoint depends on the batch, it is made to wait for the incoming gradient. */
   private gateCheckpoint(name: string): string {
     const { builder, shapes, producerIndex, batch, one } = this.tools
     const value = shapes.get(name)

@@ -1,4 +1,4 @@
-/* Sinks Transpose nodes below elementwise operators and removes pairs that cancel. Results are bit-identical. */
+/* Moves Transpose nodes past elementwise operators and removes pairs that cancel. Results are bit-identical. */
 import type { Graph, Node } from '../../graph/graph.ts'
 import { getInts, ints, listAllValueNames } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
@@ -91,8 +91,8 @@ class TransposeSinker {
   }
 
   /**
-   * Returns the permutation shared by all non-scalar inputs. If only some inputs are transposed, every consumer must
-   * undo the permutation. In that case, the other inputs are transposed instead.
+   * Returns the permutation that all non-scalar inputs share. Also accepts a node with only some inputs transposed,
+   * provided that every consumer undoes the permutation. The remaining inputs are then transposed instead.
    */
   private commonTransposition(node: Node): readonly number[] | undefined {
     const large = node.inputs.filter((name) => name !== '' && !this.single.has(name))

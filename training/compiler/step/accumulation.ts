@@ -1,4 +1,4 @@
-/* Running sums of gradients and loss for a Loop whose body processes one part of a batch. */
+/* Accumulates the gradients and the loss in a Loop. Each iteration processes one part of a batch. */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import type { ValueInfo } from '../../graph/graph.ts'
 

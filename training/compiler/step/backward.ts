@@ -7,7 +7,7 @@ import type { Forward } from './forward.ts'
 import type { Backward, InputGradients } from '../../operators/common/operator.ts'
 import { sumGradients } from '../../operators/common/gradient-sum.ts'
 
-/** Emits the gradients of `parameters` from the output gradients `seeds`. Omits parameters that no gradient reaches. */
+/** Backpropagates the output gradients `seeds` to `parameters`. Omits parameters that receive no gradient. */
 export function emitBackward(
   { builder, steps, types }: Pick<Forward, 'builder' | 'steps' | 'types'>,
   seeds: ReadonlyMap<string, string>,

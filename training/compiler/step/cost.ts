@@ -14,8 +14,8 @@ const ELEMENTS_PER_MICROSECOND = 1000
 const CALL_MICROSECONDS = 250_000
 const MAX_STEPS = 64
 /**
- * From this many parameters up, a stateful optimizer is faster on the host. The host makes one memory pass instead of
- * one per operator. That saves more than the gradient copies and per-step calls cost.
+ * A stateful optimizer is faster on the host if the model has at least this many parameters. The host reads memory once
+ * instead of once per operator, which outweighs the cost of copying gradients and of extra calls.
  */
 const PARAMETERS_FOR_HOST = 250_000
 /** Maximum number of random values per call. */
@@ -27,7 +27,7 @@ export function stepMicroseconds(graph: Graph, shapes: Shapes): number {
   return graph.nodes.reduce((total, node) => total + nodeMicroseconds(node, shapes), 0)
 }
 
-/** Returns how many steps fit in about 0.1 s, or 1. CALL_MICROSECONDS is larger, as costs are overestimated. */
+/** Returns the number of steps that take about 0.1 s, at least 1. CALL_MICROSECONDS allows for overestimates. */
 export function stepsPerCall(microseconds: number, elementsPerStep: number): number {
   const byTime = Math.floor(CALL_MICROSECONDS / microseconds)
   const bySize = Math.floor(PER_STEP_ELEMENTS / elementsPerStep)

@@ -21,11 +21,13 @@ describe.each(FAMILIES)('gradients of $name', ({ cases }) => {
 })
 
 describe('operator family generators', () => {
-  /** These operators have no generator. Golden cases cover them, or distribution tests if the operator is random. */
+  /**
+   * These operators have no generator. The random operators have distribution tests, and the rest have golden cases.
+   */
   const ELSEWHERE =
     'Dropout GlobalAveragePool GlobalMaxPool Identity RandomUniform RandomUniformLike RandomNormal RandomNormalLike Bernoulli'
 
-  it('covers every remaining differentiable operator', () => {
+  it('exist for all other differentiable operators', () => {
     const drawn = new Set(
       FAMILIES.flatMap(({ cases }) => fc.sample(cases, { numRuns: 2000, seed: 1 }).map(({ op }) => op)),
     )

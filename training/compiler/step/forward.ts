@@ -15,7 +15,7 @@ export interface Forward {
   mode: Emitter['mode']
   batchSize: number
   input: TrainingManifest['input']
-  /** The graph input [batch] of sample weights. */
+  /** Name of the graph input that takes the sample weights. Its shape is [batch]. */
   sampleWeight: string
   /** The graph inputs that do not depend on the sample. */
   weights: ReadonlySet<string>

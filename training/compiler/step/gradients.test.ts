@@ -23,7 +23,7 @@ import { LACKS_GPU_PROVIDER } from '../../testing/gpu.ts'
 
 const numbers = z.array(z.number())
 const Values = z.object({ shape: numbers, data: numbers })
-/** A number or list is float32. null is an omitted input. */
+/** A plain number or list stands for a float32 tensor. null stands for an omitted input. */
 const Constant = z.union([
   z.number(),
   z.null(),
@@ -80,7 +80,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('operator gradients on a GPU', () => {
 })
 
 describe('golden files', () => {
-  it('covers every supported operator', () => {
+  it('cover every supported operator', () => {
     const tested = new Set(cases.map(({ op }) => op))
     expect([...OPERATORS.keys()].filter((op) => !tested.has(op))).toEqual([])
   })

@@ -44,7 +44,7 @@ const CASES: { name: string; model: string; configuration: TrainingConfiguration
 ]
 
 describe('several steps per call', () => {
-  it.each(CASES)('is bit-identical to one step per call for $name', async ({ model, configuration }) => {
+  it.each(CASES)('is bit-identical to one step per call: $name', async ({ model, configuration }) => {
     const want = await train(model, { ...configuration, stepsPerCall: 1 })
     for (const steps of [2, 3, 64]) {
       const got = await train(model, { ...configuration, stepsPerCall: steps })
@@ -93,7 +93,7 @@ it.each([
   { name: 'a large model with Adam', parameters: 1_700_000, keepsState: true, want: true },
   { name: 'a large model with plain SGD', parameters: 1_700_000, keepsState: false, want: false },
   { name: 'a small model with Adam', parameters: 200_000, keepsState: true, want: false },
-])('isFasterOnHost for $name is $want', ({ parameters, keepsState, want }) => {
+])('isFasterOnHost($name) returns $want', ({ parameters, keepsState, want }) => {
   expect(isFasterOnHost(parameters, keepsState)).toBe(want)
 })
 

@@ -69,7 +69,7 @@ describe('supported ONNX node tests', () => {
 })
 
 describe('unsupported ONNX node tests', () => {
-  it('rejects cases of only the listed operators, which have outputs or attributes without a gradient', () => {
+  it('rejects only the listed operators, whose outputs or attributes have no gradient', () => {
     const ops = new Set(rejected.map(({ op }) => op))
     const known =
       'Attention BatchNormalization Dropout Einsum GRU LSTM MaxPool RNN Resize ScatterElements ScatterND'

@@ -77,7 +77,7 @@ interface Body {
   perExample: string[]
 }
 
-/** The Loop body. It adds one example's clipped gradients and loss to the sums. Weight 0 adds nothing. */
+/** The Loop body adds one example's clipped gradients and loss to the sums, unless the example has weight 0. */
 function exampleBody({ forward, loss, output, trainable }: Example, clippingNorm: number): Body {
   const { builder, sampleWeight } = forward
   const perExample = builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))

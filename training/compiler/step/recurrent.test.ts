@@ -87,11 +87,14 @@ describe('unsupported recurrent layers', () => {
       want: /its activations are Relu; supported are tanh/,
     },
   ]
-  it.each(rejected)('rejects a layer $name', async ({ op, attributes = {}, inputs = {}, want }) => {
-    const rejection = assertTrainable(readModel(modelBytes(model(op, 4, { attributes, inputs }))))
-    await expect(rejection).rejects.toThrow(ModelError)
-    await expect(rejection).rejects.toThrow(want)
-  })
+  it.each(rejected)(
+    'rejects an unsupported layer: $name',
+    async ({ op, attributes = {}, inputs = {}, want }) => {
+      const rejection = assertTrainable(readModel(modelBytes(model(op, 4, { attributes, inputs }))))
+      await expect(rejection).rejects.toThrow(ModelError)
+      await expect(rejection).rejects.toThrow(want)
+    },
+  )
 
   it('rejects sequence lengths shorter than the input', async () => {
     const bytes = modelBytes(model('GRU', 4, { inputs: { lengths: lengths(4, 3) } }))

@@ -219,7 +219,7 @@ async function optimizeStep(
   }
 }
 
-/** Uses the configured value or the cost estimate. DP-SGD defaults to 1, as its step already has a Loop. */
+/** Uses the configured value or estimates one. With DP-SGD the default is 1, as each step has its own Loop. */
 function chooseStepsPerCall(
   { graph, shapes }: Recomputation,
   { perStep }: StepRoles,

@@ -1,4 +1,4 @@
-/* Paddle2ONNX stores weights in Constant nodes. These count as weights only if no initializer is a weight. */
+/* Paddle2ONNX stores weights in Constant nodes. Such nodes are trained only if no initializer is a weight. */
 import { type AttributeProto, type GraphProto, type TensorProto, TensorProto_DataType } from 'onnx-buf'
 
 import { isScale } from './scale-names.ts'

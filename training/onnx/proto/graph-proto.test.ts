@@ -6,7 +6,7 @@ import { type Graph, int, getValuesRead } from '../../graph/graph.ts'
 import { prune } from '../../graph/prune.ts'
 import { COMPILED_OPSET, writeModel } from '../write.ts'
 
-it('a pruned and written graph keeps the producer of a value that a subgraph captures', async () => {
+it('pruning and writing a graph keeps a node whose output a subgraph captures', async () => {
   const builder = new GraphBuilder([])
   const start = builder.input('start', [])
   const sequence = builder.input('sequence', [3])

@@ -19,7 +19,7 @@ export function listNodeReads({ input, attribute }: NodeProto): string[] {
   ]
 }
 
-/** Old files also list initializers as graph inputs. Removes those inputs too, or they would become required. */
+/** Old files also list initializers as graph inputs. Those inputs are removed too, or they would be required. */
 export function dropUnusedInitializers(
   graph: GraphProto,
   among: Iterable<string> = graph.initializer.map(({ name }) => name),

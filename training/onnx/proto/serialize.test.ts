@@ -12,7 +12,7 @@ it.each([
     name: 'a PyTorch export',
     bytes: async () => readFile(new URL('../../../examples/digits/model.onnx', import.meta.url)),
   },
-])('produces the same bytes as the protobuf library for $name', async ({ bytes }) => {
+])('produces the same bytes as the protobuf library: $name', async ({ bytes }) => {
   const model = decodeModel(await bytes())
   expect(Buffer.from(serializeModel(model)).equals(toBinary(ModelProtoSchema, model))).toBe(true)
 })

@@ -9,7 +9,7 @@ type Message = ReadonlyMap<number, Kind>
 
 const unsupported = (what: string): Kind => ({ refuse: what })
 
-/** A message whose fields the scan counts but does not look into. */
+/** A leaf message. The scan counts its fields but does not descend into them. */
 const LEAF: Message = new Map<number, Kind>()
 const SHAPE: Message = new Map<number, Kind>([[1, LEAF]])
 const TENSOR_TYPE: Message = new Map<number, Kind>([[2, SHAPE]])

@@ -60,7 +60,7 @@ describe('If conditions', () => {
   it.each([
     { name: 'constants', condition: BY_CONSTANT },
     { name: 'shapes', condition: BY_SHAPE },
-  ])('trains and publishes the taken branch when the condition depends on $name', async ({ condition }) => {
+  ])('trains and publishes the taken branch (condition input: $name)', async ({ condition }) => {
     const bytes = modelBytes(buildSqueezeModel(condition))
     const known = await foldShapeConditions(bytes)
     expect(findProblems(readModel(known))).toEqual([])

@@ -23,7 +23,7 @@ import * as ort from '../onnx-runtime.ts'
 import { writeTensor } from '../proto/tensor-proto.ts'
 import { loadSession } from '../load-session.ts'
 
-/** A condition is assumed constant if both batch sizes give the same result. Size 1 could be squeezed away. */
+/** A condition is assumed constant if it is equal at both batch sizes. A size of 1 could be squeezed away. */
 const BATCHES = [2, 3]
 
 /** Returns the bytes unchanged if no condition depends only on shapes. */

@@ -48,7 +48,7 @@ export function lowerLinearOperators(bytes: Uint8Array): Uint8Array {
   const model = decodeModel(bytes)
   const { graph } = model
   if (!graph?.node.some(isMlOperator)) return bytes
-  // skl2onnx imports the oldest opset it needs. If it needs only Cast, the opset is too old for the new nodes.
+  // skl2onnx imports the oldest opset that it can, so the opset may need to be raised for the new nodes.
   const mayRaise = graph.node.every((node) => isMlOperator(node) || OPSET_INDEPENDENT.has(node.opType))
   const rewriter = new LinearRewriter(graph)
   graph.node = graph.node.flatMap((node) => {

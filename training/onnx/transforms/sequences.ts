@@ -1,6 +1,6 @@
 /*
- * Replaces SequenceAt with a Slice if it reads a SplitToSequence with constant sizes (torch.chunk, torch.split). Node
- * indices do not change. The compiler rejects other sequences.
+ * Replaces a SequenceAt with a Slice if its sequence comes from a SplitToSequence with constant sizes (torch.chunk,
+ * torch.split). Node indices do not change. The compiler rejects other sequences.
  */
 import { collectConstants } from './fixed-batch.ts'
 import { int64Tensor, getInt, type Node, type TensorValue } from '../../graph/graph.ts'

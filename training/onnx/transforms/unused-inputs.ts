@@ -1,4 +1,4 @@
-/* Removes unused inputs, so that clients need not send them. tf2onnx leaves some for Keras Normalization. */
+/* Removes unused inputs, so that clients need not send them. tf2onnx creates them for Keras Normalization. */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 

@@ -107,7 +107,7 @@ function moveAttributeToInput(node: Node, attribute: string, constant: Context['
   return { ...node, inputs, attributes: attributes as Node['attributes'] }
 }
 
-/** Before opset 13, Softmax covers all dimensions from its axis onward. Throws if upgrading changes the result. */
+/** Throws if the upgrade changes a Softmax's result. Before opset 13, Softmax also spanned all later axes. */
 export function assertSameSoftmax({ exportedOpset, nodes }: Model, shapes: ReadonlyMap<string, Shape>): void {
   if (exportedOpset === undefined || exportedOpset >= 13) return
   for (const node of nodes) {

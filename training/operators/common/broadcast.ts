@@ -1,7 +1,7 @@
 /* Gradients under broadcasting: a value repeated along an axis receives the sum of the gradients along that axis. */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 
-/** Reduces a gradient of shape `from` to the shape `to` of the value before broadcasting. */
+/** Sums a gradient of shape `from` down to shape `to`, which is the value's shape before broadcasting. */
 export function unbroadcast(builder: GraphBuilder, gradient: string, from: Shape, to: Shape): string {
   if (isSameShape(from, to)) return gradient
   const missing = from.length - to.length

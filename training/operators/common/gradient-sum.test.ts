@@ -18,7 +18,7 @@ function sumNode(...pads: (readonly number[] | undefined)[]): Node | undefined {
   return builder.producer(sumGradients(builder, gradients, [6, 2]))
 }
 
-/** Pads that place a slice at rows [from, to) of 6. */
+/** Returns the padding that places a slice at rows [from, to) of a 6-row value. */
 const rows = (from: number, to: number): number[] => [from, 0, 6 - to, 0]
 
 describe('sumGradients', () => {
@@ -39,7 +39,7 @@ describe('sumGradients', () => {
     { name: 'are mixed with a full-size gradient', pads: [rows(0, 3), rows(3, 6), undefined] },
     { name: 'have negative padding', pads: [rows(0, 3), [3, 0, 0, -1]] },
   ]
-  it.each(added)('adds the slices if they $name', ({ pads }) => {
+  it.each(added)('adds the slices instead of concatenating them: $name', ({ pads }) => {
     expect(sumNode(...pads)?.op).toBe('Sum')
   })
 })

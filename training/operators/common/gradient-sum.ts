@@ -1,6 +1,6 @@
 /*
- * Sums the gradients of a value with several uses. If slices exactly tile the value, as recurrent gates and attention
- * heads do, their gradients are concatenated instead of zero-padded and added.
+ * Sums the gradients of a value that has several uses. If the uses are slices that exactly tile the value, such as
+ * recurrent gates or attention heads, the gradients are concatenated instead.
  */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { int } from '../../graph/graph.ts'

@@ -2,7 +2,7 @@
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import type { ElementType, Node, TensorValue } from '../../graph/graph.ts'
 
-/** One lazy gradient per input, or undefined if an input has none. They are requested only for float32 inputs. */
+/** One function per input that emits its gradient, or undefined if it has none. Called only for float32 inputs. */
 export type InputGradients = readonly ((() => string) | undefined)[]
 
 /**

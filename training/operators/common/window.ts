@@ -81,7 +81,7 @@ export function at(values: Shape, axis: number): number {
   return values[axis] ?? 0
 }
 
-/** ConvTranspose attributes that map a gradient from size `outputs` to `inputs`. Positions in no window get 0. */
+/** ConvTranspose attributes that resize a gradient from `outputs` to `inputs`. Uncovered positions get 0. */
 export function transposeAttributes(window: Window, outputs: Shape, inputs: Shape): Attributes {
   const { kernel, strides, dilations, before } = window
   const surplus = kernel.map((size, axis) => {

@@ -21,7 +21,7 @@ const CASES: { name: string; x: number[]; w: number[]; attributes?: Attributes }
 ]
 
 describe('a convolution kernel that spans a whole axis', () => {
-  it.each(CASES)('has correct gradients if it spans $name', async ({ x, w, attributes = {} }) => {
+  it.each(CASES)('has correct gradients (spanned axis: $name)', async ({ x, w, attributes = {} }) => {
     const inputs = [weight(...x), weight(...w), weight(w[0] ?? 1)]
     expect(await findGradientMismatches([{ op: 'Conv', inputs, learning: [0, 1, 2], attributes }])).toEqual(
       [],

@@ -1,6 +1,6 @@
 /*
- * Convolves large kernels in the spatial-first layout. Uses Winograd for many channels and im2col for very few. With
- * im2col, the weight gradient reuses the patch matrix.
+ * Computes large-kernel convolutions in the spatial-first layout. Uses Winograd if there are many channels and im2col
+ * if there are very few. With im2col, the weight gradient reuses the patch matrix.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { int, ints, type Node } from '../../graph/graph.ts'

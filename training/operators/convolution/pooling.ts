@@ -1,4 +1,4 @@
-/* Max and average pooling. If maxima tie, the first gets the gradient, as in ONNX Runtime's Indices output. */
+/* Max and average pooling. If several elements equal the maximum, the first gets the gradient (as in Indices). */
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
 import {

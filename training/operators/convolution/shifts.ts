@@ -8,7 +8,7 @@ import { floatTensor, int, ints } from '../../graph/graph.ts'
 import { at, type Convolution } from '../common/window.ts'
 import { zerosLike } from '../common/zeros.ts'
 
-/** Requires equal input and output widths, and a per-sample product that is small relative to the copies. */
+/** True if the input and output widths are equal and each sample's product is cheap compared with the copies. */
 export function shouldUseShifts({ window, group, x, w, y }: Convolution): boolean {
   const { kernel, strides } = window
   const isDense = group === 1 && strides.every((stride) => stride === 1) && kernel.every((size) => size > 1)

@@ -53,7 +53,7 @@ describe('Winograd convolution', () => {
       made: 32,
     },
   ]
-  it.each(table)('matches the output and gradients of Conv $name', async (shapes) => {
+  it.each(table)('matches the output and gradients of Conv ($name)', async (shapes) => {
     const { batch, inputs, before, outputs, channels, made } = shapes
     const kernel = [made, channels, 5, 5]
     expect(shouldUseWinograd({ outputs, kernel })).toBe(true)
@@ -105,7 +105,7 @@ describe('transpose and duplicate elimination', () => {
     }
   })
 
-  it('sinks a transpose through an elementwise operator', () => {
+  it('moves a transpose past an elementwise operator', () => {
     const builder = new GraphBuilder([])
     builder.input('a', [2, 3, 4, 5])
     const y = builder.add('MatMul', [builder.add('Exp', [toSpatialFirst(builder, 'a')]), builder.scalar(1)])
@@ -225,7 +225,7 @@ function numbers(shape: Shape, seed: number): Float32Array {
   return values.map((value) => value - 0.5)
 }
 
-/** Returns the largest difference relative to the largest element. */
+/** Returns the largest difference divided by the largest element. */
 function distance(got: readonly number[], want: readonly number[]): number {
   expect(got.length).toBe(want.length)
   const [worst, largest] = want.reduce(

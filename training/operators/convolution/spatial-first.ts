@@ -1,6 +1,6 @@
 /*
- * The layout [height, width, batch, channels], in which window slices are contiguous and a spatial transform is one
- * matrix product. passes/transposes.ts removes the transposes between consecutive operators that use it.
+ * The spatial-first layout is [height, width, batch, channels]. It makes window slices contiguous and a spatial
+ * transform one matrix product. passes/transposes.ts removes transposes between spatial-first operators.
  */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { int, ints, type Node } from '../../graph/graph.ts'

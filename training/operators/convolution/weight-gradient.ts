@@ -54,7 +54,7 @@ function perChannel(convolution: Convolution, { x, dy }: Values): string {
   return builder.reduceSum(each, [0], false)
 }
 
-/** Input that no window reaches produces extra kernel positions. This function crops them. */
+/** Crops the extra kernel positions that appear when the windows do not cover the whole input. */
 function cropToKernel(convolution: Convolution, sums: string): string {
   const { emitter, window, x, y } = convolution
   const { builder } = emitter
@@ -67,7 +67,7 @@ function cropToKernel(convolution: Convolution, sums: string): string {
   return builder.add('Slice', [sums, ...bounds.map((each) => builder.int64(each))])
 }
 
-/** Measured heuristic: batch first is faster if the per-sample products are small relative to their operands. */
+/** In benchmarks, the batch-first strategy is faster if per-sample products are much smaller than the operands. */
 function prefersBatchFirst({ group, w, y }: Convolution): boolean {
   const [outputs = 1, inputs = 1] = w
   const taps = elementCount(w.slice(2))
@@ -121,7 +121,7 @@ function multiplyTransposed({ emitter: { builder }, group }: Convolution, a: str
   return builder.add('MatMul', [a, builder.add('Transpose', [b], { perm: ints([0, 2, 1]) })])
 }
 
-/** Pads the data as far as the windows reach. `spatial` lists its spatial axes. */
+/** Adds as much padding as the windows need. `spatial` lists the spatial axes of the data. */
 function padInput(convolution: Convolution, data: string, spatial: Shape): string {
   const { emitter, window, x } = convolution
   const { builder } = emitter

@@ -1,4 +1,4 @@
-/* Activations. As in PyTorch, the slope is 0 at Relu's kink and Clip's bounds, and alpha at LeakyRelu's kink. */
+/* Activations. As in PyTorch, the slope is 0 at Relu's kink and Clip's bounds. LeakyRelu's kink has slope α. */
 import { getFloat, getInt, type Node } from '../../graph/graph.ts'
 import { emitAsIs, type Emitter, input, type Operator, positiveAxis } from '../common/operator.ts'
 import { unary } from './unary.ts'

@@ -1,4 +1,4 @@
-/* Arithmetic with broadcasting. Pow's gradients follow PyTorch where the base or exponent is 0. */
+/* Arithmetic with broadcasting. If the base or exponent is 0, Pow has the same gradients as in PyTorch. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { unbroadcast } from '../common/broadcast.ts'
 import { emitAsIs, type Emitter, input, type Operator } from '../common/operator.ts'

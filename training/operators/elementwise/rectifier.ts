@@ -21,7 +21,7 @@ const elu = unary(({ dy, x, y, builder }, node) => {
 
 const SELU = { alpha: 1.6732632, gamma: 1.050701 }
 
-/** γ times Elu. */
+/** Selu is Elu multiplied by γ. */
 const selu = unary(({ dy, x, y, builder }, node) => {
   const gamma = getFloat(node, 'gamma', SELU.gamma)
   const offset = gamma * getFloat(node, 'alpha', SELU.alpha)

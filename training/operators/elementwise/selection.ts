@@ -1,4 +1,4 @@
-/* Where, TopK, Min and Max. Min and Max compare their inputs pairwise. As in PyTorch, ties split the gradient. */
+/* Where, TopK, Min and Max. If inputs of Min or Max are equal, they share the gradient, as in PyTorch. */
 import type { Shape } from '../../graph/builder.ts'
 import { int, getInt, type Node } from '../../graph/graph.ts'
 import { broadcastShape, unbroadcast } from '../common/broadcast.ts'
@@ -94,7 +94,7 @@ function pairwise(
   })
 }
 
-/** Scatters the gradient of the top values back to their input positions, which the indices output gives. */
+/** The backward pass uses the indices output to scatter the gradients back to their input positions. */
 const topK: Operator = {
   outputs: 2,
   emit: (node, emitter) => {

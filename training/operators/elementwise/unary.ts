@@ -1,4 +1,4 @@
-/* Helper for unary operators, whose gradient is computed from the output gradient, the input and the output. */
+/* Helper for unary operators. Their gradient is a function of the input x, the output y and its gradient dy. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Node } from '../../graph/graph.ts'
 import { emitAsIs, type Emitter, input, type Operator } from '../common/operator.ts'

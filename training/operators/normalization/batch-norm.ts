@@ -33,7 +33,7 @@ function emitNormalized(node: Node, emitter: Emitter, [x = '', ...others]: reado
     emitReplacement(node, emitter, { op: 'BatchNormalization', inputs: [x, ...others], attributes })
     return
   }
-  // Add a spatial axis: without one, the WebGPU provider applies one channel's statistics to its neighbors.
+  // Add a spatial axis. Without it, the WebGPU provider applies a channel's statistics to neighboring channels.
   const y = builder.add('BatchNormalization', [builder.reshape(x, [...shape(x), 1]), ...others], attributes)
   emitReplacement(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape(x))], attributes: {} })
 }

@@ -75,7 +75,7 @@ describe('unsupported Attention nodes', () => {
       given: { ...masked(1, 3), runs: true },
       want: /\(Attention\): .*inconsistent q_sequence_length \(between attn_mask and Q\)/,
     },
-  ])('rejects a node $name', async ({ given, want }) => {
+  ])('rejects an unsupported node: $name', async ({ given, want }) => {
     const configuration = {
       loss: { type: 'MeanSquaredError' },
       optimizer: { type: 'SGD' },
@@ -96,7 +96,7 @@ describe('Attention masks with the lowest float32', () => {
     { name: 'masks the only key that a causal mask allows', row: [lowest, 0], causal: 1 },
     { name: 'leaves the other keys of the row unmasked', row: [lowest, 0], causal: 0 },
     { name: 'does not mask values just above the lowest', row: [-3.4e38, -3.4e38], causal: 0 },
-  ])('$name, like the serving kernel', async ({ row, causal }) => {
+  ])('matches the serving kernel: $name', async ({ row, causal }) => {
     const nodes = [node('Attention', ['x', 'x', 'x', 'mask'], 'y', { is_causal: int(causal) })]
     const mask = floatTensor([...row, 0, 0], [2, 2])
     const value = weight(1, 1, 2, 2)

@@ -152,7 +152,7 @@ function softcap(
 interface Mask {
   /** Added to the scores. It is finite, so that a fully masked row does not produce NaN. */
   bias: string
-  /** 0 if a row has only -∞ or the lowest float32 in its mask, else 1. Absent if the node has no mask input. */
+  /** Per row: 0 if the mask has only -∞ or the lowest float32, otherwise 1. Absent if the node has no mask. */
   attended?: string
 }
 

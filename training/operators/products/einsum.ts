@@ -1,4 +1,4 @@
-/* An operand's gradient is an Einsum of dy and the other operands, broadcast along any index that they lack. */
+/* An operand's gradient is an Einsum of dy and the other operands. Broadcasting restores missing indices. */
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
 import { describeNode, type Node, quote, getString } from '../../graph/graph.ts'

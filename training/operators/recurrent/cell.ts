@@ -61,7 +61,7 @@ export function sumOfBiases({ builder, biases }: Direction): string | undefined 
   return biases && builder.add('Add', [biases.w, biases.r])
 }
 
-/** Shifts a sequence by one step: each step gets the previous step's value, and the first gets `first`. */
+/** Shifts a sequence so that each time step has the previous step's value. `first` fills the initial step. */
 export function shiftByOneStep(direction: Direction, value: string, first: string): string {
   const { builder, steps, batch, backwards } = direction
   if (steps === 1) return first

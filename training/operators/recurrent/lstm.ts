@@ -113,8 +113,8 @@ function backward(direction: Direction, saved: Saved, gradients: CellGradients):
 }
 
 /**
- * `factors` has one factor each for the pre-activation gradients of i, o, f and c̃. The factor for o multiplies the
- * gradient of h'; the others multiply that of c'. `throughCell` passes the gradient of h' on to c'.
+ * `factors` yields the pre-activation gradients of i, o, f and c̃. The factor for o is multiplied by the gradient of
+ * h', and the other three by the gradient of c'. `throughCell` carries the gradient from h' to c'.
  */
 function computeFactors(
   builder: GraphBuilder,

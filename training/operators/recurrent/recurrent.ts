@@ -28,7 +28,7 @@ import { rnn } from './rnn.ts'
 interface Kind {
   cell: (node: Node) => Cell
   gates: number
-  /** Input positions of the initial states. The final states are the outputs from index 1 on. */
+  /** Input indices of the initial states. The corresponding final states are outputs 1 and up. */
   states: readonly number[]
   /** The default activations of one direction. */
   activations: readonly string[]
@@ -233,7 +233,7 @@ function weightGradients({ builder, hidden, inputs, x }: Direction, back: CellBa
       r: r ?? (() => transposedProduct(builder, recurrent, before)),
     }
   }
-  // Compute both in one product, which reads the gradients of all steps only once.
+  // Compute both gradients in one product, so that the per-step gradients are read only once.
   let parts: string[] | undefined
   const part = (index: number): string => {
     parts ??= splitColumns(

@@ -1,4 +1,4 @@
-/* Repeats a step over time. Short sequences are unrolled; long ones use Scan to bound graph size and load time. */
+/* Repeats a step over time. Short sequences are unrolled. Long sequences use Scan to keep the graph small. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { type Attribute, int, ints } from '../../graph/graph.ts'
 
@@ -21,7 +21,7 @@ interface StepValues {
   elements: readonly string[]
 }
 
-/** A node of the step must produce each value, because ONNX Runtime's Scan mishandles passed-through inputs. */
+/** Each value must be the output of a node in the step. ONNX Runtime's Scan mishandles inputs returned as is. */
 interface StepResult {
   states: readonly string[]
   outputs: readonly string[]
@@ -34,7 +34,7 @@ export interface RecurrenceResult {
   outputs: readonly string[]
 }
 
-/** Measured: from 12 steps up, Scan is at least as fast and loads in a third of the time. */
+/** In benchmarks with 12 or more steps, Scan ran at least as fast as unrolling and loaded three times faster. */
 const MAX_UNROLLED = 8
 
 export function emitRecurrence(builder: GraphBuilder, recurrence: Recurrence): RecurrenceResult {

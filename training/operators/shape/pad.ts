@@ -1,4 +1,4 @@
-/* In constant mode, Pad's gradient is dy without the padding. Other modes sum dy over each element's copies. */
+/* In constant mode, Pad's gradient is dy without the padding. In other modes, dy is summed over the copies. */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { int64Tensor, type Node, getString } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'

@@ -101,7 +101,7 @@ interface Sizes {
   scale: number
 }
 
-/** A row-major [inputs, outputs] matrix. Each entry is an input position's weight in an output position. */
+/** Returns a row-major [inputs, outputs] matrix. Entry (i, j) is the weight of input i in output j. */
 function interpolationWeights(node: Node, sizes: Sizes): Float32Array {
   const weights = new Float32Array(sizes.from * sizes.to)
   const add = (from: number, to: number, weight: number): void => {

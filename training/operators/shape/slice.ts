@@ -1,4 +1,4 @@
-/* Slice with arbitrary steps, and Split. The gradient scatters elements back to their positions and fills in zeros. */
+/* Slice (with any step size) and Split. Their gradient is dy at the selected positions and zero elsewhere. */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { int, getInt, type Node } from '../../graph/graph.ts'
 import { readConstantInts } from '../common/constant-inputs.ts'

@@ -34,7 +34,7 @@ export class ShardPool {
     throw failed.reason
   }
 
-  /** Runs `count` shards and returns their losses. Throws only after all have stopped writing to shared memory. */
+  /** Runs `count` shards and returns their losses. On failure, waits for every shard to finish before throwing. */
   async run(count: number): Promise<number[]> {
     const [own, ...others] = this.shards.slice(0, count)
     // Start the workers first, because the local shard blocks this thread.

@@ -1,4 +1,4 @@
-/* One training session on shared memory. The caller fills the batch before `run` and reads the gradients after. */
+/* A training session on shared memory. The caller fills the batch, calls `run` and then reads the gradients. */
 import { InferenceSession } from '../../onnx/onnx-runtime.ts'
 
 import { baseTensors } from '../base-weights.ts'

@@ -28,7 +28,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
     ['torch/resnet-script.onnx', {}],
     ['torch/lstm-script.onnx', {}],
     ['torch/transformer-script.onnx', { adapters: { type: 'LoRA', rank: 2, baseWeights: 'Int8' } }],
-  ])('matches CPU training for %s while running every operator but OneHot on the GPU', async (file, settings) => {
+  ])('matches CPU training and runs all operators except OneHot on the GPU: %s', async (file, settings) => {
     const golden = getGolden(file)
     const { compiled, cpu, gpu, folder } = await loadBoth(zooFile(file), {
       ...golden.configuration,

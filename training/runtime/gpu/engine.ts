@@ -21,7 +21,7 @@ export async function loadGpuEngine(artifacts: TrainingArtifacts, scratchDir: st
     loaded.push(await loading)
     return await loading
   }
-  // Release in reverse order. A session still references its last inputs, so their creator must outlive it.
+  // Release in reverse order. A session references its last inputs, so whatever created them is released later.
   const close = async (): Promise<void> => {
     for (const part of loaded.toReversed()) await part.release()
   }

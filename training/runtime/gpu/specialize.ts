@@ -1,4 +1,4 @@
-/* Works around the WebGPU provider, which accepts some nodes and then fails on them or computes wrong results. */
+/* Works around WebGPU provider bugs. The provider accepts some nodes but then fails or computes wrong results. */
 import { create, fromBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, type NodeProto, TensorProtoSchema } from 'onnx-buf'
 
@@ -10,7 +10,7 @@ import { toDataType, readTensor } from '../../onnx/proto/tensor-proto.ts'
 import type { Tensors } from '../feeds.ts'
 import { gpuOptions } from './provider.ts'
 
-/** @param fixed inputs that never change. They become initializers, so ONNX Runtime uploads each only once. */
+/** `fixed` holds the inputs that never change. They become initializers, so each is uploaded only once. */
 export function specializeForGpu(
   compiled: Uint8Array,
   threads: number,
@@ -20,7 +20,7 @@ export function specializeForGpu(
   const { graph } = model
   if (!graph) throw new RangeError('the compiled file has no graph')
   const forCpu = nodesForCpu(graph)
-  // Assign short, unique names. Nodes may be unnamed, and one session option must list all these nodes.
+  // A session option must list these nodes by name, so give each node a short, unique name.
   for (const [index, node] of forCpu.entries()) node.name = `~${index}`
   graph.input = graph.input.filter(({ name }) => !Object.hasOwn(fixed, name))
   for (const [name, { type, dims, data }] of Object.entries(fixed)) {

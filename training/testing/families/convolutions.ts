@@ -46,7 +46,7 @@ const convolutions = fc
     return { op: 'Conv', attributes, inputs: values, learning: values.map((_, index) => index) }
   })
 
-/** Uses a full channel block. Checks only the weight gradient. The input gradient is a large, plain Conv. */
+/** Uses a full channel block. Skips the input gradient, which is just a large, ordinary Conv. */
 const depthwise = fc
   .tuple(fc.integer({ min: 1, max: 3 }), fc.tuple(axis, axis), seeds)
   .map(([batch, spatial, seed]): NodeCase => {

@@ -35,7 +35,7 @@ type Golden = z.infer<typeof Golden>
 /** Tolerance for float32 rounding over 10 steps. */
 const ROUNDING = 3e-6
 
-/** Above this float32 error, the framework is too unstable to compare. Normalizing tiny values often causes it. */
+/** A framework run whose own float32 error exceeds this limit is too unstable to serve as a reference. */
 const UNSTEADY = 1e-3
 
 interface Verdict {

@@ -28,7 +28,7 @@ export interface DataCase {
   readonly settings?: object
 }
 
-/** An HTTP request to an agent that serves every corpus model under its case name. */
+/** An HTTP request to an agent. The agent serves every corpus model under the name of the model's case. */
 export interface RequestCase {
   /** Defaults to `/v2/models/dense/infer`. */
   readonly path?: string

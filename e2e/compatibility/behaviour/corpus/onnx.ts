@@ -1,4 +1,4 @@
-// Writes small ONNX files without the product's writer, so that a change to the product cannot change the corpus.
+// Writes small ONNX files. Avoids the product's writer, so that product changes cannot alter the corpus.
 import { type MessageInitShape, create, toBinary } from '@bufbuild/protobuf'
 import {
   type AttributeProtoSchema,

@@ -39,7 +39,7 @@ async function loadReader(sources: string): Promise<Reader> {
     sources,
     findPath(sources, 'datasets/dataset.ts', 'edge-agent/train/dataset.ts'),
   )
-  // The first release has both functions in one module.
+  // The first release exports the configuration reader and the data reader from the same module.
   if (dataset.readDatasetConfiguration) return dataset as Reader
   const configuration = await importFrom<Reader>(
     sources,

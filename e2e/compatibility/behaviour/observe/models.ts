@@ -78,7 +78,7 @@ function makeInputs({ inputs }: Metadata, batch: number): object[] {
   })
 }
 
-/** Trains a model already passed to observeModel(). The result holds the training loss and evaluation metrics. */
+/** Trains a model and returns its training loss and evaluation metrics. Call observeModel() first. */
 export async function observeTraining(
   { site, sources }: Installation,
   training: Training,

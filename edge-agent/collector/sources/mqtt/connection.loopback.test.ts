@@ -117,7 +117,7 @@ it("authenticates with the Secret's current contents over verified TLS", async (
   await expectRoundTrip(connection, 'one')
 })
 
-it('retries after the Secret contained invalid certificates', async () => {
+it('retries a connection that failed because of invalid certificates in the Secret', async () => {
   const authority = await CertificateAuthority.create('authority of the plant')
   const server = await authority.server('broker', { dns: [], addresses: ['127.0.0.1'] })
   const { port } = await startBroker({ tls: server })

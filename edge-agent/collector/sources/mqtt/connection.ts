@@ -21,7 +21,7 @@ export interface MqttOptions extends ReconnectOptions {
 
 const CONNECT_MS = 15_000
 const KEEPALIVE_SECONDS = 30
-/** An MQTT 5 broker discards larger packets. Oversized payloads below this size arrive and count as skipped. */
+/** MQTT 5 brokers discard larger packets. Smaller ones arrive, but are skipped if the payload is too large. */
 const MAX_PACKET_BYTES = 8 * 1024 * 1024
 const BASE_OPTIONS: IClientOptions = {
   // ReconnectingClient handles reconnects, so that each attempt uses the current Secret.
@@ -36,7 +36,7 @@ const WRONG_VERSION = new Set<unknown>([1, 132])
 /** Reason codes of a broker that is unavailable, busy or shutting down, or limits the connection rate. */
 const TEMPORARY = new Set<unknown>([3, 136, 137, 139, 159])
 const SESSION_TAKEN_OVER = 142
-/** This many disconnects within this time suggest a session takeover. Many brokers send no code for that. */
+/** This many disconnects within this time suggest a session takeover, which many brokers do not report. */
 const [SUSPICIOUS_LOSSES, SUSPICIOUS_MS] = [4, 120_000]
 const TAKEOVER_MESSAGE =
   'another client may be using the same client id: give each connection its own clientId, with {node}'
@@ -52,7 +52,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
   #version: Version | undefined
   #publisher: MqttPublisher | undefined
   #isOldSessionRemoved = false
-  /** When the broker recently closed accepted connections. Any other kind of failure clears this list. */
+  /** Recent times at which the broker closed an accepted connection. Any other failure clears this list. */
   #lossesMs: number[] = []
   #takenOverMs = -Infinity
   #cleanSessions = 0
@@ -75,7 +75,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     return { reason: 'SourceUnreachable', message: `${address}: ${warning}` }
   }
 
-  /** Resolves on acknowledgment (QoS 0: once sent). Rejects on disconnect; never resends on a later connection. */
+  /** Resolves when acknowledged (QoS 0: when sent). Rejects on disconnect, and never resends the message. */
   async publish(topic: string, payload: string, options: PublishOptions = {}): Promise<void> {
     if (!this.#client?.connected || !this.#publisher)
       throw new Error(this.problem?.message ?? 'not connected to the broker yet')
@@ -86,7 +86,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     const options = { ...BASE_OPTIONS, ...toClientOptions(this.options.address, secret) }
     const { subscription } = this.options
     let end = await this.#negotiate(options, subscription, signal)
-    // A clean session would discard the stored session, so never fall back once the broker has stored one.
+    // Never fall back to a clean session if the broker has a stored session, which would be discarded.
     if (
       subscription?.mayFallBack &&
       !subscription.session.wasPersistent &&

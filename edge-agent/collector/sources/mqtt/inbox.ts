@@ -1,4 +1,4 @@
-// Receives a connection's messages. Forwards each immediately, but acknowledges it only once it is stored.
+// Receives MQTT messages. Each message is forwarded immediately, and acknowledged once it is stored.
 import { ErrorWithReasonCode, type IPublishPacket, type MqttClient } from 'mqtt'
 
 import type { Receipts } from './receipts.ts'
@@ -15,7 +15,7 @@ export interface Subscription {
   readonly session: MqttSession
   readonly receipts: Receipts
   readonly sink: Pick<SensorSink, 'take' | 'skip'>
-  /** Resolves when all data passed to the sink so far is stored, or when that data cannot be written right now. */
+  /** Resolves when all data passed to the sink is stored, or when the store is unable to write it. */
   readonly persist: () => Promise<void>
   /** Unix milliseconds. */
   readonly now: () => number
@@ -25,7 +25,7 @@ export interface Subscription {
 const BATCH_MS = 100
 /** Half of the 20 unacknowledged messages that Mosquitto allows an MQTT 3.1.1 client. */
 const MIN_BATCH = 10
-/** The queue counts as drained once this many consecutive checks find it empty. The broker may start slowly. */
+/** The broker may be slow to send, so the queue is drained only after this many consecutive empty checks. */
 const [EMPTY_CHECKS, CHECK_MS] = [2, 150]
 /** A message that arrives this soon after an acknowledgment was probably blocked by flow control. */
 const WAITED_MS = 50
@@ -70,7 +70,7 @@ export class MqttInbox {
   async subscribe(): Promise<void> {
     const { filter, wantsRetained, expirySeconds, session } = this.#subscription
     const rh = wantsRetained ? SEND_RETAINED : NO_RETAINED
-    // Subscribe before unsubscribing, so that topics that match both the old and the new filter miss nothing.
+    // Subscribe before unsubscribing, so that no message is lost on topics that both filters match.
     await this.#client.subscribeAsync(filter, { qos: expirySeconds > 0 ? 1 : 0, rh })
     if (expirySeconds > 0) session.markPersistent()
     if (session.oldFilters.length === 0) return
@@ -93,7 +93,7 @@ export class MqttInbox {
     if (!this.#hasOldFilters) this.#subscription.session.clearOldFilters()
   }
 
-  /** Records the current time as online, unless queued messages are still arriving. */
+  /** Records that the session is online now, unless queued messages are still arriving. */
   markOnline(): void {
     const { session, now } = this.#subscription
     if (this.#queuedSinceMs === undefined) session.onlineMs = now()
@@ -148,7 +148,7 @@ export class MqttInbox {
     this.#batch.push(messageId)
     // The broker can send the other half of its window during the commit.
     const isFull = this.#batch.length >= Math.max(MIN_BATCH, this.#window / 2)
-    // A broker with a smaller window sends nothing more until these are acknowledged.
+    // A broker with a smaller window sends nothing more until this batch is acknowledged.
     const isBlocked =
       this.#batch.length >= this.#window && performance.now() - this.#acknowledgedMs < WAITED_MS
     if (isFull || isBlocked) this.#commit()
@@ -172,7 +172,7 @@ export class MqttInbox {
   }
 }
 
-/** The same four bytes in MQTT 3.1.1 and 5 (section 3.4). MQTT.js has no public method that sends one. */
+/** A PUBACK is the same in MQTT 3.1.1 and 5 (section 3.4). MQTT.js has no public method to send it. */
 function encodePuback(messageId: number): number[] {
   return [0x40, 2, messageId >> 8, messageId & 0xff]
 }

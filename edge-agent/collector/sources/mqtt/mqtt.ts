@@ -1,5 +1,5 @@
-// Manages broker connections. Each sensor has its own connection, so it receives each message once and its failures
-// cannot block fail-safe commands. Actuators share a connection if their address, Secret and client id match.
+// Each sensor has its own broker connection, so it gets each message once and cannot block fail-safe commands.
+// Actuators share a connection if they have the same address, Secret and client id.
 import { createHash } from 'node:crypto'
 
 import type { SensorState } from '../../store/state.ts'

@@ -1,4 +1,4 @@
-// Publishes within the broker's CONNACK limits. MQTT.js ignores them, which can get a client disconnected.
+// Enforces the broker's CONNACK limits. MQTT.js ignores them, and a broker may disconnect it for that.
 import type { MqttClient } from 'mqtt'
 
 export interface PublishOptions {

@@ -21,7 +21,7 @@ const KEYS = 2_048
 const toChunkKey = (chunk: number) => `${PREFIX}${chunk % KEYS}`
 /** Receipts are stored in numbered chunks, so that a commit writes only the newest chunk. */
 const CHUNK_LENGTH = 64
-/** Bounds on the receipts kept. A broker cannot have more unacknowledged messages than there are packet identifiers. */
+/** Limits on the number of receipts. The maximum is the number of possible packet identifiers. */
 const [MIN_RECEIPTS, MAX_RECEIPTS] = [2_048, 65_535]
 /** Limits receipts to about a tenth of the database. */
 const BYTES_PER_RECEIPT = 160
@@ -47,8 +47,8 @@ export class Receipts {
   }
 
   /**
-   * Returns false for a redelivery, which repeats a packet id and has the DUP flag (MQTT 5, section 4.4). `window` is
-   * the peak number of unacknowledged messages. Twice as many receipts are kept, as acknowledgments may be lost.
+   * Returns false for a redelivery: a repeated packet id with the DUP flag (MQTT 5, section 4.4). `window` is the peak
+   * number of unacknowledged messages. Keeps 2 × `window` receipts, because acknowledgments may be lost.
    */
   record({ topic, payload, messageId = 0, dup }: Packet, window: number): boolean {
     const receipt = messageId * 2 ** 32 + crc32(payload, crc32(topic))

@@ -33,7 +33,7 @@ interface Process {
   readonly node?: string
   readonly profile?: string
   readonly wantsRetained?: boolean
-  /** Log text that signals that startup has finished. */
+  /** Startup has finished once this text appears in the log. */
   readonly logs?: string
   /** Overrides persistence. Receives the real commit function as its argument. */
   readonly persist?: (commit: () => void) => Promise<void>
@@ -150,7 +150,7 @@ it.each([
     texts: ['1'],
     skipped: ['duplicate'],
   },
-])('accepts an unacknowledged message $name', async ({ isStored, texts, skipped }) => {
+])('accepts an unacknowledged message ($name)', async ({ isStored, texts, skipped }) => {
   const persistCalled = Promise.withResolvers<undefined>()
   const persist = async (commit: () => void) => {
     if (isStored) commit()
@@ -271,7 +271,7 @@ it("publishes in order and within the broker's Receive Maximum", async () => {
   expect(outcomes.filter(({ status }) => status === 'fulfilled')).toEqual([])
 })
 
-it('detects the end of the backlog even if a message is always awaiting its commit', async () => {
+it('detects the end of the backlog even if there is always an uncommitted message', async () => {
   ;(await start()).stop()
   // The next message is sent as soon as the previous one is about to be acknowledged.
   const persist = async () => {
@@ -353,7 +353,7 @@ describe.each<{ name: string; rule: PacketRule }>([
   })
 })
 
-it('does not wait for a batch when the broker allows one unacknowledged message', async () => {
+it('does not wait for a batch to fill if the broker allows only one unacknowledged message', async () => {
   await broker.remove()
   broker = await Mosquitto.start({ settings: ['max_inflight_messages 1', 'set_tcp_nodelay true'] })
   address = await startProxy(broker.port, withoutVersion5)

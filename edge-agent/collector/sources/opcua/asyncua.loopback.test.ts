@@ -58,7 +58,7 @@ function createTarget(nodeId: string, failSafe?: string) {
   return createOpcUaTarget({ opcua, ...settings }, servers)
 }
 
-it('reads every data type and Good status, and reports a node as a problem until it has a value', async () => {
+it('reads every data type, accepts every Good status, and reports a node that has no value yet', async () => {
   const array = await plc.add('Array', { value: [1.5, 2.5], type: 'Double' })
   const cases: [property: object, value: number | undefined][] = [
     [{ field: await plc.add('Uncertain', SEVEN) }, undefined],
@@ -194,7 +194,7 @@ it("resets the connection through the library's private socket", async () => {
   await client.disconnect()
 })
 
-it('follows a namespace to its new index, and keeps confirming values when keep-alives are infrequent', async () => {
+it('finds a namespace after its index changes, and still confirms values when keep-alives are rare', async () => {
   const { sink } = watch([{ field: PRESS }, { field: 'ns=2;i=1001' }])
   const target = createTarget(PRESS)
   await expect.poll(() => sink.newest).toEqual([6, 6])

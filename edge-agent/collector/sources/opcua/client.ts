@@ -22,7 +22,7 @@ type Security = OpcUaSettings['security']
 
 export interface ClientOptions {
   readonly security: Security
-  /** Stores the collector's own certificate and server certificates. */
+  /** Directory for the collector's own certificate and for server certificates. */
   readonly certificatesFolder: string
   /** Kubernetes node name, used in the certificate. */
   readonly node: string

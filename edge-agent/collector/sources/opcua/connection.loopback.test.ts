@@ -106,7 +106,7 @@ it.each([
   await expect.poll(problemMessage(watch())).toMatch(want)
 })
 
-it('retries after the Secret contained a corrupt certificate', async () => {
+it('retries a connection that failed because of a corrupt certificate in the Secret', async () => {
   await writeSecret({ 'ca.crt': '-----BEGIN CERTIFICATE-----\nbm9uZQ==\n-----END CERTIFICATE-----\n' })
   const source = watch()
   await expect.poll(() => source.problem?.reason).toBe('SourceUnreachable')

@@ -26,7 +26,7 @@ it.each([
   ['-1', 'UInt32', 'UInt32 requires 0 to 4294967295'],
   ['9223372036854775808', 'Int64', 'to 9223372036854775807'],
   ['1e39', 'Float', 'Float requires -3.4e38 to 3.4e38'],
-])('rejects the payload %s for %s', (payload, type, message) => {
+])('rejects the payload %s for data type %s', (payload, type, message) => {
   expect(() => encodePayload(payload, type)).toThrow(message)
 })
 
@@ -45,6 +45,6 @@ it.each([
   ['255.5', 'Byte', 'Byte requires 0 to 255'],
   ['{"value":2}', 'Boolean', 'Boolean requires 0 to 1'],
   ['{"value":null}', 'Double', 'value is not a finite number'],
-])('rejects the output %s for %s', (payload, type, message) => {
+])('rejects the output %s for data type %s', (payload, type, message) => {
   expect(() => encodeOutput(payload, type)).toThrow(message)
 })

@@ -1,4 +1,4 @@
-// Wraps an OPC UA connection whose module is loaded on demand, so that MQTT-only collectors use less memory.
+// Loads the OPC UA connection module on demand, so that MQTT-only collectors use less memory.
 import type { Problem } from '../../problems.ts'
 import type { OpcUaConnection } from './connection.ts'
 

@@ -61,7 +61,7 @@ export class OpcUaReader extends OpcUaConnection {
       }),
       SETUP_MS,
     )
-    // The server may have revised both requested values.
+    // The server may have changed the requested publishing interval and keep-alive count.
     const periodMs = subscription.publishingInterval * subscription.maxKeepAliveCount
     const deadMs = Math.min(DEAD_MS + periodMs, 2 ** 31 - 1)
     const watchdog = setTimeout(() => {
@@ -136,7 +136,7 @@ export class OpcUaReader extends OpcUaConnection {
       return [{ itemToMonitor, requestedParameters, monitoringMode: MonitoringMode.Reporting }]
     })
     if (itemsToCreate.length === 0) return rejected
-    // Call the service directly: the library's monitored items report a message's changes late and one by one.
+    // Call the service directly, because the library's monitored items report changes late and one at a time.
     const service = session as ClientSession & Parameters<typeof createMonitoredItemsLimit>[1]
     const timestampsToReturn = TimestampsToReturn.Both
     const request = new CreateMonitoredItemsRequest({ subscriptionId, timestampsToReturn, itemsToCreate })

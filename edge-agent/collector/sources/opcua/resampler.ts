@@ -1,4 +1,4 @@
-// Resamples a stepped sensor's value changes into one reading per wall-clock second. Minimum, Maximum and Last see
+// Turns value changes into one reading per wall-clock second, for sensors with steps. Minimum, Maximum and Last see
 // every change. Mean and Sum weight each value by its duration, so the server's report rate does not matter.
 import type { Property } from '../../configuration.ts'
 
@@ -40,7 +40,7 @@ export class SecondResampler {
     this.#atMs = timeMs
   }
 
-  /** Sets the property's value from the current time on. */
+  /** Sets the property's value, starting at the current time. */
   set(index: number, value: number | undefined): void {
     this.#current[index] = value
     this.#extend(index, 0)

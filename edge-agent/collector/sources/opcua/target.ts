@@ -7,7 +7,7 @@ import type { OpcUaTargetSettings } from './settings.ts'
 type Settings = Pick<Actuator, 'on' | 'off' | 'failSafe'> & { readonly opcua: OpcUaTargetSettings }
 
 export function createOpcUaTarget({ opcua, on, off, failSafe }: Settings, servers: OpcUaConnections): Target {
-  // The fail-safe is first, because only the first mismatch is reported.
+  // List the fail-safe payload first, because only the first mismatch is reported.
   const payloads = {
     ...(failSafe && { failSafe: failSafe.payload }),
     ...(on && { switchOn: on.payload }),

@@ -71,7 +71,7 @@ describe('an OPC UA sensor with steps', () => {
     { name: 'a server silence', resumeMs: 20_000, expected: [0, 20_000] },
     { name: 'a backward clock jump', resumeMs: -20_000, expected: [0, -20_000] },
   ])(
-    'emits no readings across $name, and counts the unfinished second as skipped',
+    'emits no readings for an interruption, and counts the unfinished second as skipped ($name)',
     ({ resumeMs, expected }) => {
       const { confirm, sink } = createSensor([{}], 1)
       confirm(0, { value: 9 })
@@ -115,10 +115,13 @@ describe('an OPC UA sensor without steps', () => {
     { property: {}, value: [1], cause: 'value is an array: set index' },
     { property: { index: 1 }, value: [1], cause: 'array has no element 1' },
     { property: { index: 0 }, value: 1, cause: 'value is not an array: remove index' },
-  ])('records only the affected property as missing, and reports $cause', ({ property, value, cause }) => {
-    const { confirm, sink, values } = createSensor([property, { field: 'i=7' }])
-    confirm(0, { value }, { node: 1, value: 5 })
-    expect(sink).toMatchObject({ newest: [undefined, 5], skipped: ['invalidValue'] })
-    expect(values.problem).toBe(`no value for 1 of 2 properties: v0 (${FIELD}): ${cause}`)
-  })
+  ])(
+    'records only the affected property as missing, and reports the cause: $cause',
+    ({ property, value, cause }) => {
+      const { confirm, sink, values } = createSensor([property, { field: 'i=7' }])
+      confirm(0, { value }, { node: 1, value: 5 })
+      expect(sink).toMatchObject({ newest: [undefined, 5], skipped: ['invalidValue'] })
+      expect(values.problem).toBe(`no value for 1 of 2 properties: v0 (${FIELD}): ${cause}`)
+    },
+  )
 })

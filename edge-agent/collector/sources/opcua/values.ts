@@ -1,5 +1,5 @@
-// Builds a sensor's readings from OPC UA notifications. Only a server confirmation produces a reading, so a hung server
-// produces none. An unusable value is reported and recorded as missing; other nodes are unaffected.
+// Builds a sensor's readings from OPC UA notifications. Readings require a server confirmation, so they stop if the
+// server hangs. An unusable value is reported and recorded as missing; other nodes are unaffected.
 import type { Property, Sensor } from '../../configuration.ts'
 import { PayloadError, toPropertyValue } from '../../payloads/fields.ts'
 import type { Reading } from '../../payloads/read.ts'
@@ -78,7 +78,7 @@ export class SensorValues {
     // Negative if the clock was set back.
     if (gapMs > SILENT_MS || gapMs < 0) this.#interrupt(nowMs)
     this.#confirmedMs = nowMs
-    // A message groups changes by node, so sort them by time.
+    // Sort the changes by time, because the message groups them by node.
     for (const change of this.#sortByTime(changes)) {
       this.#resampler?.advance(nowMs - change.ageMs)
       this.#apply(change)

@@ -68,7 +68,7 @@ export class OpcUaWriter extends OpcUaConnection {
     return problem === undefined ? undefined : this.#toProblem(output, problem)
   }
 
-  /** Returns a problem if the payload does not fit the node's type, or undefined while the type is unknown. */
+  /** Returns a problem if the payload does not fit the node's type. Returns undefined if the type is unknown. */
   checkPayload(output: Output, payload: string): Problem | undefined {
     const node = this.#connected?.nodes.get(output)
     try {
