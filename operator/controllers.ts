@@ -53,6 +53,15 @@ interface RunningController {
   controller: Controller
 }
 
+function startController(
+  options: OperatorOptions,
+  name: string,
+  reconcile: (key: Key) => Promise<ReconcileResult>,
+): RunningController {
+  const queue = createWorkQueue({ backOffMaxMs: MAX_BACKOFF_MS, ...options, maxCooldownMs: MAX_COOLDOWN_MS })
+  return { queue, controller: runController({ ...options, name, queue, reconcile, concurrency: 4 }) }
+}
+
 /** Reconciles until leadership is lost or `stop` is called. */
 export async function startControllers(
   options: OperatorOptions,
@@ -74,28 +83,17 @@ export async function startControllers(
   }
   const context = { client, hub: options.hub, pods: options.podSettings, deleted }
   const collectors = options.collectors && { ...options.collectors, pods: options.podSettings }
-  const startController = (
-    name: string,
-    reconcileKey: (key: Key) => Promise<ReconcileResult>,
-  ): RunningController => {
-    const queue = createWorkQueue({
-      backOffMaxMs: MAX_BACKOFF_MS,
-      ...options,
-      maxCooldownMs: MAX_COOLDOWN_MS,
-    })
-    return {
-      queue,
-      controller: runController({ ...options, name, queue, reconcile: reconcileKey, concurrency: 4 }),
-    }
-  }
   const startReconciler = <Seen, Status extends object, Action>(
     name: string,
     reconciler: Reconciler<Seen, Status, Action>,
-  ): RunningController => startController(name, (key) => reconcile(reconciler, { client, events }, key))
+  ): RunningController =>
+    startController(options, name, (key) => reconcile(reconciler, { client, events }, key))
   const campaigns = startReconciler('federatedround', federatedRoundReconciler(sources, context))
   const models = startReconciler('edgemodel', edgeModelReconciler(sources, context))
   const profiles = startReconciler('deviceprofile', deviceProfileReconciler(sources, { client, collectors }))
-  const orphans = startController('orphans', (key) => handleOrphan({ ...options, client, deleted }, key))
+  const orphans = startController(options, 'orphans', (key) =>
+    handleOrphan({ ...options, client, deleted }, key),
+  )
   const queues = {
     campaigns: campaigns.queue,
     models: models.queue,

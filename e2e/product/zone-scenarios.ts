@@ -84,12 +84,7 @@ export async function loseControllerNode(
   await waitFor({ what: `pod ${before.pod} to be deleted`, timeoutMs: 2 * MINUTE }, async () =>
     (await listPodNames(cluster, ref.namespace)).includes(before.pod) ? undefined : true,
   )
-  const described = await cluster.kubectl([
-    'describe',
-    'federatedround',
-    ref.name,
-    `--namespace=${ref.namespace}`,
-  ])
+  const described = await cluster.kubectl(['describe', 'federatedround', ref.name, '-n', ref.namespace])
   await finishCampaign(cluster, ref)
   const again = whole.status?.history?.[0]
   if (!without || !again) throw new Error('an expected round is missing from the history')

@@ -1,4 +1,5 @@
-import { TierState } from '#federation/wire/generated/tributary.ts'
+import type { FederatedRoundStatus as Status } from '#crds/federated-round/status.ts'
+import { type CampaignPlan, TierState } from '#federation/wire/generated/tributary.ts'
 import { decide } from '#operator/federated-round/decide.ts'
 import type { Observation } from '../federated-round/types.ts'
 import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
@@ -40,7 +41,15 @@ export function observeZones(given: Given): Observation {
   })
 }
 
-export function decideZones(observed: Observation) {
+interface ZoneDecision {
+  tiers: NonNullable<Status['tiers']>
+  status: Status | undefined
+  plan: CampaignPlan['tiers']
+  created: string[]
+  deleted: string[]
+}
+
+export function decideZones(observed: Observation): ZoneDecision {
   const { actions, status } = decide(observed)
   const plan = actions.flatMap((action) => (action.kind === 'applyCampaign' ? [action.plan] : []))[0]
   return {

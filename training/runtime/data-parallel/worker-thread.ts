@@ -25,10 +25,14 @@ async function serve(port: MessagePort, { graph, manifest, memory }: ShardSettin
       kind === 'run' ? { kind: 'done', loss: await shard.run() } : { kind: 'ready' },
     toFailure: (error) => ({ message: String(error) }),
   })
-  port.on('message', (message) => {
-    // Closing the port lets the worker exit. If `shard.close` rejects, the parent gets an `error` event.
-    if (message === 'close') void shard.close().then(() => port.close())
-  })
+  await new Promise<void>((resolve) =>
+    port.on('message', (message) => {
+      if (message === 'close') resolve()
+    }),
+  )
+  // Closing the port lets the worker exit. If `shard.close` rejects, the parent gets an `error` event.
+  await shard.close()
+  port.close()
 }
 
 const settings = workerData as Partial<ShardSettings> | null
