@@ -1,4 +1,3 @@
-
 /** Sorts object keys and omits undefined fields, so that equal values give equal text. */
 export function toSortedJson(value: unknown): string {
   return JSON.stringify(value, (_key, entry: unknown) =>

@@ -28,7 +28,12 @@ describe('tallyReport', () => {
       code: 1,
       want: [1, 1, 0],
     },
-    { name: 'counts an error outside any file as a failure', files: [file('passed', 'passed')], code: 1, want: [1, 1, 0] },
+    {
+      name: 'counts an error outside any file as a failure',
+      files: [file('passed', 'passed')],
+      code: 1,
+      want: [1, 1, 0],
+    },
     { name: 'returns zero counts when no test ran', files: [], code: 0, want: [0, 0, 0] },
   ])('$name', ({ files, code, want: [passed, failed, skipped] }) => {
     expect(tallyReport({ testResults: files }, code)).toEqual({ passed, failed, skipped })

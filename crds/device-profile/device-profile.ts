@@ -81,7 +81,9 @@ export const DeviceProfileStatus = z
     skipped: countsByReason('Dropped messages, readings and values'),
     guessed: countsByReason('Stored but uncertain readings and values, such as carried-forward ones'),
     ignored: countsByReason('Rows that actuators did not act on'),
-    conditions: Conditions.optional().describe('Conditions; docs/reference/api.md lists the types and reasons.'),
+    conditions: Conditions.optional().describe(
+      'Conditions; docs/reference/api.md lists the types and reasons.',
+    ),
   })
   .describe('Observed state.')
 export type DeviceProfileStatus = z.output<typeof DeviceProfileStatus>

@@ -81,7 +81,8 @@ export const PROFILE_REASONS = {
   },
   HubUnreachable: {
     conditions: ['Collecting'],
-    meaning: 'The hub does not respond: see [operations.md](../guides/operations.md). Collectors keep running.',
+    meaning:
+      'The hub does not respond: see [operations.md](../guides/operations.md). Collectors keep running.',
   },
   HubOutdated: {
     conditions: ['Collecting'],

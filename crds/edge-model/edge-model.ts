@@ -123,7 +123,9 @@ export const EdgeModelStatus = z
     history: HistoryStatus.optional(),
     rollout: RolloutStatus.optional(),
     retraining: RetrainingStatus.optional(),
-    conditions: Conditions.optional().describe('Conditions; docs/reference/api.md lists the types and reasons.'),
+    conditions: Conditions.optional().describe(
+      'Conditions; docs/reference/api.md lists the types and reasons.',
+    ),
   })
   .describe('Observed state.')
 export type EdgeModelStatus = z.output<typeof EdgeModelStatus>

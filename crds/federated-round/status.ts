@@ -33,7 +33,10 @@ const RoundSummary = z.object({
 
 const AttentionNeeded = z.object({
   node: z.string().max(253).describe('Name of the node.'),
-  reason: z.string().max(64).describe('Why it needs attention, in CamelCase; docs/reference/api.md lists the reasons.'),
+  reason: z
+    .string()
+    .max(64)
+    .describe('Why it needs attention, in CamelCase; docs/reference/api.md lists the reasons.'),
   message: z.string().max(512).describe('Human-readable details.'),
 })
 
@@ -172,7 +175,9 @@ export const FederatedRoundStatus = z
       .describe(
         'Nodes that sent a different update after one was accepted, newest first, at most once per round.',
       ),
-    conditions: Conditions.optional().describe('Conditions; docs/reference/api.md lists the types and reasons.'),
+    conditions: Conditions.optional().describe(
+      'Conditions; docs/reference/api.md lists the types and reasons.',
+    ),
   })
   .describe('Observed state.')
 export type FederatedRoundStatus = z.output<typeof FederatedRoundStatus>

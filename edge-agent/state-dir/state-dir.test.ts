@@ -81,19 +81,25 @@ describe('preparing a campaign directory', () => {
     expect(await readdir(path)).toEqual(['state'])
   })
 
-  it.runIf(USER === 0)('makes the training user the owner of a directory that the kubelet created', async () => {
-    const path = await createDir(CAMPAIGN)
-    await prepare({ owner: 12_345 })
-    const { uid, gid, mode } = await stat(path)
-    expect([uid, gid, mode & 0o777]).toEqual([12_345, 12_345, 0o700])
-  })
+  it.runIf(USER === 0)(
+    'makes the training user the owner of a directory that the kubelet created',
+    async () => {
+      const path = await createDir(CAMPAIGN)
+      await prepare({ owner: 12_345 })
+      const { uid, gid, mode } = await stat(path)
+      expect([uid, gid, mode & 0o777]).toEqual([12_345, 12_345, 0o700])
+    },
+  )
 
-  it.runIf(USER === 0)('rejects a directory that another user owns, and names the directory in the error', async () => {
-    await chown(await createDir(CAMPAIGN), 12_345, 12_345)
-    await expect(prepare({ owner: 65_532 })).rejects.toThrow(
-      `${join(campaignsFolder, CAMPAIGN)} belongs to user 12345; expected user 65532`,
-    )
-  })
+  it.runIf(USER === 0)(
+    'rejects a directory that another user owns, and names the directory in the error',
+    async () => {
+      await chown(await createDir(CAMPAIGN), 12_345, 12_345)
+      await expect(prepare({ owner: 65_532 })).rejects.toThrow(
+        `${join(campaignsFolder, CAMPAIGN)} belongs to user 12345; expected user 65532`,
+      )
+    },
+  )
 
   it('leaves sibling directories untouched if no campaign is given', async () => {
     const long = new Date(0)

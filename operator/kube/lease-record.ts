@@ -1,4 +1,3 @@
-
 import type { Lease } from './resources.ts'
 import type { ObjectRef, OwnerReference } from './types.ts'
 
