@@ -269,9 +269,9 @@ export class Site {
     const { port, certificate } = this.#parts
     const readToken = async (): Promise<string> => await this.#operatorToken()
     const endpoint = { host: '127.0.0.1', port, authority: certificate.authority, readToken }
-    return createControlClient({ endpoint, random: () => 0, onStreamError: () => undefined }, () =>
-      Date.now(),
-    )
+    // Unlike the operator, the tests do not retry a call, so the default of 10 s fails on a stalled machine.
+    const options = { endpoint, random: () => 0, onStreamError: () => undefined, timeoutMs: TIMEOUT_MS }
+    return createControlClient(options, () => Date.now())
   }
 
   #logTails(): string {
