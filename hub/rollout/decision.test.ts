@@ -28,32 +28,42 @@ function decide(rollout: object, progress: Progress, overrides: object = {}): De
 }
 
 const CASES = [
-  { what: 'no restrictions', rollout: {}, hear: ['new', 'old'], reason: 'RollingOut' },
-  { what: 'an open window', rollout: { windows: [AT_NOON] }, hear: ['new', 'old'], reason: 'RollingOut' },
-  { what: 'a closed window', rollout: { windows: [AT_NIGHT] }, hear: ['new'], reason: 'WaitingForWindow' },
+  { what: 'no restrictions', rollout: {}, recipients: ['new', 'old'], reason: 'RollingOut' },
+  {
+    what: 'an open window',
+    rollout: { windows: [AT_NOON] },
+    recipients: ['new', 'old'],
+    reason: 'RollingOut',
+  },
+  {
+    what: 'a closed window',
+    rollout: { windows: [AT_NIGHT] },
+    recipients: ['new'],
+    reason: 'WaitingForWindow',
+  },
   {
     what: 'a misspelled time zone',
     rollout: { windows: [{ ...AT_NOON, timeZone: 'Europe/Viena' }] },
-    hear: [],
+    recipients: [],
     reason: 'WaitingForWindow',
   },
   {
     what: 'a window on February 30',
     rollout: { windows: [{ ...AT_NOON, schedule: '0 2 30 2 *' }] },
-    hear: [],
+    recipients: [],
     reason: 'WaitingForWindow',
   },
   {
     what: 'confirmation required',
     rollout: { requireConfirmation: true },
-    hear: ['new'],
+    recipients: ['new'],
     reason: 'RollingOut',
   },
-  { what: 'concurrency 1', rollout: { concurrency: 1 }, hear: ['new'], reason: 'RollingOut' },
-  { what: 'a paused rollout', rollout: { paused: true }, hear: [], reason: 'Paused' },
+  { what: 'concurrency 1', rollout: { concurrency: 1 }, recipients: ['new'], reason: 'RollingOut' },
+  { what: 'a paused rollout', rollout: { paused: true }, recipients: [], reason: 'Paused' },
 ]
 
-describe.each(CASES)('with $what', ({ rollout, hear: recipients, reason }) => {
+describe.each(CASES)('with $what', ({ rollout, recipients, reason }) => {
   it(`sends a new version to [${recipients.join()}]`, () => {
     const { notified: sent, state } = decide(rollout, { stable: 1, refused: [] })
     expect([[...sent], state.reason]).toEqual([recipients, reason])

@@ -18,7 +18,7 @@ export interface ActiveModel {
 }
 
 const MAX_MESSAGE_LENGTH = 1024
-/** Failures that the agent retries soon, so clients are told that the model is still loading. */
+/** Failures that the agent retries soon, so clients see the model as still loading. */
 const TRANSIENT: readonly RejectionReason[] = ['DownloadFailed', 'LoadInterrupted']
 
 interface Entry {

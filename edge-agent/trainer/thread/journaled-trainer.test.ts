@@ -21,11 +21,11 @@ const answer = { samples: 3 } as TrainJobResult & EvaluateJobResult
 
 function createJob(round: number, step = 'step'): TrainJob {
   const graphs = {
-    manifest: '/work/blobs/m',
-    trainingStep: `/work/blobs/${step}`,
-    evaluation: '/work/blobs/e',
+    manifest: 'blobs/m',
+    trainingStep: `blobs/${step}`,
+    evaluation: 'blobs/e',
   }
-  return { kind: 'train', graphs, parameters: `/work/blobs/${round}` } as TrainJob
+  return { kind: 'train', graphs, parameters: `blobs/${round}` } as TrainJob
 }
 
 let folder: string
@@ -100,7 +100,7 @@ describe('training that crashes the process', () => {
 })
 
 describe('jobs that may use a GPU', () => {
-  const job = { ...createJob(1), graphs: { ...createJob(1).graphs, gpuStep: '/work/blobs/g' } }
+  const job = { ...createJob(1), graphs: { ...createJob(1).graphs, gpuStep: 'blobs/g' } }
 
   /** Returns each job's `gpuFailure` over two rounds. Every job that may use the GPU throws `failure`. */
   async function collectGpuFailures(failure?: Error): Promise<(string | undefined)[]> {

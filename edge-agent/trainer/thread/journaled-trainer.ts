@@ -1,5 +1,5 @@
 // Detects jobs that crash the process, typically by exceeding the memory limit. After two crashes, a GPU job is retried
-// on the CPU. Any other job is abandoned, and the hub is told how to fix the problem.
+// on the CPU. Any other job is abandoned, and the failure sent to the hub names the remedy.
 import { basename } from 'node:path'
 
 import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
