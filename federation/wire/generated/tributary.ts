@@ -42,6 +42,8 @@ export const HoldoutSplit = {
   TAIL: "HOLDOUT_SPLIT_TAIL",
   /** RANDOM - rows drawn with the campaign's seed */
   RANDOM: "HOLDOUT_SPLIT_RANDOM",
+  /** STRATIFIED - like RANDOM, with the same fraction of each class */
+  STRATIFIED: "HOLDOUT_SPLIT_STRATIFIED",
 } as const;
 
 export type HoldoutSplit = typeof HoldoutSplit[keyof typeof HoldoutSplit];
@@ -50,6 +52,7 @@ export namespace HoldoutSplit {
   export type UNSPECIFIED = typeof HoldoutSplit.UNSPECIFIED;
   export type TAIL = typeof HoldoutSplit.TAIL;
   export type RANDOM = typeof HoldoutSplit.RANDOM;
+  export type STRATIFIED = typeof HoldoutSplit.STRATIFIED;
 }
 
 export function holdoutSplitFromJSON(object: any): HoldoutSplit {
@@ -63,6 +66,9 @@ export function holdoutSplitFromJSON(object: any): HoldoutSplit {
     case 2:
     case "HOLDOUT_SPLIT_RANDOM":
       return HoldoutSplit.RANDOM;
+    case 3:
+    case "HOLDOUT_SPLIT_STRATIFIED":
+      return HoldoutSplit.STRATIFIED;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum HoldoutSplit");
   }
@@ -76,6 +82,8 @@ export function holdoutSplitToNumber(object: HoldoutSplit): number {
       return 1;
     case HoldoutSplit.RANDOM:
       return 2;
+    case HoldoutSplit.STRATIFIED:
+      return 3;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum HoldoutSplit");
   }
@@ -209,10 +217,52 @@ export interface EvaluationResult {
     | NodeDevice
     | undefined;
   /** absent from pods of 0.2.0 and older */
-  data?: DataReport | undefined;
+  data?:
+    | DataReport
+    | undefined;
+  /** absent: not requested, or the pod is from 0.2.0 or older */
+  statistics?:
+    | Statistics
+    | undefined;
+  /** only with a node's first evaluation */
+  initial?: InitialEvaluation | undefined;
 }
 
 export interface EvaluationResult_MetricsEntry {
+  key: string;
+  value: number;
+}
+
+/**
+ * Values that the hub combines across nodes: the inputs of metrics (federation/metrics), or the response to a
+ * StatisticsAssignment (federation/statistics).
+ */
+export interface Statistics {
+  values: { [key: string]: Statistic };
+  /** CamelCase reason why `values` is empty, such as TooFewSamples */
+  withheld: string;
+}
+
+export interface Statistics_ValuesEntry {
+  key: string;
+  value: Statistic | undefined;
+}
+
+/** A vector. If `indices` is not empty, it lists the positions of `values` in ascending order, and all others are 0. */
+export interface Statistic {
+  length: number;
+  indices: number[];
+  values: number[];
+}
+
+/** A node's evaluation of the parameters that round 1 starts from. */
+export interface InitialEvaluation {
+  samples: number;
+  metrics: { [key: string]: number };
+  statistics?: Statistics | undefined;
+}
+
+export interface InitialEvaluation_MetricsEntry {
   key: string;
   value: number;
 }
@@ -248,6 +298,12 @@ export interface DataSummary {
   columns: ColumnSummary[];
   /** sample count per declared class */
   classes: number[];
+  /** only if the survey asks for labels */
+  labels?: LabelSummary | undefined;
+}
+
+export interface LabelSummary {
+  columns: ColumnSummary[];
 }
 
 export interface ColumnSummary {
@@ -280,6 +336,7 @@ export interface Assignment {
     /** switch to this edge controller; keep the current address as a fallback */
     { $case: "parent"; value: Parent }
     | { $case: "survey"; value: SurveyAssignment }
+    | { $case: "statistics"; value: StatisticsAssignment }
     | undefined;
   /**
    * Updates from rounds up to this one are final, merged or not, and the node may delete them. Only the hub can
@@ -332,6 +389,16 @@ export interface SurveyAssignment {
   deadlineUnixMs: number;
   /** number of model input columns; 0: count only classes */
   columns: number;
+  /** see SurveyPlan */
+  labels?: number | undefined;
+}
+
+/** Requests statistics of the node's columns. The node responds with an EvaluationResult without metrics. */
+export interface StatisticsAssignment {
+  round: number;
+  /** JSON: StatisticsRequest (federation/statistics) */
+  request: string;
+  deadlineUnixMs: number;
 }
 
 export interface TrainAssignment {
@@ -420,6 +487,8 @@ export interface LocalTraining {
   /** fraction of the node's samples held out for evaluation */
   holdoutFraction: number;
   holdoutSplit: HoldoutSplit;
+  /** JSON: EvaluationSettings (federation/metrics); may change. Absent: send no statistics */
+  evaluation?: string | undefined;
 }
 
 export interface AggregatorMessage {
@@ -1295,6 +1364,25 @@ export interface CampaignPlan {
     | undefined;
   /** after the campaign finishes, its edge controllers keep serving models to their zones' agents */
   controllersStay: boolean;
+  /** immutable; absent: training */
+  task?:
+    | Task
+    | undefined;
+  /** the metric that selects CampaignState.best */
+  bestBy?: string | undefined;
+}
+
+/** A campaign that does not train. Its only round collects evaluations instead of updates. */
+export interface Task {
+  kind: { $case: "evaluation"; value: EvaluationTask } | { $case: "statistics"; value: StatisticsTask } | undefined;
+}
+
+export interface EvaluationTask {
+  version: number;
+}
+
+export interface StatisticsTask {
+  request: string;
 }
 
 /** An edge controller in a campaign's aggregation tree. */
@@ -1349,6 +1437,8 @@ export interface SurveyPlan {
   columns: number;
   /** number of declared classes; 0: none */
   classes: number;
+  /** number of label columns whose scale is learned */
+  labels?: number | undefined;
 }
 
 export interface Participant {
@@ -1356,6 +1446,8 @@ export interface Participant {
   node: string;
   /** the only pod authorized to act for this node */
   pod: string;
+  /** groups the results of a Statistics task */
+  zone?: string | undefined;
 }
 
 export interface RoundPlan {
@@ -1414,7 +1506,106 @@ export interface CampaignState {
     | string
     | undefined;
   /** absent until a node has reported */
-  data?: FleetData | undefined;
+  data?:
+    | FleetData
+    | undefined;
+  /** the parameters that round 1 started from */
+  initial?:
+    | EvaluationSummary
+    | undefined;
+  /** the finished round with the best CampaignPlan.best_by; the earliest of equals */
+  best?: EvaluationSummary | undefined;
+  outliers?:
+    | Outliers
+    | undefined;
+  /** JSON: StatisticsResult (federation/statistics), once a Statistics task is done */
+  statistics?: string | undefined;
+}
+
+/** The combined evaluations of one set of parameters. */
+export interface EvaluationSummary {
+  /** 0: before round 1 */
+  round: number;
+  evaluations: number;
+  metrics: { [key: string]: number };
+  details?: EvaluationDetails | undefined;
+}
+
+export interface EvaluationSummary_MetricsEntry {
+  key: string;
+  value: number;
+}
+
+export interface EvaluationDetails {
+  /** nodes that sent statistics; the metrics that need them cover only these nodes */
+  nodes: number;
+  /** their held-out samples */
+  samples: number;
+  /** number of the other nodes, by reason */
+  withheld: { [key: string]: number };
+  baseline?: Baseline | undefined;
+  classes: ClassMetrics[];
+  /** row-major [label, prediction]; empty if there are too many classes */
+  confusion: number[];
+  spreads: NodeSpread[];
+  anomalyThreshold?:
+    | number
+    | undefined;
+  /** metrics that are undefined or left out, and why */
+  notes: string[];
+}
+
+export interface EvaluationDetails_WithheldEntry {
+  key: string;
+  value: number;
+}
+
+/** The metrics of a predictor that ignores the inputs. */
+export interface Baseline {
+  /** MostFrequentClass, NoChange or Mean */
+  type: string;
+  metrics: { [key: string]: number };
+}
+
+export interface Baseline_MetricsEntry {
+  key: string;
+  value: number;
+}
+
+export interface ClassMetrics {
+  index: number;
+  /** labels of this class */
+  support: number;
+  /** absent: never predicted */
+  precision?:
+    | number
+    | undefined;
+  /** absent: no labels */
+  recall?: number | undefined;
+}
+
+/** How one metric varies between the nodes. */
+export interface NodeSpread {
+  metric: string;
+  worst: NodeValue | undefined;
+  median: NodeValue | undefined;
+  best: NodeValue | undefined;
+}
+
+export interface NodeValue {
+  node: string;
+  value: number;
+}
+
+export interface Outliers {
+  nodes: Outlier[];
+}
+
+/** A node whose update or loss is far from those of the other nodes. */
+export interface Outlier {
+  node: string;
+  round: number;
+  message: string;
 }
 
 /** The newest DataReport of each node in the last rounds, summed. */
@@ -1473,6 +1664,11 @@ export interface DataSurvey {
   columns: SurveyedColumn[];
   /** sample count per declared class */
   classes: number[];
+  labels?: SurveyedLabels | undefined;
+}
+
+export interface SurveyedLabels {
+  columns: SurveyedColumn[];
 }
 
 export interface SurveyedColumn {
@@ -1533,7 +1729,11 @@ export interface RoundState {
   reason: string;
   /** details for `reason`; both are empty otherwise */
   message: string;
-  late: LateCounts | undefined;
+  late:
+    | LateCounts
+    | undefined;
+  /** only for the newest round that has evaluations */
+  details?: EvaluationDetails | undefined;
 }
 
 export const RoundState_Phase = {
@@ -2203,6 +2403,8 @@ function createBaseEvaluationResult(): EvaluationResult {
     columns: undefined,
     device: undefined,
     data: undefined,
+    statistics: undefined,
+    initial: undefined,
   };
 }
 
@@ -2228,6 +2430,12 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
     }
     if (message.data !== undefined) {
       DataReport.encode(message.data, writer.uint32(58).fork()).join();
+    }
+    if (message.statistics !== undefined) {
+      Statistics.encode(message.statistics, writer.uint32(66).fork()).join();
+    }
+    if (message.initial !== undefined) {
+      InitialEvaluation.encode(message.initial, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -2304,6 +2512,22 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
             message.data = DataReport.decode(reader, reader.uint32());
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.statistics = Statistics.decode(reader, reader.uint32());
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.initial = InitialEvaluation.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2339,6 +2563,12 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
       : undefined;
     message.data = (object.data !== undefined && object.data !== null)
       ? DataReport.fromPartial(object.data)
+      : undefined;
+    message.statistics = (object.statistics !== undefined && object.statistics !== null)
+      ? Statistics.fromPartial(object.statistics)
+      : undefined;
+    message.initial = (object.initial !== undefined && object.initial !== null)
+      ? InitialEvaluation.fromPartial(object.initial)
       : undefined;
     return message;
   },
@@ -2405,6 +2635,419 @@ export const EvaluationResult_MetricsEntry: MessageFns<EvaluationResult_MetricsE
   },
   fromPartial(object: DeepPartial<EvaluationResult_MetricsEntry>): EvaluationResult_MetricsEntry {
     const message = createBaseEvaluationResult_MetricsEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseStatistics(): Statistics {
+  return { values: {}, withheld: "" };
+}
+
+export const Statistics: MessageFns<Statistics> = {
+  encode(message: Statistics, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    globalThis.Object.entries(message.values).forEach(([key, value]: [string, Statistic]) => {
+      Statistics_ValuesEntry.encode({ key: key as any, value }, writer.uint32(10).fork()).join();
+    });
+    if (message.withheld !== "") {
+      writer.uint32(18).string(message.withheld);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Statistics {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStatistics();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            const entry1 = Statistics_ValuesEntry.decode(reader, reader.uint32());
+            if (entry1.value !== undefined) {
+              message.values[entry1.key] = entry1.value;
+            }
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.withheld = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Statistics>): Statistics {
+    return Statistics.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Statistics>): Statistics {
+    const message = createBaseStatistics();
+    message.values = (globalThis.Object.entries(object.values ?? {}) as [string, Statistic][]).reduce(
+      (acc: { [key: string]: Statistic }, [key, value]: [string, Statistic]) => {
+        if (value !== undefined) {
+          acc[key] = Statistic.fromPartial(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.withheld = object.withheld ?? "";
+    return message;
+  },
+};
+
+function createBaseStatistics_ValuesEntry(): Statistics_ValuesEntry {
+  return { key: "", value: undefined };
+}
+
+export const Statistics_ValuesEntry: MessageFns<Statistics_ValuesEntry> = {
+  encode(message: Statistics_ValuesEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== undefined) {
+      Statistic.encode(message.value, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Statistics_ValuesEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStatistics_ValuesEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = Statistic.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Statistics_ValuesEntry>): Statistics_ValuesEntry {
+    return Statistics_ValuesEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Statistics_ValuesEntry>): Statistics_ValuesEntry {
+    const message = createBaseStatistics_ValuesEntry();
+    message.key = object.key ?? "";
+    message.value = (object.value !== undefined && object.value !== null)
+      ? Statistic.fromPartial(object.value)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseStatistic(): Statistic {
+  return { length: 0, indices: [], values: [] };
+}
+
+export const Statistic: MessageFns<Statistic> = {
+  encode(message: Statistic, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.length !== 0) {
+      writer.uint32(8).uint32(message.length);
+    }
+    if (message.indices.length !== 0) {
+      writer.uint32(18).fork();
+      for (const v of message.indices) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.values.length !== 0) {
+      writer.uint32(26).fork();
+      for (const v of message.values) {
+        writer.double(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Statistic {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStatistic();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.length = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag === 16) {
+              message.indices.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 18) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.indices.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 3: {
+            if (tag === 25) {
+              message.values.push(reader.double());
+
+              continue;
+            }
+
+            if (tag === 26) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.values.push(reader.double());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Statistic>): Statistic {
+    return Statistic.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Statistic>): Statistic {
+    const message = createBaseStatistic();
+    message.length = object.length ?? 0;
+    message.indices = object.indices?.map((e) => e) || [];
+    message.values = object.values?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseInitialEvaluation(): InitialEvaluation {
+  return { samples: 0, metrics: {}, statistics: undefined };
+}
+
+export const InitialEvaluation: MessageFns<InitialEvaluation> = {
+  encode(message: InitialEvaluation, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.samples !== 0) {
+      writer.uint32(8).uint64(message.samples);
+    }
+    globalThis.Object.entries(message.metrics).forEach(([key, value]: [string, number]) => {
+      InitialEvaluation_MetricsEntry.encode({ key: key as any, value }, writer.uint32(18).fork()).join();
+    });
+    if (message.statistics !== undefined) {
+      Statistics.encode(message.statistics, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): InitialEvaluation {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseInitialEvaluation();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.samples = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            const entry2 = InitialEvaluation_MetricsEntry.decode(reader, reader.uint32());
+            if (entry2.value !== undefined) {
+              message.metrics[entry2.key] = entry2.value;
+            }
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.statistics = Statistics.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<InitialEvaluation>): InitialEvaluation {
+    return InitialEvaluation.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<InitialEvaluation>): InitialEvaluation {
+    const message = createBaseInitialEvaluation();
+    message.samples = object.samples ?? 0;
+    message.metrics = (globalThis.Object.entries(object.metrics ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.statistics = (object.statistics !== undefined && object.statistics !== null)
+      ? Statistics.fromPartial(object.statistics)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseInitialEvaluation_MetricsEntry(): InitialEvaluation_MetricsEntry {
+  return { key: "", value: 0 };
+}
+
+export const InitialEvaluation_MetricsEntry: MessageFns<InitialEvaluation_MetricsEntry> = {
+  encode(message: InitialEvaluation_MetricsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): InitialEvaluation_MetricsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseInitialEvaluation_MetricsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<InitialEvaluation_MetricsEntry>): InitialEvaluation_MetricsEntry {
+    return InitialEvaluation_MetricsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<InitialEvaluation_MetricsEntry>): InitialEvaluation_MetricsEntry {
+    const message = createBaseInitialEvaluation_MetricsEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
     return message;
@@ -2660,7 +3303,7 @@ export const NodeDevice: MessageFns<NodeDevice> = {
 };
 
 function createBaseDataSummary(): DataSummary {
-  return { round: 0, samples: 0, columns: [], classes: [] };
+  return { round: 0, samples: 0, columns: [], classes: [], labels: undefined };
 }
 
 export const DataSummary: MessageFns<DataSummary> = {
@@ -2680,6 +3323,9 @@ export const DataSummary: MessageFns<DataSummary> = {
         writer.uint64(v);
       }
       writer.join();
+    }
+    if (message.labels !== undefined) {
+      LabelSummary.encode(message.labels, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -2739,6 +3385,14 @@ export const DataSummary: MessageFns<DataSummary> = {
 
             break;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.labels = LabelSummary.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2760,6 +3414,64 @@ export const DataSummary: MessageFns<DataSummary> = {
     message.samples = object.samples ?? 0;
     message.columns = object.columns?.map((e) => ColumnSummary.fromPartial(e)) || [];
     message.classes = object.classes?.map((e) => e) || [];
+    message.labels = (object.labels !== undefined && object.labels !== null)
+      ? LabelSummary.fromPartial(object.labels)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseLabelSummary(): LabelSummary {
+  return { columns: [] };
+}
+
+export const LabelSummary: MessageFns<LabelSummary> = {
+  encode(message: LabelSummary, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.columns) {
+      ColumnSummary.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LabelSummary {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLabelSummary();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.columns.push(ColumnSummary.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<LabelSummary>): LabelSummary {
+    return LabelSummary.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<LabelSummary>): LabelSummary {
+    const message = createBaseLabelSummary();
+    message.columns = object.columns?.map((e) => ColumnSummary.fromPartial(e)) || [];
     return message;
   },
 };
@@ -2959,6 +3671,9 @@ export const Assignment: MessageFns<Assignment> = {
       case "survey":
         SurveyAssignment.encode(message.kind.value, writer.uint32(66).fork()).join();
         break;
+      case "statistics":
+        StatisticsAssignment.encode(message.kind.value, writer.uint32(74).fork()).join();
+        break;
     }
     if (message.settledRound !== undefined) {
       writer.uint32(48).uint32(message.settledRound);
@@ -3030,6 +3745,14 @@ export const Assignment: MessageFns<Assignment> = {
             message.kind = { $case: "survey", value: SurveyAssignment.decode(reader, reader.uint32()) };
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.kind = { $case: "statistics", value: StatisticsAssignment.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 6: {
             if (tag !== 48) {
               break;
@@ -3097,6 +3820,12 @@ export const Assignment: MessageFns<Assignment> = {
       case "survey": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "survey", value: SurveyAssignment.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "statistics": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "statistics", value: StatisticsAssignment.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -3380,7 +4109,7 @@ export const Finished: MessageFns<Finished> = {
 };
 
 function createBaseSurveyAssignment(): SurveyAssignment {
-  return { round: 0, training: undefined, minimumSamples: 0, deadlineUnixMs: 0, columns: 0 };
+  return { round: 0, training: undefined, minimumSamples: 0, deadlineUnixMs: 0, columns: 0, labels: undefined };
 }
 
 export const SurveyAssignment: MessageFns<SurveyAssignment> = {
@@ -3399,6 +4128,9 @@ export const SurveyAssignment: MessageFns<SurveyAssignment> = {
     }
     if (message.columns !== 0) {
       writer.uint32(40).uint32(message.columns);
+    }
+    if (message.labels !== undefined) {
+      writer.uint32(48).uint32(message.labels);
     }
     return writer;
   },
@@ -3456,6 +4188,14 @@ export const SurveyAssignment: MessageFns<SurveyAssignment> = {
             message.columns = reader.uint32();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.labels = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3480,6 +4220,86 @@ export const SurveyAssignment: MessageFns<SurveyAssignment> = {
     message.minimumSamples = object.minimumSamples ?? 0;
     message.deadlineUnixMs = object.deadlineUnixMs ?? 0;
     message.columns = object.columns ?? 0;
+    message.labels = object.labels ?? undefined;
+    return message;
+  },
+};
+
+function createBaseStatisticsAssignment(): StatisticsAssignment {
+  return { round: 0, request: "", deadlineUnixMs: 0 };
+}
+
+export const StatisticsAssignment: MessageFns<StatisticsAssignment> = {
+  encode(message: StatisticsAssignment, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.round !== 0) {
+      writer.uint32(8).uint32(message.round);
+    }
+    if (message.request !== "") {
+      writer.uint32(18).string(message.request);
+    }
+    if (message.deadlineUnixMs !== 0) {
+      writer.uint32(24).int64(message.deadlineUnixMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StatisticsAssignment {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStatisticsAssignment();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.round = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.request = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.deadlineUnixMs = longToNumber(reader.int64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StatisticsAssignment>): StatisticsAssignment {
+    return StatisticsAssignment.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StatisticsAssignment>): StatisticsAssignment {
+    const message = createBaseStatisticsAssignment();
+    message.round = object.round ?? 0;
+    message.request = object.request ?? "";
+    message.deadlineUnixMs = object.deadlineUnixMs ?? 0;
     return message;
   },
 };
@@ -4104,7 +4924,14 @@ export const Blob: MessageFns<Blob> = {
 };
 
 function createBaseLocalTraining(): LocalTraining {
-  return { epochs: 0, learningRate: 0, seed: 0, holdoutFraction: 0, holdoutSplit: HoldoutSplit.UNSPECIFIED };
+  return {
+    epochs: 0,
+    learningRate: 0,
+    seed: 0,
+    holdoutFraction: 0,
+    holdoutSplit: HoldoutSplit.UNSPECIFIED,
+    evaluation: undefined,
+  };
 }
 
 export const LocalTraining: MessageFns<LocalTraining> = {
@@ -4123,6 +4950,9 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     }
     if (message.holdoutSplit !== HoldoutSplit.UNSPECIFIED) {
       writer.uint32(40).int32(holdoutSplitToNumber(message.holdoutSplit));
+    }
+    if (message.evaluation !== undefined) {
+      writer.uint32(50).string(message.evaluation);
     }
     return writer;
   },
@@ -4180,6 +5010,14 @@ export const LocalTraining: MessageFns<LocalTraining> = {
             message.holdoutSplit = holdoutSplitFromJSON(reader.int32());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.evaluation = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4202,6 +5040,7 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     message.seed = object.seed ?? 0;
     message.holdoutFraction = object.holdoutFraction ?? 0;
     message.holdoutSplit = object.holdoutSplit ?? HoldoutSplit.UNSPECIFIED;
+    message.evaluation = object.evaluation ?? undefined;
     return message;
   },
 };
@@ -11047,6 +11886,8 @@ function createBaseCampaignPlan(): CampaignPlan {
     specDigest: undefined,
     completion: undefined,
     controllersStay: false,
+    task: undefined,
+    bestBy: undefined,
   };
 }
 
@@ -11096,6 +11937,12 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.controllersStay !== false) {
       writer.uint32(104).bool(message.controllersStay);
+    }
+    if (message.task !== undefined) {
+      Task.encode(message.task, writer.uint32(130).fork()).join();
+    }
+    if (message.bestBy !== undefined) {
+      writer.uint32(138).string(message.bestBy);
     }
     return writer;
   },
@@ -11233,6 +12080,22 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.controllersStay = reader.bool();
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.task = Task.decode(reader, reader.uint32());
+            continue;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.bestBy = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -11269,6 +12132,199 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     message.specDigest = object.specDigest ?? undefined;
     message.completion = object.completion ?? undefined;
     message.controllersStay = object.controllersStay ?? false;
+    message.task = (object.task !== undefined && object.task !== null) ? Task.fromPartial(object.task) : undefined;
+    message.bestBy = object.bestBy ?? undefined;
+    return message;
+  },
+};
+
+function createBaseTask(): Task {
+  return { kind: undefined };
+}
+
+export const Task: MessageFns<Task> = {
+  encode(message: Task, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    switch (message.kind?.$case) {
+      case "evaluation":
+        EvaluationTask.encode(message.kind.value, writer.uint32(10).fork()).join();
+        break;
+      case "statistics":
+        StatisticsTask.encode(message.kind.value, writer.uint32(18).fork()).join();
+        break;
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Task {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTask();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = { $case: "evaluation", value: EvaluationTask.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.kind = { $case: "statistics", value: StatisticsTask.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Task>): Task {
+    return Task.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Task>): Task {
+    const message = createBaseTask();
+    switch (object.kind?.$case) {
+      case "evaluation": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "evaluation", value: EvaluationTask.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "statistics": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "statistics", value: StatisticsTask.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+    }
+    return message;
+  },
+};
+
+function createBaseEvaluationTask(): EvaluationTask {
+  return { version: 0 };
+}
+
+export const EvaluationTask: MessageFns<EvaluationTask> = {
+  encode(message: EvaluationTask, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== 0) {
+      writer.uint32(8).uint32(message.version);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EvaluationTask {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEvaluationTask();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EvaluationTask>): EvaluationTask {
+    return EvaluationTask.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EvaluationTask>): EvaluationTask {
+    const message = createBaseEvaluationTask();
+    message.version = object.version ?? 0;
+    return message;
+  },
+};
+
+function createBaseStatisticsTask(): StatisticsTask {
+  return { request: "" };
+}
+
+export const StatisticsTask: MessageFns<StatisticsTask> = {
+  encode(message: StatisticsTask, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.request !== "") {
+      writer.uint32(10).string(message.request);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StatisticsTask {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStatisticsTask();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.request = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StatisticsTask>): StatisticsTask {
+    return StatisticsTask.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StatisticsTask>): StatisticsTask {
+    const message = createBaseStatisticsTask();
+    message.request = object.request ?? "";
     return message;
   },
 };
@@ -11574,7 +12630,7 @@ export const TrainingPlan: MessageFns<TrainingPlan> = {
 };
 
 function createBaseSurveyPlan(): SurveyPlan {
-  return { minimumSamples: 0, columns: 0, classes: 0 };
+  return { minimumSamples: 0, columns: 0, classes: 0, labels: undefined };
 }
 
 export const SurveyPlan: MessageFns<SurveyPlan> = {
@@ -11587,6 +12643,9 @@ export const SurveyPlan: MessageFns<SurveyPlan> = {
     }
     if (message.classes !== 0) {
       writer.uint32(24).uint32(message.classes);
+    }
+    if (message.labels !== undefined) {
+      writer.uint32(32).uint32(message.labels);
     }
     return writer;
   },
@@ -11628,6 +12687,14 @@ export const SurveyPlan: MessageFns<SurveyPlan> = {
             message.classes = reader.uint32();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.labels = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -11648,12 +12715,13 @@ export const SurveyPlan: MessageFns<SurveyPlan> = {
     message.minimumSamples = object.minimumSamples ?? 0;
     message.columns = object.columns ?? 0;
     message.classes = object.classes ?? 0;
+    message.labels = object.labels ?? undefined;
     return message;
   },
 };
 
 function createBaseParticipant(): Participant {
-  return { node: "", pod: "" };
+  return { node: "", pod: "", zone: undefined };
 }
 
 export const Participant: MessageFns<Participant> = {
@@ -11663,6 +12731,9 @@ export const Participant: MessageFns<Participant> = {
     }
     if (message.pod !== "") {
       writer.uint32(18).string(message.pod);
+    }
+    if (message.zone !== undefined) {
+      writer.uint32(26).string(message.zone);
     }
     return writer;
   },
@@ -11696,6 +12767,14 @@ export const Participant: MessageFns<Participant> = {
             message.pod = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.zone = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -11715,6 +12794,7 @@ export const Participant: MessageFns<Participant> = {
     const message = createBaseParticipant();
     message.node = object.node ?? "";
     message.pod = object.pod ?? "";
+    message.zone = object.zone ?? undefined;
     return message;
   },
 };
@@ -11866,6 +12946,10 @@ function createBaseCampaignState(): CampaignState {
     trainedOn: undefined,
     completion: undefined,
     data: undefined,
+    initial: undefined,
+    best: undefined,
+    outliers: undefined,
+    statistics: undefined,
   };
 }
 
@@ -11924,6 +13008,18 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.data !== undefined) {
       FleetData.encode(message.data, writer.uint32(146).fork()).join();
+    }
+    if (message.initial !== undefined) {
+      EvaluationSummary.encode(message.initial, writer.uint32(154).fork()).join();
+    }
+    if (message.best !== undefined) {
+      EvaluationSummary.encode(message.best, writer.uint32(162).fork()).join();
+    }
+    if (message.outliers !== undefined) {
+      Outliers.encode(message.outliers, writer.uint32(170).fork()).join();
+    }
+    if (message.statistics !== undefined) {
+      writer.uint32(178).string(message.statistics);
     }
     return writer;
   },
@@ -12085,6 +13181,38 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.data = FleetData.decode(reader, reader.uint32());
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.initial = EvaluationSummary.decode(reader, reader.uint32());
+            continue;
+          }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.best = EvaluationSummary.decode(reader, reader.uint32());
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.outliers = Outliers.decode(reader, reader.uint32());
+            continue;
+          }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.statistics = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12126,6 +13254,974 @@ export const CampaignState: MessageFns<CampaignState> = {
       : undefined;
     message.completion = object.completion ?? undefined;
     message.data = (object.data !== undefined && object.data !== null) ? FleetData.fromPartial(object.data) : undefined;
+    message.initial = (object.initial !== undefined && object.initial !== null)
+      ? EvaluationSummary.fromPartial(object.initial)
+      : undefined;
+    message.best = (object.best !== undefined && object.best !== null)
+      ? EvaluationSummary.fromPartial(object.best)
+      : undefined;
+    message.outliers = (object.outliers !== undefined && object.outliers !== null)
+      ? Outliers.fromPartial(object.outliers)
+      : undefined;
+    message.statistics = object.statistics ?? undefined;
+    return message;
+  },
+};
+
+function createBaseEvaluationSummary(): EvaluationSummary {
+  return { round: 0, evaluations: 0, metrics: {}, details: undefined };
+}
+
+export const EvaluationSummary: MessageFns<EvaluationSummary> = {
+  encode(message: EvaluationSummary, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.round !== 0) {
+      writer.uint32(8).uint32(message.round);
+    }
+    if (message.evaluations !== 0) {
+      writer.uint32(16).uint32(message.evaluations);
+    }
+    globalThis.Object.entries(message.metrics).forEach(([key, value]: [string, number]) => {
+      EvaluationSummary_MetricsEntry.encode({ key: key as any, value }, writer.uint32(26).fork()).join();
+    });
+    if (message.details !== undefined) {
+      EvaluationDetails.encode(message.details, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EvaluationSummary {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEvaluationSummary();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.round = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.evaluations = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            const entry3 = EvaluationSummary_MetricsEntry.decode(reader, reader.uint32());
+            if (entry3.value !== undefined) {
+              message.metrics[entry3.key] = entry3.value;
+            }
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.details = EvaluationDetails.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EvaluationSummary>): EvaluationSummary {
+    return EvaluationSummary.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EvaluationSummary>): EvaluationSummary {
+    const message = createBaseEvaluationSummary();
+    message.round = object.round ?? 0;
+    message.evaluations = object.evaluations ?? 0;
+    message.metrics = (globalThis.Object.entries(object.metrics ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.details = (object.details !== undefined && object.details !== null)
+      ? EvaluationDetails.fromPartial(object.details)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseEvaluationSummary_MetricsEntry(): EvaluationSummary_MetricsEntry {
+  return { key: "", value: 0 };
+}
+
+export const EvaluationSummary_MetricsEntry: MessageFns<EvaluationSummary_MetricsEntry> = {
+  encode(message: EvaluationSummary_MetricsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EvaluationSummary_MetricsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEvaluationSummary_MetricsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EvaluationSummary_MetricsEntry>): EvaluationSummary_MetricsEntry {
+    return EvaluationSummary_MetricsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EvaluationSummary_MetricsEntry>): EvaluationSummary_MetricsEntry {
+    const message = createBaseEvaluationSummary_MetricsEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseEvaluationDetails(): EvaluationDetails {
+  return {
+    nodes: 0,
+    samples: 0,
+    withheld: {},
+    baseline: undefined,
+    classes: [],
+    confusion: [],
+    spreads: [],
+    anomalyThreshold: undefined,
+    notes: [],
+  };
+}
+
+export const EvaluationDetails: MessageFns<EvaluationDetails> = {
+  encode(message: EvaluationDetails, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodes !== 0) {
+      writer.uint32(8).uint32(message.nodes);
+    }
+    if (message.samples !== 0) {
+      writer.uint32(16).uint64(message.samples);
+    }
+    globalThis.Object.entries(message.withheld).forEach(([key, value]: [string, number]) => {
+      EvaluationDetails_WithheldEntry.encode({ key: key as any, value }, writer.uint32(26).fork()).join();
+    });
+    if (message.baseline !== undefined) {
+      Baseline.encode(message.baseline, writer.uint32(34).fork()).join();
+    }
+    for (const v of message.classes) {
+      ClassMetrics.encode(v!, writer.uint32(42).fork()).join();
+    }
+    if (message.confusion.length !== 0) {
+      writer.uint32(50).fork();
+      for (const v of message.confusion) {
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    for (const v of message.spreads) {
+      NodeSpread.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.anomalyThreshold !== undefined) {
+      writer.uint32(65).double(message.anomalyThreshold);
+    }
+    for (const v of message.notes) {
+      writer.uint32(74).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EvaluationDetails {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEvaluationDetails();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.nodes = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.samples = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            const entry3 = EvaluationDetails_WithheldEntry.decode(reader, reader.uint32());
+            if (entry3.value !== undefined) {
+              message.withheld[entry3.key] = entry3.value;
+            }
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.baseline = Baseline.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.classes.push(ClassMetrics.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 6: {
+            if (tag === 48) {
+              message.confusion.push(longToNumber(reader.uint64()));
+
+              continue;
+            }
+
+            if (tag === 50) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.confusion.push(longToNumber(reader.uint64()));
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.spreads.push(NodeSpread.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 8: {
+            if (tag !== 65) {
+              break;
+            }
+
+            message.anomalyThreshold = reader.double();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.notes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EvaluationDetails>): EvaluationDetails {
+    return EvaluationDetails.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EvaluationDetails>): EvaluationDetails {
+    const message = createBaseEvaluationDetails();
+    message.nodes = object.nodes ?? 0;
+    message.samples = object.samples ?? 0;
+    message.withheld = (globalThis.Object.entries(object.withheld ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.baseline = (object.baseline !== undefined && object.baseline !== null)
+      ? Baseline.fromPartial(object.baseline)
+      : undefined;
+    message.classes = object.classes?.map((e) => ClassMetrics.fromPartial(e)) || [];
+    message.confusion = object.confusion?.map((e) => e) || [];
+    message.spreads = object.spreads?.map((e) => NodeSpread.fromPartial(e)) || [];
+    message.anomalyThreshold = object.anomalyThreshold ?? undefined;
+    message.notes = object.notes?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseEvaluationDetails_WithheldEntry(): EvaluationDetails_WithheldEntry {
+  return { key: "", value: 0 };
+}
+
+export const EvaluationDetails_WithheldEntry: MessageFns<EvaluationDetails_WithheldEntry> = {
+  encode(message: EvaluationDetails_WithheldEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(16).uint32(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EvaluationDetails_WithheldEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEvaluationDetails_WithheldEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.value = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EvaluationDetails_WithheldEntry>): EvaluationDetails_WithheldEntry {
+    return EvaluationDetails_WithheldEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EvaluationDetails_WithheldEntry>): EvaluationDetails_WithheldEntry {
+    const message = createBaseEvaluationDetails_WithheldEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseBaseline(): Baseline {
+  return { type: "", metrics: {} };
+}
+
+export const Baseline: MessageFns<Baseline> = {
+  encode(message: Baseline, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.type !== "") {
+      writer.uint32(10).string(message.type);
+    }
+    globalThis.Object.entries(message.metrics).forEach(([key, value]: [string, number]) => {
+      Baseline_MetricsEntry.encode({ key: key as any, value }, writer.uint32(18).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Baseline {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBaseline();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.type = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            const entry2 = Baseline_MetricsEntry.decode(reader, reader.uint32());
+            if (entry2.value !== undefined) {
+              message.metrics[entry2.key] = entry2.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Baseline>): Baseline {
+    return Baseline.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Baseline>): Baseline {
+    const message = createBaseBaseline();
+    message.type = object.type ?? "";
+    message.metrics = (globalThis.Object.entries(object.metrics ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseBaseline_MetricsEntry(): Baseline_MetricsEntry {
+  return { key: "", value: 0 };
+}
+
+export const Baseline_MetricsEntry: MessageFns<Baseline_MetricsEntry> = {
+  encode(message: Baseline_MetricsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Baseline_MetricsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBaseline_MetricsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Baseline_MetricsEntry>): Baseline_MetricsEntry {
+    return Baseline_MetricsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Baseline_MetricsEntry>): Baseline_MetricsEntry {
+    const message = createBaseBaseline_MetricsEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseClassMetrics(): ClassMetrics {
+  return { index: 0, support: 0, precision: undefined, recall: undefined };
+}
+
+export const ClassMetrics: MessageFns<ClassMetrics> = {
+  encode(message: ClassMetrics, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint32(message.index);
+    }
+    if (message.support !== 0) {
+      writer.uint32(16).uint64(message.support);
+    }
+    if (message.precision !== undefined) {
+      writer.uint32(25).double(message.precision);
+    }
+    if (message.recall !== undefined) {
+      writer.uint32(33).double(message.recall);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClassMetrics {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClassMetrics();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.support = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.precision = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.recall = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ClassMetrics>): ClassMetrics {
+    return ClassMetrics.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ClassMetrics>): ClassMetrics {
+    const message = createBaseClassMetrics();
+    message.index = object.index ?? 0;
+    message.support = object.support ?? 0;
+    message.precision = object.precision ?? undefined;
+    message.recall = object.recall ?? undefined;
+    return message;
+  },
+};
+
+function createBaseNodeSpread(): NodeSpread {
+  return { metric: "", worst: undefined, median: undefined, best: undefined };
+}
+
+export const NodeSpread: MessageFns<NodeSpread> = {
+  encode(message: NodeSpread, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.metric !== "") {
+      writer.uint32(10).string(message.metric);
+    }
+    if (message.worst !== undefined) {
+      NodeValue.encode(message.worst, writer.uint32(18).fork()).join();
+    }
+    if (message.median !== undefined) {
+      NodeValue.encode(message.median, writer.uint32(26).fork()).join();
+    }
+    if (message.best !== undefined) {
+      NodeValue.encode(message.best, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeSpread {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeSpread();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.metric = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.worst = NodeValue.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.median = NodeValue.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.best = NodeValue.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeSpread>): NodeSpread {
+    return NodeSpread.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeSpread>): NodeSpread {
+    const message = createBaseNodeSpread();
+    message.metric = object.metric ?? "";
+    message.worst = (object.worst !== undefined && object.worst !== null)
+      ? NodeValue.fromPartial(object.worst)
+      : undefined;
+    message.median = (object.median !== undefined && object.median !== null)
+      ? NodeValue.fromPartial(object.median)
+      : undefined;
+    message.best = (object.best !== undefined && object.best !== null) ? NodeValue.fromPartial(object.best) : undefined;
+    return message;
+  },
+};
+
+function createBaseNodeValue(): NodeValue {
+  return { node: "", value: 0 };
+}
+
+export const NodeValue: MessageFns<NodeValue> = {
+  encode(message: NodeValue, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeValue {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeValue();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeValue>): NodeValue {
+    return NodeValue.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeValue>): NodeValue {
+    const message = createBaseNodeValue();
+    message.node = object.node ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseOutliers(): Outliers {
+  return { nodes: [] };
+}
+
+export const Outliers: MessageFns<Outliers> = {
+  encode(message: Outliers, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodes) {
+      Outlier.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Outliers {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOutliers();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodes.push(Outlier.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Outliers>): Outliers {
+    return Outliers.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Outliers>): Outliers {
+    const message = createBaseOutliers();
+    message.nodes = object.nodes?.map((e) => Outlier.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseOutlier(): Outlier {
+  return { node: "", round: 0, message: "" };
+}
+
+export const Outlier: MessageFns<Outlier> = {
+  encode(message: Outlier, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.round !== 0) {
+      writer.uint32(16).uint32(message.round);
+    }
+    if (message.message !== "") {
+      writer.uint32(26).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Outlier {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOutlier();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.round = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Outlier>): Outlier {
+    return Outlier.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Outlier>): Outlier {
+    const message = createBaseOutlier();
+    message.node = object.node ?? "";
+    message.round = object.round ?? 0;
+    message.message = object.message ?? "";
     return message;
   },
 };
@@ -12640,7 +14736,7 @@ export const DeviceGroup: MessageFns<DeviceGroup> = {
 };
 
 function createBaseDataSurvey(): DataSurvey {
-  return { nodes: 0, samples: 0, columns: [], classes: [] };
+  return { nodes: 0, samples: 0, columns: [], classes: [], labels: undefined };
 }
 
 export const DataSurvey: MessageFns<DataSurvey> = {
@@ -12660,6 +14756,9 @@ export const DataSurvey: MessageFns<DataSurvey> = {
         writer.uint64(v);
       }
       writer.join();
+    }
+    if (message.labels !== undefined) {
+      SurveyedLabels.encode(message.labels, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -12719,6 +14818,14 @@ export const DataSurvey: MessageFns<DataSurvey> = {
 
             break;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.labels = SurveyedLabels.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12740,6 +14847,64 @@ export const DataSurvey: MessageFns<DataSurvey> = {
     message.samples = object.samples ?? 0;
     message.columns = object.columns?.map((e) => SurveyedColumn.fromPartial(e)) || [];
     message.classes = object.classes?.map((e) => e) || [];
+    message.labels = (object.labels !== undefined && object.labels !== null)
+      ? SurveyedLabels.fromPartial(object.labels)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseSurveyedLabels(): SurveyedLabels {
+  return { columns: [] };
+}
+
+export const SurveyedLabels: MessageFns<SurveyedLabels> = {
+  encode(message: SurveyedLabels, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.columns) {
+      SurveyedColumn.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SurveyedLabels {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSurveyedLabels();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.columns.push(SurveyedColumn.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SurveyedLabels>): SurveyedLabels {
+    return SurveyedLabels.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SurveyedLabels>): SurveyedLabels {
+    const message = createBaseSurveyedLabels();
+    message.columns = object.columns?.map((e) => SurveyedColumn.fromPartial(e)) || [];
     return message;
   },
 };
@@ -13120,6 +15285,7 @@ function createBaseRoundState(): RoundState {
     reason: "",
     message: "",
     late: undefined,
+    details: undefined,
   };
 }
 
@@ -13178,6 +15344,9 @@ export const RoundState: MessageFns<RoundState> = {
     }
     if (message.late !== undefined) {
       LateCounts.encode(message.late, writer.uint32(146).fork()).join();
+    }
+    if (message.details !== undefined) {
+      EvaluationDetails.encode(message.details, writer.uint32(154).fork()).join();
     }
     return writer;
   },
@@ -13342,6 +15511,14 @@ export const RoundState: MessageFns<RoundState> = {
             message.late = LateCounts.decode(reader, reader.uint32());
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.details = EvaluationDetails.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -13386,6 +15563,9 @@ export const RoundState: MessageFns<RoundState> = {
     message.message = object.message ?? "";
     message.late = (object.late !== undefined && object.late !== null)
       ? LateCounts.fromPartial(object.late)
+      : undefined;
+    message.details = (object.details !== undefined && object.details !== null)
+      ? EvaluationDetails.fromPartial(object.details)
       : undefined;
     return message;
   },
