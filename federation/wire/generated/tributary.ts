@@ -168,7 +168,11 @@ export interface ParticipantHello {
     | KeptUpdates
     | undefined;
   /** the unresponsive edge controller that the pod is falling back from */
-  left?: ControllerReference | undefined;
+  left?:
+    | ControllerReference
+    | undefined;
+  /** the pod can run a Task; absent from pods of 0.2.0 and older */
+  runsTasks?: boolean | undefined;
 }
 
 /** Finished updates that the pod retains in case its edge controller is lost, in ascending order. */
@@ -198,7 +202,7 @@ export interface TrainingProgress {
 
 /**
  * `samples` must be 1 to 1e9 (or 0 with no metrics), and each metric must be loss, accuracy, meanAbsoluteError or
- * meanSquaredError, within ±1e12. Otherwise the participant fails with the reason EvaluationRefused.
+ * meanSquaredError, within ±1e80. Otherwise the participant fails with the reason EvaluationRefused.
  */
 export interface EvaluationResult {
   round: number;
@@ -374,6 +378,19 @@ export interface Idle {
 
 export interface Finished {
   reason: string;
+  /** see CampaignPlan */
+  published?: PublishedVersion | undefined;
+}
+
+/** The newest version that a campaign has published. */
+export interface PublishedVersion {
+  /** as in the version's signed manifest */
+  modelUid: string;
+  version: number;
+  /** digest of the .onnx */
+  digest: string;
+  /** the round whose parameters it contains */
+  round: number;
 }
 
 /** Requests summary statistics of the node's samples, from which the model's input scales are computed. */
@@ -661,6 +678,8 @@ export interface Member {
   samples: number;
   steps: number;
   loss: number;
+  /** Euclidean norm of the update; not part of the offer's digest */
+  norm?: number | undefined;
 }
 
 export interface OfferAnswer {
@@ -1369,7 +1388,11 @@ export interface CampaignPlan {
     | Task
     | undefined;
   /** the metric that selects CampaignState.best */
-  bestBy?: string | undefined;
+  bestBy?:
+    | string
+    | undefined;
+  /** set by the hub, never by the operator, once the campaign has finished */
+  published?: PublishedVersion | undefined;
 }
 
 /** A campaign that does not train. Its only round collects evaluations instead of updates. */
@@ -1713,7 +1736,7 @@ export interface RoundState {
   minimumUpdates: number;
   /** total training samples of the merged updates */
   samples: number;
-  /** sample-weighted mean over the evaluations received */
+  /** over the evaluations received; those that need statistics appear once the round is DONE */
   metrics: { [key: string]: number };
   evaluations: number;
   openedUnixMs: number;
@@ -1732,8 +1755,12 @@ export interface RoundState {
   late:
     | LateCounts
     | undefined;
-  /** only for the newest round that has evaluations */
-  details?: EvaluationDetails | undefined;
+  /** only for the newest finished round that has evaluations */
+  details?:
+    | EvaluationDetails
+    | undefined;
+  /** why a finished round has no metrics */
+  noMetrics?: string | undefined;
 }
 
 export const RoundState_Phase = {
@@ -2006,7 +2033,7 @@ export const ParticipantMessage: MessageFns<ParticipantMessage> = {
 };
 
 function createBaseParticipantHello(): ParticipantHello {
-  return { campaign: "", softwareVersion: "", round: 0, kept: undefined, left: undefined };
+  return { campaign: "", softwareVersion: "", round: 0, kept: undefined, left: undefined, runsTasks: undefined };
 }
 
 export const ParticipantHello: MessageFns<ParticipantHello> = {
@@ -2025,6 +2052,9 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
     }
     if (message.left !== undefined) {
       ControllerReference.encode(message.left, writer.uint32(42).fork()).join();
+    }
+    if (message.runsTasks !== undefined) {
+      writer.uint32(48).bool(message.runsTasks);
     }
     return writer;
   },
@@ -2082,6 +2112,14 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
             message.left = ControllerReference.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.runsTasks = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2108,6 +2146,7 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
     message.left = (object.left !== undefined && object.left !== null)
       ? ControllerReference.fromPartial(object.left)
       : undefined;
+    message.runsTasks = object.runsTasks ?? undefined;
     return message;
   },
 };
@@ -4054,13 +4093,16 @@ export const Idle: MessageFns<Idle> = {
 };
 
 function createBaseFinished(): Finished {
-  return { reason: "" };
+  return { reason: "", published: undefined };
 }
 
 export const Finished: MessageFns<Finished> = {
   encode(message: Finished, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.reason !== "") {
       writer.uint32(10).string(message.reason);
+    }
+    if (message.published !== undefined) {
+      PublishedVersion.encode(message.published, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -4086,6 +4128,14 @@ export const Finished: MessageFns<Finished> = {
             message.reason = reader.string();
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.published = PublishedVersion.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4104,6 +4154,100 @@ export const Finished: MessageFns<Finished> = {
   fromPartial(object: DeepPartial<Finished>): Finished {
     const message = createBaseFinished();
     message.reason = object.reason ?? "";
+    message.published = (object.published !== undefined && object.published !== null)
+      ? PublishedVersion.fromPartial(object.published)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePublishedVersion(): PublishedVersion {
+  return { modelUid: "", version: 0, digest: "", round: 0 };
+}
+
+export const PublishedVersion: MessageFns<PublishedVersion> = {
+  encode(message: PublishedVersion, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.modelUid !== "") {
+      writer.uint32(10).string(message.modelUid);
+    }
+    if (message.version !== 0) {
+      writer.uint32(16).uint32(message.version);
+    }
+    if (message.digest !== "") {
+      writer.uint32(26).string(message.digest);
+    }
+    if (message.round !== 0) {
+      writer.uint32(32).uint32(message.round);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PublishedVersion {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePublishedVersion();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.modelUid = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.digest = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.round = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PublishedVersion>): PublishedVersion {
+    return PublishedVersion.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PublishedVersion>): PublishedVersion {
+    const message = createBasePublishedVersion();
+    message.modelUid = object.modelUid ?? "";
+    message.version = object.version ?? 0;
+    message.digest = object.digest ?? "";
+    message.round = object.round ?? 0;
     return message;
   },
 };
@@ -6548,7 +6692,7 @@ export const IntermediateOffer: MessageFns<IntermediateOffer> = {
 };
 
 function createBaseMember(): Member {
-  return { node: "", digest: "", samples: 0, steps: 0, loss: 0 };
+  return { node: "", digest: "", samples: 0, steps: 0, loss: 0, norm: undefined };
 }
 
 export const Member: MessageFns<Member> = {
@@ -6567,6 +6711,9 @@ export const Member: MessageFns<Member> = {
     }
     if (message.loss !== 0) {
       writer.uint32(41).double(message.loss);
+    }
+    if (message.norm !== undefined) {
+      writer.uint32(49).double(message.norm);
     }
     return writer;
   },
@@ -6624,6 +6771,14 @@ export const Member: MessageFns<Member> = {
             message.loss = reader.double();
             continue;
           }
+          case 6: {
+            if (tag !== 49) {
+              break;
+            }
+
+            message.norm = reader.double();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6646,6 +6801,7 @@ export const Member: MessageFns<Member> = {
     message.samples = object.samples ?? 0;
     message.steps = object.steps ?? 0;
     message.loss = object.loss ?? 0;
+    message.norm = object.norm ?? undefined;
     return message;
   },
 };
@@ -11888,6 +12044,7 @@ function createBaseCampaignPlan(): CampaignPlan {
     controllersStay: false,
     task: undefined,
     bestBy: undefined,
+    published: undefined,
   };
 }
 
@@ -11943,6 +12100,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.bestBy !== undefined) {
       writer.uint32(138).string(message.bestBy);
+    }
+    if (message.published !== undefined) {
+      PublishedVersion.encode(message.published, writer.uint32(146).fork()).join();
     }
     return writer;
   },
@@ -12096,6 +12256,14 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.bestBy = reader.string();
             continue;
           }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.published = PublishedVersion.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12134,6 +12302,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     message.controllersStay = object.controllersStay ?? false;
     message.task = (object.task !== undefined && object.task !== null) ? Task.fromPartial(object.task) : undefined;
     message.bestBy = object.bestBy ?? undefined;
+    message.published = (object.published !== undefined && object.published !== null)
+      ? PublishedVersion.fromPartial(object.published)
+      : undefined;
     return message;
   },
 };
@@ -15286,6 +15457,7 @@ function createBaseRoundState(): RoundState {
     message: "",
     late: undefined,
     details: undefined,
+    noMetrics: undefined,
   };
 }
 
@@ -15347,6 +15519,9 @@ export const RoundState: MessageFns<RoundState> = {
     }
     if (message.details !== undefined) {
       EvaluationDetails.encode(message.details, writer.uint32(154).fork()).join();
+    }
+    if (message.noMetrics !== undefined) {
+      writer.uint32(162).string(message.noMetrics);
     }
     return writer;
   },
@@ -15519,6 +15694,14 @@ export const RoundState: MessageFns<RoundState> = {
             message.details = EvaluationDetails.decode(reader, reader.uint32());
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.noMetrics = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -15567,6 +15750,7 @@ export const RoundState: MessageFns<RoundState> = {
     message.details = (object.details !== undefined && object.details !== null)
       ? EvaluationDetails.fromPartial(object.details)
       : undefined;
+    message.noMetrics = object.noMetrics ?? undefined;
     return message;
   },
 };
