@@ -378,19 +378,6 @@ export interface Idle {
 
 export interface Finished {
   reason: string;
-  /** see CampaignPlan */
-  published?: PublishedVersion | undefined;
-}
-
-/** The newest version that a campaign has published. */
-export interface PublishedVersion {
-  /** as in the version's signed manifest */
-  modelUid: string;
-  version: number;
-  /** digest of the .onnx */
-  digest: string;
-  /** the round whose parameters it contains */
-  round: number;
 }
 
 /** Requests summary statistics of the node's samples, from which the model's input scales are computed. */
@@ -438,7 +425,11 @@ export interface TrainAssignment {
   /** JSON: TransferConfiguration (federation/codecs), which selects the update's codec */
   transfer: string;
   /** Digest of parameters that the node should retain if it has them, as the base for the last round's delta. */
-  keptParameters?: string | undefined;
+  keptParameters?:
+    | string
+    | undefined;
+  /** see CampaignState.best; the node retains its personal parameters of that round */
+  bestRound?: number | undefined;
 }
 
 export interface EvaluateAssignment {
@@ -643,6 +634,8 @@ export interface RoundBasis {
   counted: string[];
   /** the zone's nodes that cannot reach the controller and reported a training failure to the parent */
   failed: string[];
+  /** see TrainAssignment */
+  bestRound?: number | undefined;
 }
 
 export interface MergedRound {
@@ -728,7 +721,19 @@ export interface ServedDetails {
   /** signing time of the loaded version; a lower version is accepted only if signed later */
   floorUnixMs: number;
   /** stability index (0 or more) of the last day's predictions against the first day's; */
-  drift?: number | undefined;
+  drift?:
+    | number
+    | undefined;
+  /** updated daily; absent: not known yet */
+  personal?: PersonalState | undefined;
+}
+
+export interface PersonalState {
+  /** the round of the node's own parameters in the loaded version; 0: the global model is served */
+  round: number;
+  /** CamelCase: why the node's own parameters are not served; empty if they are, or if it has none */
+  reason: string;
+  message: string;
 }
 
 /** Prediction counts for one version and metric (errorRate, latencyP95Seconds, agreement, accuracy). */
@@ -1345,7 +1350,11 @@ export interface AgentState {
   silentSinceUnixMs: number;
   /** see ServedDetails */
   heldSinceUnixMs?: number | undefined;
-  preparedVersion?: number | undefined;
+  preparedVersion?:
+    | number
+    | undefined;
+  /** see ServedDetails */
+  personal?: PersonalState | undefined;
 }
 
 export interface CampaignPlan {
@@ -1388,11 +1397,7 @@ export interface CampaignPlan {
     | Task
     | undefined;
   /** the metric that selects CampaignState.best */
-  bestBy?:
-    | string
-    | undefined;
-  /** set by the hub, never by the operator, once the campaign has finished */
-  published?: PublishedVersion | undefined;
+  bestBy?: string | undefined;
 }
 
 /** A campaign that does not train. Its only round collects evaluations instead of updates. */
@@ -1542,7 +1547,20 @@ export interface CampaignState {
     | Outliers
     | undefined;
   /** JSON: StatisticsResult (federation/statistics), once a Statistics task is done */
-  statistics?: string | undefined;
+  statistics?:
+    | string
+    | undefined;
+  /** absent from hubs of 0.2.0 and older, which ignore CampaignPlan.task and best_by */
+  supportsTasks?:
+    | boolean
+    | undefined;
+  /** absent: none */
+  warnings?: CompileWarnings | undefined;
+}
+
+/** The model trains, but probably not as intended. */
+export interface CompileWarnings {
+  messages: string[];
 }
 
 /** The combined evaluations of one set of parameters. */
@@ -4093,16 +4111,13 @@ export const Idle: MessageFns<Idle> = {
 };
 
 function createBaseFinished(): Finished {
-  return { reason: "", published: undefined };
+  return { reason: "" };
 }
 
 export const Finished: MessageFns<Finished> = {
   encode(message: Finished, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.reason !== "") {
       writer.uint32(10).string(message.reason);
-    }
-    if (message.published !== undefined) {
-      PublishedVersion.encode(message.published, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -4128,14 +4143,6 @@ export const Finished: MessageFns<Finished> = {
             message.reason = reader.string();
             continue;
           }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.published = PublishedVersion.decode(reader, reader.uint32());
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4154,100 +4161,6 @@ export const Finished: MessageFns<Finished> = {
   fromPartial(object: DeepPartial<Finished>): Finished {
     const message = createBaseFinished();
     message.reason = object.reason ?? "";
-    message.published = (object.published !== undefined && object.published !== null)
-      ? PublishedVersion.fromPartial(object.published)
-      : undefined;
-    return message;
-  },
-};
-
-function createBasePublishedVersion(): PublishedVersion {
-  return { modelUid: "", version: 0, digest: "", round: 0 };
-}
-
-export const PublishedVersion: MessageFns<PublishedVersion> = {
-  encode(message: PublishedVersion, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.modelUid !== "") {
-      writer.uint32(10).string(message.modelUid);
-    }
-    if (message.version !== 0) {
-      writer.uint32(16).uint32(message.version);
-    }
-    if (message.digest !== "") {
-      writer.uint32(26).string(message.digest);
-    }
-    if (message.round !== 0) {
-      writer.uint32(32).uint32(message.round);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): PublishedVersion {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBasePublishedVersion();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.modelUid = reader.string();
-            continue;
-          }
-          case 2: {
-            if (tag !== 16) {
-              break;
-            }
-
-            message.version = reader.uint32();
-            continue;
-          }
-          case 3: {
-            if (tag !== 26) {
-              break;
-            }
-
-            message.digest = reader.string();
-            continue;
-          }
-          case 4: {
-            if (tag !== 32) {
-              break;
-            }
-
-            message.round = reader.uint32();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create(base?: DeepPartial<PublishedVersion>): PublishedVersion {
-    return PublishedVersion.fromPartial(base ?? {});
-  },
-  fromPartial(object: DeepPartial<PublishedVersion>): PublishedVersion {
-    const message = createBasePublishedVersion();
-    message.modelUid = object.modelUid ?? "";
-    message.version = object.version ?? 0;
-    message.digest = object.digest ?? "";
-    message.round = object.round ?? 0;
     return message;
   },
 };
@@ -4460,6 +4373,7 @@ function createBaseTrainAssignment(): TrainAssignment {
     deltas: [],
     transfer: "",
     keptParameters: undefined,
+    bestRound: undefined,
   };
 }
 
@@ -4494,6 +4408,9 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     }
     if (message.keptParameters !== undefined) {
       writer.uint32(82).string(message.keptParameters);
+    }
+    if (message.bestRound !== undefined) {
+      writer.uint32(88).uint32(message.bestRound);
     }
     return writer;
   },
@@ -4591,6 +4508,14 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
             message.keptParameters = reader.string();
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.bestRound = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4626,6 +4551,7 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     message.deltas = object.deltas?.map((e) => ParameterDelta.fromPartial(e)) || [];
     message.transfer = object.transfer ?? "";
     message.keptParameters = object.keptParameters ?? undefined;
+    message.bestRound = object.bestRound ?? undefined;
     return message;
   },
 };
@@ -6300,7 +6226,16 @@ export const ValueRange: MessageFns<ValueRange> = {
 };
 
 function createBaseRoundBasis(): RoundBasis {
-  return { round: 0, parameters: undefined, learningRate: 0, population: 0, deltas: [], counted: [], failed: [] };
+  return {
+    round: 0,
+    parameters: undefined,
+    learningRate: 0,
+    population: 0,
+    deltas: [],
+    counted: [],
+    failed: [],
+    bestRound: undefined,
+  };
 }
 
 export const RoundBasis: MessageFns<RoundBasis> = {
@@ -6325,6 +6260,9 @@ export const RoundBasis: MessageFns<RoundBasis> = {
     }
     for (const v of message.failed) {
       writer.uint32(58).string(v!);
+    }
+    if (message.bestRound !== undefined) {
+      writer.uint32(64).uint32(message.bestRound);
     }
     return writer;
   },
@@ -6398,6 +6336,14 @@ export const RoundBasis: MessageFns<RoundBasis> = {
             message.failed.push(reader.string());
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.bestRound = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6424,6 +6370,7 @@ export const RoundBasis: MessageFns<RoundBasis> = {
     message.deltas = object.deltas?.map((e) => ParameterDelta.fromPartial(e)) || [];
     message.counted = object.counted?.map((e) => e) || [];
     message.failed = object.failed?.map((e) => e) || [];
+    message.bestRound = object.bestRound ?? undefined;
     return message;
   },
 };
@@ -7172,7 +7119,7 @@ export const ServedModel: MessageFns<ServedModel> = {
 };
 
 function createBaseServedDetails(): ServedDetails {
-  return { counts: [], heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0, drift: undefined };
+  return { counts: [], heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0, drift: undefined, personal: undefined };
 }
 
 export const ServedDetails: MessageFns<ServedDetails> = {
@@ -7191,6 +7138,9 @@ export const ServedDetails: MessageFns<ServedDetails> = {
     }
     if (message.drift !== undefined) {
       writer.uint32(41).double(message.drift);
+    }
+    if (message.personal !== undefined) {
+      PersonalState.encode(message.personal, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -7248,6 +7198,14 @@ export const ServedDetails: MessageFns<ServedDetails> = {
             message.drift = reader.double();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.personal = PersonalState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7270,6 +7228,88 @@ export const ServedDetails: MessageFns<ServedDetails> = {
     message.preparedVersion = object.preparedVersion ?? 0;
     message.floorUnixMs = object.floorUnixMs ?? 0;
     message.drift = object.drift ?? undefined;
+    message.personal = (object.personal !== undefined && object.personal !== null)
+      ? PersonalState.fromPartial(object.personal)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePersonalState(): PersonalState {
+  return { round: 0, reason: "", message: "" };
+}
+
+export const PersonalState: MessageFns<PersonalState> = {
+  encode(message: PersonalState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.round !== 0) {
+      writer.uint32(8).uint32(message.round);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.message !== "") {
+      writer.uint32(26).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PersonalState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePersonalState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.round = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PersonalState>): PersonalState {
+    return PersonalState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PersonalState>): PersonalState {
+    const message = createBasePersonalState();
+    message.round = object.round ?? 0;
+    message.reason = object.reason ?? "";
+    message.message = object.message ?? "";
     return message;
   },
 };
@@ -11851,6 +11891,7 @@ function createBaseAgentState(): AgentState {
     silentSinceUnixMs: 0,
     heldSinceUnixMs: undefined,
     preparedVersion: undefined,
+    personal: undefined,
   };
 }
 
@@ -11888,6 +11929,9 @@ export const AgentState: MessageFns<AgentState> = {
     }
     if (message.preparedVersion !== undefined) {
       writer.uint32(88).uint32(message.preparedVersion);
+    }
+    if (message.personal !== undefined) {
+      PersonalState.encode(message.personal, writer.uint32(98).fork()).join();
     }
     return writer;
   },
@@ -11993,6 +12037,14 @@ export const AgentState: MessageFns<AgentState> = {
             message.preparedVersion = reader.uint32();
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.personal = PersonalState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12021,6 +12073,9 @@ export const AgentState: MessageFns<AgentState> = {
     message.silentSinceUnixMs = object.silentSinceUnixMs ?? 0;
     message.heldSinceUnixMs = object.heldSinceUnixMs ?? undefined;
     message.preparedVersion = object.preparedVersion ?? undefined;
+    message.personal = (object.personal !== undefined && object.personal !== null)
+      ? PersonalState.fromPartial(object.personal)
+      : undefined;
     return message;
   },
 };
@@ -12044,7 +12099,6 @@ function createBaseCampaignPlan(): CampaignPlan {
     controllersStay: false,
     task: undefined,
     bestBy: undefined,
-    published: undefined,
   };
 }
 
@@ -12100,9 +12154,6 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.bestBy !== undefined) {
       writer.uint32(138).string(message.bestBy);
-    }
-    if (message.published !== undefined) {
-      PublishedVersion.encode(message.published, writer.uint32(146).fork()).join();
     }
     return writer;
   },
@@ -12256,14 +12307,6 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.bestBy = reader.string();
             continue;
           }
-          case 18: {
-            if (tag !== 146) {
-              break;
-            }
-
-            message.published = PublishedVersion.decode(reader, reader.uint32());
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12302,9 +12345,6 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     message.controllersStay = object.controllersStay ?? false;
     message.task = (object.task !== undefined && object.task !== null) ? Task.fromPartial(object.task) : undefined;
     message.bestBy = object.bestBy ?? undefined;
-    message.published = (object.published !== undefined && object.published !== null)
-      ? PublishedVersion.fromPartial(object.published)
-      : undefined;
     return message;
   },
 };
@@ -13121,6 +13161,8 @@ function createBaseCampaignState(): CampaignState {
     best: undefined,
     outliers: undefined,
     statistics: undefined,
+    supportsTasks: undefined,
+    warnings: undefined,
   };
 }
 
@@ -13191,6 +13233,12 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.statistics !== undefined) {
       writer.uint32(178).string(message.statistics);
+    }
+    if (message.supportsTasks !== undefined) {
+      writer.uint32(184).bool(message.supportsTasks);
+    }
+    if (message.warnings !== undefined) {
+      CompileWarnings.encode(message.warnings, writer.uint32(194).fork()).join();
     }
     return writer;
   },
@@ -13384,6 +13432,22 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.statistics = reader.string();
             continue;
           }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.supportsTasks = reader.bool();
+            continue;
+          }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.warnings = CompileWarnings.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -13435,6 +13499,65 @@ export const CampaignState: MessageFns<CampaignState> = {
       ? Outliers.fromPartial(object.outliers)
       : undefined;
     message.statistics = object.statistics ?? undefined;
+    message.supportsTasks = object.supportsTasks ?? undefined;
+    message.warnings = (object.warnings !== undefined && object.warnings !== null)
+      ? CompileWarnings.fromPartial(object.warnings)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseCompileWarnings(): CompileWarnings {
+  return { messages: [] };
+}
+
+export const CompileWarnings: MessageFns<CompileWarnings> = {
+  encode(message: CompileWarnings, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.messages) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CompileWarnings {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCompileWarnings();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.messages.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CompileWarnings>): CompileWarnings {
+    return CompileWarnings.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CompileWarnings>): CompileWarnings {
+    const message = createBaseCompileWarnings();
+    message.messages = object.messages?.map((e) => e) || [];
     return message;
   },
 };
