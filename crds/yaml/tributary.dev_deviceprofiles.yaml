@@ -166,8 +166,8 @@ spec:
                             messageExpression: "'\"' + self + '\": must be a file pattern, such as counts-*.csv or site=*/*.parquet, using
                               letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories'"
                       labelColumns:
-                        description: "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. If unset,
-                          the EdgeModel's outputs name the label."
+                        description: "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. An array's
+                          name stands for all its elements. If unset, the EdgeModel's outputs name the label."
                         minItems: 1
                         maxItems: 1024
                         type: array

@@ -78,6 +78,46 @@ spec:
             spec:
               type: object
               properties:
+                task:
+                  type: object
+                  properties:
+                    type:
+                      default: Training
+                      description: "Training: trains the EdgeModel. Evaluation: evaluates one version on all of each node's data.
+                        Statistics: summarizes columns, without a model. Evaluation and Statistics run one
+                        round and never publish. Default: Training."
+                      type: string
+                      enum:
+                        - Training
+                        - Evaluation
+                        - Statistics
+                    evaluation:
+                      type: object
+                      properties:
+                        version:
+                          description: "Version of the EdgeModel. Default: the version that is served when the campaign starts."
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                      description: Parameters of type Evaluation.
+                    statistics:
+                      type: object
+                      properties: {}
+                      description: Placeholder.
+                  x-kubernetes-validations:
+                    - rule: "!has(self.evaluation) || self.type == 'Evaluation'"
+                      message: evaluation requires type Evaluation
+                      messageExpression: "'\"' + self.type + '\": evaluation requires type Evaluation'"
+                      fieldPath: .evaluation
+                    - rule: "!has(self.statistics) || self.type == 'Statistics'"
+                      message: statistics requires type Statistics
+                      messageExpression: "'\"' + self.type + '\": statistics requires type Statistics'"
+                      fieldPath: .statistics
+                    - rule: "!has(self.type) || self.type != 'Statistics' || has(self.statistics)"
+                      message: type Statistics requires statistics
+                      messageExpression: "'\"' + self.type + '\": type Statistics requires statistics'"
+                      fieldPath: .type
+                  description: What the campaign does. If unset, it trains. Immutable.
                 modelRef:
                   type: object
                   properties:
@@ -91,7 +131,8 @@ spec:
                       description: Name of the EdgeModel.
                   required:
                     - name
-                  description: The EdgeModel to train, in the same namespace. Immutable.
+                  description: The EdgeModel to train or evaluate, in the same namespace. Required unless task.type is
+                    Statistics. Immutable.
                 dataset:
                   type: string
                   maxLength: 253
@@ -101,10 +142,10 @@ spec:
                       messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                   description: Name of the data set in the DeviceProfiles. Immutable.
                 rounds:
+                  description: Number of rounds. Required to train. May be changed while the campaign runs.
                   type: integer
                   minimum: 1
                   maximum: 100000
-                  description: Number of rounds. May be changed while the campaign runs.
                 suspend:
                   default: false
                   description: "If true, no new round starts and the training pods are deleted after the current one. Accepted
@@ -254,9 +295,12 @@ spec:
                             - BinaryCrossEntropy
                             - MeanSquaredError
                             - Huber
+                            - Model
                           description: "SoftmaxCrossEntropy: one integer class per sample; the model outputs logits or their Softmax.
                             BinaryCrossEntropy: labels 0 or 1; the model outputs logits or their Sigmoid.
-                            MeanSquaredError and Huber: float labels with the shape of the output."
+                            MeanSquaredError and Huber: float labels with the shape of the output. Model: the
+                            model computes a loss for each sample itself, from labels that are further inputs,
+                            or from none."
                         huber:
                           description: Parameters of type Huber.
                           type: object
@@ -268,6 +312,25 @@ spec:
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1000000
+                        model:
+                          description: Parameters of type Model.
+                          type: object
+                          properties:
+                            output:
+                              description: "The output with one loss per sample. Default: the output named loss, or the only output."
+                              type: string
+                              minLength: 1
+                              maxLength: 512
+                            labels:
+                              description: "The inputs that take labels, filled in this order from the label columns. Default: the inputs
+                                that only the loss needs."
+                              maxItems: 16
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 512
+                              x-kubernetes-list-type: atomic
                       required:
                         - type
                       x-kubernetes-validations:
@@ -275,6 +338,10 @@ spec:
                           message: huber requires type Huber
                           messageExpression: "'\"' + self.type + '\": huber requires type Huber'"
                           fieldPath: .huber
+                        - rule: "!has(self.model) || self.type == 'Model'"
+                          message: model requires type Model
+                          messageExpression: "'\"' + self.type + '\": model requires type Model'"
+                          fieldPath: .model
                       description: Loss function, averaged over the samples of a batch.
                     optimizer:
                       description: Optimizer for local training. Its state is reset each round and never leaves the node.
@@ -755,7 +822,8 @@ spec:
                     - rule: "!has(self.adapters) || !has(self.frozenParameters)"
                       message: "adapters freeze everything except adapters.alsoTrain: remove frozenParameters"
                       fieldPath: .frozenParameters
-                  description: Local training settings. Immutable.
+                  description: Local training settings. Required to train. Task Evaluation may set loss, output, batchSize,
+                    threads and seed. Immutable.
                 evaluation:
                   description: "Federated evaluation: each node evaluates the merged model on its local held-out samples.
                     Immutable."
@@ -774,11 +842,35 @@ spec:
                     split:
                       default: Tail
                       description: "Tail: hold out the last rows (the newest, if there is a time column), as time series require.
-                        Random: hold out rows drawn with the seed. Default: Tail."
+                        Random: hold out rows drawn with the seed. Stratified: like Random, with the same
+                        fraction of each class. Default: Tail."
                       type: string
                       enum:
                         - Tail
                         - Random
+                        - Stratified
+                    metrics:
+                      description: "Metrics to compute; docs/guides/metrics.md defines them. until.metric is always added. Default:
+                        all that suit the model, except auc and averagePrecision."
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        enum:
+                          - loss
+                          - accuracy
+                          - meanAbsoluteError
+                          - meanSquaredError
+                          - balancedAccuracy
+                          - macroF1
+                          - auc
+                          - averagePrecision
+                          - meanIoU
+                          - dice
+                          - rootMeanSquaredError
+                          - r2
+                      x-kubernetes-list-type: set
                     deadlineSeconds:
                       default: 120
                       description: "Seconds that a round waits for evaluations after merging. Metrics cover those received. Default:
@@ -1580,6 +1672,14 @@ spec:
                             from the global model."
                       required:
                         - lambda
+                    serve:
+                      description: "The model that agents serve for this campaign's versions. Global (if omitted): the published
+                        file. Personalized: the published file with the node's own parameters, which stay on
+                        the node; nodes without any serve the global model."
+                      type: string
+                      enum:
+                        - Global
+                        - Personalized
                   required:
                     - type
                   x-kubernetes-validations:
@@ -1611,27 +1711,41 @@ spec:
                         - accuracy
                         - meanAbsoluteError
                         - meanSquaredError
-                      description: Evaluation metric, weighted by held-out samples. accuracy applies to the cross-entropy losses,
-                        the error metrics to MeanSquaredError and Huber.
+                        - balancedAccuracy
+                        - macroF1
+                        - auc
+                        - averagePrecision
+                        - meanIoU
+                        - dice
+                        - rootMeanSquaredError
+                        - r2
+                      description: Evaluation metric; docs/guides/metrics.md defines them and says which apply to a loss.
                     atLeast:
                       description: Stop after the first round whose metric is at least this value.
                       type: number
                     atMost:
                       description: Stop after the first round whose metric is at most this value.
                       type: number
+                    patience:
+                      description: Stop after this many consecutive rounds without a better value of the metric.
+                      type: integer
+                      minimum: 1
+                      maximum: 100000
                   required:
                     - metric
                   x-kubernetes-validations:
-                    - rule: has(self.atLeast) != has(self.atMost)
-                      message: until must set exactly one of atLeast and atMost
-                  description: Stops the campaign early when a metric reaches its target.
+                    - rule: has(self.atLeast) != has(self.atMost) || (has(self.patience) && !has(self.atLeast))
+                      message: until must set exactly one of atLeast and atMost, or only patience
+                  description: Stops the campaign early when a metric reaches its target or stops improving.
                 publish:
                   default: OnCompletion
-                  description: "When the merged model becomes a new version of the EdgeModel. Default: OnCompletion."
+                  description: "When the merged model becomes a new version of the EdgeModel. BestRound: on completion, the
+                    round with the best until.metric, or else the lowest loss. Default: OnCompletion."
                   type: string
                   enum:
                     - OnCompletion
                     - EveryRound
+                    - BestRound
                     - Never
                 template:
                   description: Settings of the training pods. Changes apply only to new pods.
@@ -1762,21 +1876,12 @@ spec:
                           message: "must be a name: lower-case letters, digits, - and ."
                           messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
               required:
-                - modelRef
                 - dataset
-                - rounds
                 - participants
-                - training
               x-kubernetes-validations:
-                - rule: self.modelRef == oldSelf.modelRef
-                  message: "modelRef cannot be changed: create another FederatedRound"
-                  fieldPath: .modelRef
                 - rule: self.dataset == oldSelf.dataset
                   message: "dataset cannot be changed: create another FederatedRound"
                   fieldPath: .dataset
-                - rule: self.training == oldSelf.training
-                  message: "training cannot be changed: create another FederatedRound"
-                  fieldPath: .training
                 - rule: self.evaluation == oldSelf.evaluation
                   message: "evaluation cannot be changed: create another FederatedRound"
                   fieldPath: .evaluation
@@ -1786,6 +1891,14 @@ spec:
                 - rule: self.transfer == oldSelf.transfer
                   message: "transfer cannot be changed: create another FederatedRound"
                   fieldPath: .transfer
+                - rule: has(self.modelRef) == has(oldSelf.modelRef) && (!has(self.modelRef) || self.modelRef ==
+                    oldSelf.modelRef)
+                  message: "modelRef cannot be changed: create another FederatedRound"
+                  fieldPath: .modelRef
+                - rule: has(self.training) == has(oldSelf.training) && (!has(self.training) || self.training ==
+                    oldSelf.training)
+                  message: "training cannot be changed: create another FederatedRound"
+                  fieldPath: .training
                 - rule: has(self.survey) == has(oldSelf.survey) && (!has(self.survey) || self.survey == oldSelf.survey)
                   message: "survey cannot be changed: create another FederatedRound"
                   fieldPath: .survey
@@ -1796,14 +1909,146 @@ spec:
                 - rule: "!has(self.participants.perRound) || self.participants.perRound >= self.completion.minUpdates"
                   message: participants.perRound must be at least completion.minUpdates, or no round can reach its quorum
                   fieldPath: .participants.perRound
-                - rule: "!(has(self.training.memoryLimit) && has(self.template.resources.limits) && 'memory' in
-                    self.template.resources.limits && isQuantity(string(self.training.memoryLimit)) &&
+                - rule: "!(has(self.training) && has(self.training.memoryLimit) && has(self.template.resources.limits) &&
+                    'memory' in self.template.resources.limits &&
+                    isQuantity(string(self.training.memoryLimit)) &&
                     isQuantity(string(self.template.resources.limits['memory']))) ||
                     quantity(string(self.template.resources.limits['memory'])).compareTo(quantity(string(self\
                     .training.memoryLimit)).add(quantity('192Mi'))) >= 0"
                   message: template.resources.limits.memory must be at least training.memoryLimit plus 192Mi for the process;
                     samples need extra memory
                   fieldPath: .template.resources.limits
+                - rule: ((!has(self.task) || self.task.type == 'Training') && (!has(oldSelf.task) || oldSelf.task.type ==
+                    'Training')) || (has(self.task) && has(oldSelf.task) && self.task == oldSelf.task)
+                  message: "task cannot be changed: create another FederatedRound"
+                  fieldPath: .task
+                - rule: has(self.modelRef) || (has(self.task) && self.task.type == 'Statistics')
+                  message: only task.type Statistics needs no modelRef
+                  fieldPath: .modelRef
+                  reason: FieldValueRequired
+                - rule: has(self.rounds) || !(!has(self.task) || self.task.type == 'Training')
+                  message: a campaign that trains needs rounds
+                  fieldPath: .rounds
+                  reason: FieldValueRequired
+                - rule: has(self.training) || !(!has(self.task) || self.task.type == 'Training')
+                  message: a campaign that trains needs training
+                  fieldPath: .training
+                  reason: FieldValueRequired
+                - rule: (!has(self.task) || self.task.type == 'Training') || (!has(self.rounds))
+                  message: "this task.type does not use rounds: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use rounds: remove it'"
+                  fieldPath: .rounds
+                - rule: (!has(self.task) || self.task.type == 'Training') || (!has(self.until))
+                  message: "this task.type does not use until: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use until: remove it'"
+                  fieldPath: .until
+                - rule: (!has(self.task) || self.task.type == 'Training') || (!has(self.personalization))
+                  message: "this task.type does not use personalization: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use personalization: remove it'"
+                  fieldPath: .personalization
+                - rule: (!has(self.task) || self.task.type == 'Training') || (self.publish in ['OnCompletion', 'Never'])
+                  message: "this task.type does not use publish: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use publish: remove it'"
+                  fieldPath: .publish
+                - rule: (!has(self.task) || self.task.type == 'Training') || (self.lateUpdates == 'Drop')
+                  message: "this task.type does not use lateUpdates: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use lateUpdates: remove it'"
+                  fieldPath: .lateUpdates
+                - rule: (!has(self.task) || self.task.type == 'Training') || (self.aggregation.strategy.type == 'FedAvg')
+                  message: "this task.type does not use aggregation: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use aggregation: remove it'"
+                  fieldPath: .aggregation
+                - rule: (!has(self.task) || self.task.type == 'Training') || (self.hierarchy.type == 'Flat')
+                  message: "this task.type does not use hierarchy: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use hierarchy: remove it'"
+                  fieldPath: .hierarchy
+                - rule: (!has(self.task) || self.task.type == 'Training') || (self.transfer.upload.codec.type == 'Float32')
+                  message: "this task.type does not use transfer.upload: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use transfer.upload: remove it'"
+                  fieldPath: .transfer.upload
+                - rule: (!has(self.task) || self.task.type == 'Training') || (self.transfer.download.type == 'Full')
+                  message: "this task.type does not use transfer.download: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use transfer.download: remove it'"
+                  fieldPath: .transfer.download
+                - rule: (!has(self.task) || self.task.type == 'Training') || (self.evaluation.holdoutFraction == 0.2)
+                  message: "this task.type does not use evaluation.holdoutFraction: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.holdoutFraction:
+                    remove it'"
+                  fieldPath: .evaluation.holdoutFraction
+                - rule: (!has(self.task) || self.task.type == 'Training') || (self.evaluation.split == 'Tail')
+                  message: "this task.type does not use evaluation.split: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.split: remove it'"
+                  fieldPath: .evaluation.split
+                - rule: (!has(self.task) || self.task.type == 'Training') || (self.evaluation.deadlineSeconds == 120)
+                  message: "this task.type does not use evaluation.deadlineSeconds: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.deadlineSeconds:
+                    remove it'"
+                  fieldPath: .evaluation.deadlineSeconds
+                - rule: "!(has(self.task) && self.task.type == 'Statistics') || (!has(self.modelRef))"
+                  message: "this task.type does not use modelRef: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use modelRef: remove it'"
+                  fieldPath: .modelRef
+                - rule: "!(has(self.task) && self.task.type == 'Statistics') || (!has(self.training))"
+                  message: "this task.type does not use training: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training: remove it'"
+                  fieldPath: .training
+                - rule: "!(has(self.task) && self.task.type == 'Statistics') || (self.survey.minSamples == 20)"
+                  message: "this task.type does not use survey: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use survey: remove it'"
+                  fieldPath: .survey
+                - rule: "!(has(self.task) && self.task.type == 'Statistics') || (!has(self.evaluation.metrics))"
+                  message: "this task.type does not use evaluation.metrics: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.metrics: remove it'"
+                  fieldPath: .evaluation.metrics
+                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                    (self.training.optimizer.type == 'SGD' && self.training.optimizer.learningRate == 0.01 &&
+                    !has(self.training.optimizer.sgd))"
+                  message: "this task.type does not use training.optimizer: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.optimizer: remove it'"
+                  fieldPath: .training.optimizer
+                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                    (self.training.schedule.type == 'Constant' && self.training.schedule.warmupRounds == 0)"
+                  message: "this task.type does not use training.schedule: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.schedule: remove it'"
+                  fieldPath: .training.schedule
+                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) || (self.training.epochs ==
+                    1)"
+                  message: "this task.type does not use training.epochs: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.epochs: remove it'"
+                  fieldPath: .training.epochs
+                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                    (!has(self.training.classWeights))"
+                  message: "this task.type does not use training.classWeights: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.classWeights: remove
+                    it'"
+                  fieldPath: .training.classWeights
+                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                    (!has(self.training.gradientClipping))"
+                  message: "this task.type does not use training.gradientClipping: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.gradientClipping: remove
+                    it'"
+                  fieldPath: .training.gradientClipping
+                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                    (!has(self.training.frozenParameters))"
+                  message: "this task.type does not use training.frozenParameters: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.frozenParameters: remove
+                    it'"
+                  fieldPath: .training.frozenParameters
+                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                    (!has(self.training.adapters))"
+                  message: "this task.type does not use training.adapters: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.adapters: remove it'"
+                  fieldPath: .training.adapters
+                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                    (!has(self.training.memoryLimit))"
+                  message: "this task.type does not use training.memoryLimit: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.memoryLimit: remove it'"
+                  fieldPath: .training.memoryLimit
+                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                    (!has(self.training.device))"
+                  message: "this task.type does not use training.device: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.device: remove it'"
+                  fieldPath: .training.device
                 - rule: self.aggregation.strategy.type != 'TrimmedMean' || !has(self.aggregation.strategy.trimmedMean) ||
                     self.completion.minUpdates >= 2 * self.aggregation.strategy.trimmedMean.trimmed + 1
                   message: "completion.minUpdates is too low for TrimmedMean: it needs at least 2 * trimmed + 1 updates"
@@ -1844,7 +2089,8 @@ spec:
                     self.participants.perRound
                   message: "participants.perRound is too low for FedBuff: it must be at least fedBuff.bufferSize"
                   fieldPath: .participants.perRound
-                - rule: self.aggregation.strategy.type != 'Scaffold' || self.training.optimizer.type == 'SGD'
+                - rule: self.aggregation.strategy.type != 'Scaffold' || !has(self.training) || self.training.optimizer.type ==
+                    'SGD'
                   message: "Scaffold requires training.optimizer.type SGD: its control variates are mean gradients"
                   messageExpression: "'\"' + self.training.optimizer.type + '\": Scaffold requires training.optimizer.type SGD:
                     its control variates are mean gradients'"
@@ -1877,14 +2123,54 @@ spec:
                   messageExpression: "'\"' + self.aggregation.strategy.type + '\": this strategy supports lateUpdates Drop only:
                     Carry and Discount support FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx'"
                   fieldPath: .lateUpdates
-                - rule: "!has(self.until) || self.until.metric == 'loss' || (self.until.metric == 'accuracy') ==
-                    (self.training.loss.type in ['SoftmaxCrossEntropy', 'BinaryCrossEntropy'])"
-                  message: "until.metric does not match training.loss.type: accuracy applies to SoftmaxCrossEntropy and
-                    BinaryCrossEntropy, meanAbsoluteError and meanSquaredError to MeanSquaredError and Huber"
-                  messageExpression: "'\"' + self.until.metric + '\": until.metric does not match training.loss.type: accuracy
-                    applies to SoftmaxCrossEntropy and BinaryCrossEntropy, meanAbsoluteError and
-                    meanSquaredError to MeanSquaredError and Huber'"
+                - rule: "!has(self.training) || !(self.training.loss.type in ['MeanSquaredError', 'Huber']) || !has(self.until)
+                    || !(self.until.metric in ['accuracy', 'balancedAccuracy', 'macroF1', 'auc',
+                    'averagePrecision', 'meanIoU', 'dice'])"
+                  message: "until.metric does not match training.loss.type: accuracy, balancedAccuracy, macroF1, auc,
+                    averagePrecision, meanIoU, dice apply to SoftmaxCrossEntropy and BinaryCrossEntropy"
+                  messageExpression: "'\"' + self.until.metric + '\": until.metric does not match training.loss.type: accuracy,
+                    balancedAccuracy, macroF1, auc, averagePrecision, meanIoU, dice apply to
+                    SoftmaxCrossEntropy and BinaryCrossEntropy'"
                   fieldPath: .until.metric
+                - rule: "!has(self.training) || !(self.training.loss.type in ['MeanSquaredError', 'Huber']) ||
+                    !has(self.evaluation.metrics) || !self.evaluation.metrics.exists(m, m in ['accuracy',
+                    'balancedAccuracy', 'macroF1', 'auc', 'averagePrecision', 'meanIoU', 'dice'])"
+                  message: "evaluation.metrics does not match training.loss.type: accuracy, balancedAccuracy, macroF1, auc,
+                    averagePrecision, meanIoU, dice apply to SoftmaxCrossEntropy and BinaryCrossEntropy"
+                  messageExpression: "'\"' + self.training.loss.type + '\": evaluation.metrics does not match
+                    training.loss.type: accuracy, balancedAccuracy, macroF1, auc, averagePrecision, meanIoU,
+                    dice apply to SoftmaxCrossEntropy and BinaryCrossEntropy'"
+                  fieldPath: .evaluation.metrics
+                - rule: "!has(self.training) || !(self.training.loss.type in ['SoftmaxCrossEntropy', 'BinaryCrossEntropy']) ||
+                    !has(self.until) || !(self.until.metric in ['meanAbsoluteError', 'meanSquaredError',
+                    'rootMeanSquaredError', 'r2'])"
+                  message: "until.metric does not match training.loss.type: meanAbsoluteError, meanSquaredError,
+                    rootMeanSquaredError, r2 apply to MeanSquaredError and Huber"
+                  messageExpression: "'\"' + self.until.metric + '\": until.metric does not match training.loss.type:
+                    meanAbsoluteError, meanSquaredError, rootMeanSquaredError, r2 apply to MeanSquaredError
+                    and Huber'"
+                  fieldPath: .until.metric
+                - rule: "!has(self.training) || !(self.training.loss.type in ['SoftmaxCrossEntropy', 'BinaryCrossEntropy']) ||
+                    !has(self.evaluation.metrics) || !self.evaluation.metrics.exists(m, m in
+                    ['meanAbsoluteError', 'meanSquaredError', 'rootMeanSquaredError', 'r2'])"
+                  message: "evaluation.metrics does not match training.loss.type: meanAbsoluteError, meanSquaredError,
+                    rootMeanSquaredError, r2 apply to MeanSquaredError and Huber"
+                  messageExpression: "'\"' + self.training.loss.type + '\": evaluation.metrics does not match
+                    training.loss.type: meanAbsoluteError, meanSquaredError, rootMeanSquaredError, r2 apply to
+                    MeanSquaredError and Huber'"
+                  fieldPath: .evaluation.metrics
+                - rule: "!has(self.personalization) || !has(self.personalization.serve) || self.personalization.serve !=
+                    'Personalized' || self.publish != 'Never'"
+                  message: "personalization.serve Personalized needs a published version: remove it, or change publish"
+                  messageExpression: "'\"' + self.publish + '\": personalization.serve Personalized needs a published version:
+                    remove it, or change publish'"
+                  fieldPath: .publish
+                - rule: "!has(self.personalization) || !has(self.personalization.serve) || self.personalization.serve !=
+                    'Personalized' || self.personalization.type != 'Ditto' || !has(self.training) ||
+                    !has(self.training.adapters)"
+                  message: "Ditto models with adapters cannot be served, because the published file has the global adapters
+                    merged in: use LocalParameters or remove training.adapters"
+                  fieldPath: .personalization.serve
               description: Desired state.
             status:
               type: object
@@ -1901,6 +2187,10 @@ spec:
                   description: Why the campaign restarted from round 1. Set only if it was restored before it ended.
                   type: string
                   maxLength: 256
+                task:
+                  description: spec.task.type. Omitted for Training.
+                  type: string
+                  maxLength: 32
                 phase:
                   description: One-word summary of the conditions.
                   type: string
@@ -1975,8 +2265,12 @@ spec:
                   description: "MODEL column: last version published by this campaign."
                   type: string
                   maxLength: 16
+                publishedRound:
+                  description: Round that modelVersion was made from.
+                  type: integer
+                  minimum: 1
                 baseVersion:
-                  description: Version of the EdgeModel that the campaign started from.
+                  description: Version of the EdgeModel that the campaign started from, or that it evaluates.
                   type: integer
                   minimum: 0
                 history:
@@ -2010,8 +2304,8 @@ spec:
                         type: object
                         additionalProperties:
                           type: number
-                        maxProperties: 16
-                        description: Metrics of the merged model, weighted by held-out samples.
+                        maxProperties: 32
+                        description: Metrics of the merged model over the held-out samples.
                       late:
                         description: Late updates. Omitted if there are none.
                         type: object
@@ -2039,6 +2333,237 @@ spec:
                       - evaluations
                       - metrics
                       - completedAt
+                evaluation:
+                  type: object
+                  properties:
+                    round:
+                      type: integer
+                      minimum: 0
+                      description: The round that was evaluated.
+                    evaluations:
+                      type: integer
+                      minimum: 0
+                      description: Nodes that evaluated it.
+                    metrics:
+                      type: object
+                      additionalProperties:
+                        type: number
+                      maxProperties: 32
+                      description: All scalar metrics. Training campaigns also report trainingLoss.
+                    nodes:
+                      type: integer
+                      minimum: 0
+                      description: Nodes that sent statistics. Metrics that need statistics cover only these nodes.
+                    samples:
+                      type: integer
+                      minimum: 0
+                      description: Evaluated samples of the nodes that sent statistics.
+                    withheld:
+                      description: Number of nodes that sent no statistics, by reason.
+                      type: object
+                      additionalProperties:
+                        type: integer
+                        minimum: 0
+                      maxProperties: 16
+                    baseline:
+                      description: A trivial predictor that the model should beat.
+                      type: object
+                      properties:
+                        type:
+                          type: string
+                          maxLength: 63
+                          description: MostFrequentClass, NoChange or Mean.
+                        metrics:
+                          type: object
+                          additionalProperties:
+                            type: number
+                          maxProperties: 32
+                          description: Its metrics on the same samples.
+                      required:
+                        - type
+                        - metrics
+                    classes:
+                      description: The first 100 classes.
+                      maxItems: 100
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 256
+                            description: Name of the class, or its index if the EdgeModel has none.
+                          support:
+                            type: integer
+                            minimum: 0
+                            description: Labels of this class.
+                          precision:
+                            description: Share of correct predictions. Omitted if never predicted.
+                            type: number
+                          recall:
+                            description: Share of labels that were found. Omitted without labels.
+                            type: number
+                        required:
+                          - name
+                          - support
+                    confusion:
+                      description: Confusion matrix. Omitted for more than 32 classes.
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          label:
+                            type: string
+                            maxLength: 256
+                            description: Name of the class, or its index if the EdgeModel has none.
+                          predicted:
+                            maxItems: 32
+                            type: array
+                            items:
+                              type: integer
+                              minimum: 0
+                            description: Labels of this class by predicted class, in the order of the rows.
+                        required:
+                          - label
+                          - predicted
+                    spread:
+                      description: How metrics vary between the nodes.
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          metric:
+                            type: string
+                            maxLength: 63
+                            description: Name of the metric.
+                          worst:
+                            type: object
+                            properties:
+                              node:
+                                type: string
+                                maxLength: 253
+                                description: Name of the node.
+                              value:
+                                type: number
+                                description: Its value of the metric.
+                            required:
+                              - node
+                              - value
+                            description: The worst node.
+                          median:
+                            type: object
+                            properties:
+                              node:
+                                type: string
+                                maxLength: 253
+                                description: Name of the node.
+                              value:
+                                type: number
+                                description: Its value of the metric.
+                            required:
+                              - node
+                              - value
+                            description: The median node.
+                          best:
+                            type: object
+                            properties:
+                              node:
+                                type: string
+                                maxLength: 253
+                                description: Name of the node.
+                              value:
+                                type: number
+                                description: Its value of the metric.
+                            required:
+                              - node
+                              - value
+                            description: The best node.
+                        required:
+                          - metric
+                          - worst
+                          - median
+                          - best
+                    anomalyThreshold:
+                      description: Anomaly scores above this value are anomalies.
+                      type: number
+                    notes:
+                      description: Metrics that are undefined or omitted, and why.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 512
+                  required:
+                    - round
+                    - evaluations
+                    - metrics
+                    - nodes
+                    - samples
+                  description: Details of the newest evaluated round; once publish BestRound has published, of the best round.
+                initial:
+                  type: object
+                  properties:
+                    evaluations:
+                      type: integer
+                      minimum: 0
+                      description: Nodes whose evaluation is in the metrics.
+                    metrics:
+                      type: object
+                      additionalProperties:
+                        type: number
+                      maxProperties: 32
+                      description: All scalar metrics.
+                  required:
+                    - evaluations
+                    - metrics
+                  description: Evaluation of the model before round 1.
+                best:
+                  type: object
+                  properties:
+                    round:
+                      type: integer
+                      minimum: 1
+                      description: Round number; the earliest of equally good rounds.
+                    metricName:
+                      type: string
+                      maxLength: 63
+                      description: "The metric that decides: until.metric, or else loss."
+                    metrics:
+                      type: object
+                      additionalProperties:
+                        type: number
+                      maxProperties: 32
+                      description: All scalar metrics of this round.
+                  required:
+                    - round
+                    - metricName
+                    - metrics
+                  description: The best round so far.
+                outliers:
+                  maxItems: 50
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      node:
+                        type: string
+                        maxLength: 253
+                        description: Name of the node.
+                      round:
+                        type: integer
+                        minimum: 0
+                        description: Round in which the node stood out.
+                      message:
+                        type: string
+                        maxLength: 512
+                        description: How it differs from the other nodes.
+                    required:
+                      - node
+                      - round
+                      - message
+                  description: Nodes whose update or loss is far from those of the others. Check their data.
                 participants:
                   description: "Nodes that need attention, with reasons: ineligible nodes, and participants of the current
                     round."

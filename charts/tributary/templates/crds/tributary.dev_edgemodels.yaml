@@ -123,7 +123,12 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 256
-                              description: Name of the column in the data.
+                              description: Name of the column in the data. An array's name stands for all its elements.
+                            size:
+                              description: Number of elements, if the column is an array. They share one scale. Required if there are several columns and any has scale, missing or categories.
+                              type: integer
+                              minimum: 1
+                              maximum: 1048576
                             categories:
                               minItems: 2
                               maxItems: 1024
@@ -270,7 +275,7 @@ spec:
                     type: object
                     properties:
                       column:
-                        description: Label column, instead of labelColumns of the data set. It may also be an input.
+                        description: Label column, instead of labelColumns of the data set. It may also be an input. An array's name stands for all its elements.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -279,6 +284,11 @@ spec:
                         type: integer
                         minimum: 1
                         maximum: 100000
+                      steps:
+                        description: "Number of consecutive rows to forecast, starting at ahead. Default: 1."
+                        type: integer
+                        minimum: 1
+                        maximum: 10000
                       classes:
                         description: "Values of the label column, in class order from 0. Rows with other values are rejected on the node. With below: the class names."
                         minItems: 2
@@ -324,6 +334,65 @@ spec:
                           - dataset
                           - withinSeconds
                         description: Takes delayed labels from another data set. Samples without a label yet are not trained on.
+                      scale:
+                        description: Scaling of numeric labels; all values of a label share it. The model learns in scaled units and predicts in raw units.
+                        type: object
+                        properties:
+                          type:
+                            default: None
+                            description: "None: raw values. Standard: (value - mean) / standard deviation, with statistics that the hub combines from all nodes before the first round of the first campaign. Fixed: (value - center) / width. Default: None."
+                            type: string
+                            enum:
+                              - None
+                              - Standard
+                              - Fixed
+                          fixed:
+                            description: Parameters of type Fixed.
+                            type: object
+                            properties:
+                              center:
+                                default: 0
+                                description: "Value mapped to 0, such as the mean. Default: 0."
+                                type: number
+                                minimum: -1000000000000000
+                                maximum: 1000000000000000
+                              width:
+                                type: number
+                                minimum: 0
+                                exclusiveMinimum: true
+                                maximum: 1000000000000000
+                                description: Divisor, such as the standard deviation.
+                            required:
+                              - width
+                        x-kubernetes-validations:
+                          - rule: "!has(self.fixed) || self.type == 'Fixed'"
+                            message: fixed requires type Fixed
+                            messageExpression: "'\"' + self.type + '\": fixed requires type Fixed'"
+                            fieldPath: .fixed
+                          - rule: "!has(self.type) || self.type != 'Fixed' || has(self.fixed)"
+                            message: type Fixed requires fixed
+                            messageExpression: "'\"' + self.type + '\": type Fixed requires fixed'"
+                            fieldPath: .type
+                      ignore:
+                        description: Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels.
+                        minItems: 1
+                        maxItems: 64
+                        type: array
+                        items:
+                          type: number
+                          minimum: -1000000000000000
+                          maximum: 1000000000000000
+                        x-kubernetes-list-type: set
+                      reconstruct:
+                        description: "Trains an autoencoder: the scaled input is the target, and no label column is read. The model gains the output anomaly_score."
+                        type: boolean
+                      anomalyQuantile:
+                        description: "With reconstruct: the quantile of the held-out scores of all nodes above which a sample is an anomaly. Default: 0.99."
+                        type: number
+                        minimum: 0
+                        exclusiveMinimum: true
+                        maximum: 1
+                        exclusiveMaximum: true
                     x-kubernetes-validations:
                       - rule: "!has(self.later) || (has(self.column) && !has(self.ahead))"
                         message: later requires column (its name in the other data set) and cannot be used with ahead
@@ -331,6 +400,40 @@ spec:
                       - rule: "!has(self.below) || !has(self.classes) || self.classes.size() == self.below.size() + 1"
                         message: must have one more entry than below
                         fieldPath: .classes
+                      - rule: "!has(self.steps) || has(self.ahead)"
+                        message: "requires ahead, the row of the first step: set ahead to 1"
+                        fieldPath: .steps
+                      - rule: "!has(self.scale) || !has(self.scale.type) || self.scale.type == 'None' || !(has(self.classes) || has(self.below))"
+                        message: "classes cannot be scaled: remove scale, or classes and below"
+                        messageExpression: "'\"' + self.scale.type + '\": classes cannot be scaled: remove scale, or classes and below'"
+                        fieldPath: .scale
+                      - rule: "!(has(self.reconstruct) && self.reconstruct) || !has(self.column)"
+                        message: "cannot be used with reconstruct, whose target is the scaled input: remove one of them"
+                        fieldPath: .column
+                      - rule: "!(has(self.reconstruct) && self.reconstruct) || !has(self.ahead)"
+                        message: "cannot be used with reconstruct, whose target is the scaled input: remove one of them"
+                        fieldPath: .ahead
+                      - rule: "!(has(self.reconstruct) && self.reconstruct) || !has(self.steps)"
+                        message: "cannot be used with reconstruct, whose target is the scaled input: remove one of them"
+                        fieldPath: .steps
+                      - rule: "!(has(self.reconstruct) && self.reconstruct) || !has(self.classes)"
+                        message: "cannot be used with reconstruct, whose target is the scaled input: remove one of them"
+                        fieldPath: .classes
+                      - rule: "!(has(self.reconstruct) && self.reconstruct) || !has(self.below)"
+                        message: "cannot be used with reconstruct, whose target is the scaled input: remove one of them"
+                        fieldPath: .below
+                      - rule: "!(has(self.reconstruct) && self.reconstruct) || !has(self.later)"
+                        message: "cannot be used with reconstruct, whose target is the scaled input: remove one of them"
+                        fieldPath: .later
+                      - rule: "!(has(self.reconstruct) && self.reconstruct) || !has(self.scale)"
+                        message: "cannot be used with reconstruct, whose target is the scaled input: remove one of them"
+                        fieldPath: .scale
+                      - rule: "!(has(self.reconstruct) && self.reconstruct) || !has(self.ignore)"
+                        message: "cannot be used with reconstruct, whose target is the scaled input: remove one of them"
+                        fieldPath: .ignore
+                      - rule: "!has(self.anomalyQuantile) || (has(self.reconstruct) && self.reconstruct)"
+                        message: "requires reconstruct: true"
+                        fieldPath: .anomalyQuantile
                     description: Meaning of the model output.
                   x-kubernetes-list-type: atomic
                   description: How labels are derived from the data. Immutable. Defaults to the numbers in the label columns, with classes from 0.

@@ -1,0 +1,167 @@
+// spec.task.statistics and status.statistics of a FederatedRound.
+import { z } from 'zod'
+import { LabelKey } from '../common/kubernetes.ts'
+import { rule, validations } from '../common/rules.ts'
+
+/** Limits the size of the status: columns × (groups + 2). */
+const MAX_TABLES = 256
+const SET = { 'x-kubernetes-list-type': 'set' }
+
+const ColumnName = z.string().min(1).max(256)
+const categories = (max: number) => z.array(z.string().min(1).max(64)).min(2).max(max)
+const BinEdges = z.array(z.number().min(-1e30).max(1e30)).min(2).max(129)
+const count = (description: string) => z.int().min(0).describe(description)
+
+const Column = z
+  .object({
+    name: ColumnName.describe('Name of the column in the data set.'),
+    binEdges: BinEdges.meta(SET)
+      .optional()
+      .describe(
+        'Edges of the histogram, from which quantiles are estimated. A bin includes its lower edge, and the last bin both edges. If unset, a number has only a mean and deviation.',
+      ),
+    categories: categories(128)
+      .meta(SET)
+      .optional()
+      .describe('Values to count, written as in the column. All other values are counted together.'),
+  })
+  .meta(
+    validations(
+      rule('!has(self.binEdges) || !has(self.categories)', 'set either binEdges or categories, not both', {
+        fieldPath: '.categories',
+      }),
+    ),
+  )
+
+export const StatisticsTask = z
+  .object({
+    columns: z
+      .array(Column)
+      .min(1)
+      .max(64)
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .describe('Columns to describe.'),
+    groupBy: z
+      .object({
+        column: ColumnName.describe('Name of a categorical column. It must not be listed in columns.'),
+        categories: categories(32)
+          .meta(SET)
+          .describe('One group per value. All other rows form a last group.'),
+      })
+      .optional()
+      .describe('Also describes the columns for each category of this column.'),
+    quantiles: z
+      .array(z.number().gt(0).lt(1))
+      .min(1)
+      .max(16)
+      .meta(SET)
+      .optional()
+      .describe('Quantiles to estimate for the columns with binEdges. Default: 0.25, 0.5 and 0.75.'),
+    zoneLabel: LabelKey.optional().describe(
+      'Node label whose values are the zones of the result. Default: topology.kubernetes.io/zone.',
+    ),
+    minCellCount: z
+      .int()
+      .min(1)
+      .max(1_000_000)
+      .optional()
+      .describe(
+        "Nodes suppress bins, categories and groups with fewer rows. The data set's minCellCount in the DeviceProfile applies if it is higher.",
+      ),
+  })
+  .meta(
+    validations(
+      rule(
+        '!has(self.groupBy) || self.columns.all(c, c.name != self.groupBy.column)',
+        'groupBy.column must not be listed in columns; the status has the row count of each group',
+        { fieldPath: '.groupBy' },
+      ),
+      rule(
+        `!has(self.groupBy) || self.columns.size() * (self.groupBy.categories.size() + 2) <= ${MAX_TABLES}`,
+        `the result would be too large: columns × (groupBy.categories + 2) must be at most ${MAX_TABLES}; use several campaigns`,
+        { fieldPath: '.groupBy' },
+      ),
+      rule(
+        '!has(self.quantiles) || self.columns.exists(c, has(c.binEdges))',
+        'quantiles are estimated from bins: set binEdges for at least one column',
+        { fieldPath: '.quantiles' },
+      ),
+    ),
+  )
+  .describe('The statistics to compute. There is no minimum or maximum, because each is a single cell.')
+export type StatisticsTask = z.output<typeof StatisticsTask>
+
+const ColumnResult = z.object({
+  name: ColumnName.describe('Name of the column.'),
+  count: count('Values that are not missing.'),
+  missing: count('Missing values.'),
+  mean: z.number().optional().describe('Mean of the values.'),
+  deviation: z.number().optional().describe('Sample standard deviation.'),
+  withheldFromMean: count(
+    'Values that mean and deviation omit, as they would reveal single cells.',
+  ).optional(),
+  histogram: z.array(z.int().min(0)).max(128).optional().describe('Values per bin or category.'),
+  below: count('Values below the first edge.').optional(),
+  above: count('Values above the last edge.').optional(),
+  other: count('Values of no declared category.').optional(),
+  suppressed: count('Values that the histogram and quantiles omit, as their cells were small.').optional(),
+  quantiles: z
+    .array(
+      z.object({
+        quantile: z.number().describe('The requested quantile.'),
+        value: z.number().optional().describe('Interpolated within its bin. Omitted if outside the bins.'),
+      }),
+    )
+    .max(16)
+    .optional()
+    .describe('Quantiles, estimated from the histogram.'),
+})
+
+const Columns = z.array(ColumnResult).max(64).describe('Statistics of each column.')
+
+const Part = z.object({
+  nodes: count('Nodes that responded.'),
+  rows: count('Rows on these nodes.'),
+  suppressedRows: count('Rows that all columns omit, because their node or group has too few rows.'),
+  suppressedShare: z
+    .number()
+    .describe('Share of all values, from 0 to 1, that is omitted for any of these reasons.'),
+  columns: Columns,
+  groups: z
+    .array(
+      z.object({
+        category: z.string().max(64).optional().describe('Omitted for the rows of no declared category.'),
+        rows: count('Reported rows of the group.'),
+        columns: Columns,
+      }),
+    )
+    .max(33)
+    .optional()
+    .describe('Statistics for each category of groupBy.'),
+})
+
+export const StatisticsStatus = Part.extend({
+  columns: z
+    .array(
+      ColumnResult.extend({
+        binEdges: BinEdges.optional().describe('Edges of the bins, in ascending order.'),
+        categories: categories(128).optional().describe('The categories, in the order of the histogram.'),
+      }),
+    )
+    .max(64)
+    .describe('Statistics of each column over all nodes.'),
+  zones: z
+    .array(
+      z.object({
+        zone: z.string().max(63).describe('Zone name; empty for nodes without one.'),
+        ...Part.shape,
+      }),
+    )
+    .max(100)
+    .optional()
+    .describe('The same statistics for each zone. Omitted if no node has a zone label.'),
+  omittedZones: count(
+    'Zones that did not fit into the status. The overall statistics include them.',
+  ).optional(),
+}).describe('Result of a Statistics task.')
+export type StatisticsStatus = z.output<typeof StatisticsStatus>

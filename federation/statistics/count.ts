@@ -1,0 +1,92 @@
+// Computes a node's response to a Statistics task. Everything that it returns has passed the disclosure rules.
+import type { Statistics } from '../wire/generated/tributary.ts'
+import {
+  type ColumnCounts,
+  type RequestedColumn,
+  type StatisticsRequest,
+  countCells,
+  countGroups,
+} from './request.ts'
+import { encodeCounts } from './response.ts'
+import { isRevealing, suppressSmallCounts } from './suppress.ts'
+
+export interface ColumnSource {
+  readonly rows: number
+  /** NaN marks a missing value. A category is its index, and an undeclared one is the number of categories. */
+  getColumn(name: string): Float32Array
+}
+
+/** @param profileFloor the DeviceProfile's minCellCount, which the request cannot lower */
+export function countColumns(
+  request: StatisticsRequest,
+  source: ColumnSource,
+  profileFloor: number,
+): Statistics {
+  const floor = Math.max(profileFloor, request.minCellCount ?? 1)
+  const members = listGroupRows(request, source, floor)
+  const columns = request.columns.map((column) => {
+    const values = source.getColumn(column.name)
+    return members.map((rows) => countColumn(column, selectRows(values, rows), floor))
+  })
+  const groups = members.map((rows, group) =>
+    rows.length === 0 ? undefined : columns.flatMap((byGroup) => byGroup[group] ?? []),
+  )
+  return encodeCounts({ rows: source.rows, groups })
+}
+
+/** Returns the reportable rows of each group. */
+function listGroupRows(request: StatisticsRequest, source: ColumnSource, floor: number): number[][] {
+  const members = Array.from({ length: countGroups(request) }, (): number[] => [])
+  const keys = request.groupBy && source.getColumn(request.groupBy.column)
+  for (let row = 0; row < source.rows; row++) (members[keys?.[row] ?? 0] ?? members.at(-1))?.push(row)
+  const sizes = suppressSmallCounts(
+    members.map(({ length }) => length),
+    floor,
+  )
+  return members.map((rows, group) => rows.slice(0, sizes[group]))
+}
+
+function selectRows(values: Float32Array, rows: readonly number[]): Float32Array {
+  return new Float32Array(rows.length).map((_, index) => values[rows[index] ?? 0] ?? NaN)
+}
+
+function countColumn(column: RequestedColumn, all: Float32Array, floor: number): ColumnCounts {
+  const values = all.filter((value) => !Number.isNaN(value))
+  const hasMoments = !column.categories && !isRevealing(values, floor)
+  return {
+    count: values.length,
+    missing: all.length - values.length,
+    ...(hasMoments ? computeMoments(values) : { summed: 0, mean: 0, squares: 0 }),
+    cells: suppressSmallCounts(fillCells(column, values), floor),
+  }
+}
+
+function computeMoments(values: Float32Array): Pick<ColumnCounts, 'summed' | 'mean' | 'squares'> {
+  const mean = values.reduce((total, value) => total + value, 0) / values.length
+  const squares = values.reduce((total, value) => total + (value - mean) ** 2, 0)
+  return { summed: values.length, mean, squares }
+}
+
+function fillCells(column: RequestedColumn, values: Float32Array): number[] {
+  const cells = new Array<number>(countCells(column)).fill(0)
+  if (cells.length === 0) return cells
+  // Values are float32, so 0.7 must be compared with the edge 0.7 rounded in the same way.
+  const edges = column.binEdges?.map((edge) => Math.fround(edge))
+  for (const value of values) {
+    const cell = edges ? findCell(edges, value) : value
+    cells[cell] = (cells[cell] ?? 0) + 1
+  }
+  return cells
+}
+
+/** As in numpy.histogram, a bin includes its lower edge, and the last bin also includes its upper edge. */
+function findCell(edges: readonly number[], value: number): number {
+  if (value === edges.at(-1)) return edges.length - 1
+  let [low, high] = [0, edges.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (value < (edges[middle] ?? 0)) high = middle
+    else low = middle + 1
+  }
+  return low
+}

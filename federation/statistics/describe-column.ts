@@ -1,0 +1,83 @@
+// Combines the counts of one column and derives its mean, deviation, histogram and quantiles.
+import { type ColumnCounts, type RequestedColumn, countCells } from './request.ts'
+import { sum } from './response.ts'
+
+/** The fields are documented in crds/federated-round/statistics.ts. */
+export interface ColumnResult {
+  name: string
+  count: number
+  missing: number
+  mean?: number
+  deviation?: number
+  withheldFromMean?: number
+  histogram?: number[]
+  below?: number
+  above?: number
+  other?: number
+  suppressed?: number
+  quantiles?: { quantile: number; value?: number }[]
+}
+
+export function createEmptyCounts(column: RequestedColumn): ColumnCounts {
+  const cells = new Array<number>(countCells(column)).fill(0)
+  return { count: 0, missing: 0, summed: 0, mean: 0, squares: 0, cells }
+}
+
+/** Uses Chan's formula, which stays accurate if the mean is large relative to the deviation. */
+export function addCounts(a: ColumnCounts, b: ColumnCounts): ColumnCounts {
+  const summed = a.summed + b.summed
+  const share = summed === 0 ? 0 : b.summed / summed
+  const difference = b.mean - a.mean
+  return {
+    count: a.count + b.count,
+    missing: a.missing + b.missing,
+    summed,
+    mean: a.mean + difference * share,
+    squares: a.squares + b.squares + difference ** 2 * a.summed * share,
+    cells: a.cells.map((count, cell) => count + (b.cells[cell] ?? 0)),
+  }
+}
+
+export function describeColumn(
+  { name, binEdges, categories }: RequestedColumn,
+  counts: ColumnCounts,
+  quantiles: readonly number[],
+): ColumnResult {
+  const { count, missing, cells } = counts
+  const common = { name, count, missing }
+  const suppressed = count - sum(cells)
+  const [first = 0, last = 0] = [cells[0], cells.at(-1)]
+  if (categories) return { ...common, histogram: cells.slice(0, -1), other: last, suppressed }
+  if (!binEdges) return { ...common, ...describeMoments(counts) }
+  return {
+    ...common,
+    ...describeMoments(counts),
+    ...{ histogram: cells.slice(1, -1), below: first, above: last, suppressed },
+    quantiles: quantiles.map((quantile) => ({ quantile, ...findQuantile(binEdges, cells, quantile) })),
+  }
+}
+
+function describeMoments({ count, summed, mean, squares }: ColumnCounts): Partial<ColumnResult> {
+  return {
+    ...(summed > 0 && { mean }),
+    ...(summed > 1 && { deviation: Math.sqrt(squares / (summed - 1)) }),
+    ...(summed < count && { withheldFromMean: count - summed }),
+  }
+}
+
+/** Interpolates linearly within a bin. Returns no value if the quantile lies outside the bins. */
+function findQuantile(
+  edges: readonly number[],
+  cells: readonly number[],
+  quantile: number,
+): { value?: number } {
+  let rest = quantile * sum(cells)
+  for (const [cell, count] of cells.entries()) {
+    if (count > 0 && rest <= count) {
+      const [low, high] = [edges[cell - 1], edges[cell]]
+      return low === undefined || high === undefined ? {} : { value: low + ((high - low) * rest) / count }
+    }
+    rest -= count
+  }
+  return {}
+}

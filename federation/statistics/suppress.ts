@@ -1,0 +1,36 @@
+// Disclosure rules that a node applies before it sends statistics. docs/guides/statistics.md explains their limits.
+import { sum } from './response.ts'
+
+/** The mean and deviation are withheld if one value accounts for more than this share of the spread. */
+const DOMINANT_SHARE = 0.9
+
+/**
+ * Sets counts below `floor` to 0. The total is known, so the suppressed sum must not be below `floor` either: it is
+ * filled up from the largest count. An observer learns only that at most `floor` rows are in small cells.
+ */
+export function suppressSmallCounts(counts: readonly number[], floor: number): number[] {
+  const kept = counts.map((count) => (count < floor ? 0 : count))
+  const suppressed = sum(counts) - sum(kept)
+  if (suppressed === 0 || suppressed >= floor) return kept
+  const largest = Math.max(...kept)
+  const rest = largest - (floor - suppressed)
+  return kept.with(kept.indexOf(largest), rest < floor ? 0 : rest)
+}
+
+/**
+ * Whether the mean and deviation would reveal individual values: if there are few values, if only a few differ from
+ * the rest, or if one outlier dominates.
+ */
+export function isRevealing(values: Float32Array, floor: number): boolean {
+  if (values.length < floor) return true
+  if (floor === 1) return false
+  const median = values.toSorted()[values.length >> 1] ?? 0
+  let [differing, total, largest] = [0, 0, 0]
+  for (const value of values) {
+    const square = (value - median) ** 2
+    if (square > 0) differing += 1
+    total += square
+    largest = Math.max(largest, square)
+  }
+  return differing > 0 && (differing < Math.min(floor, values.length - 1) || largest > DOMINANT_SHARE * total)
+}
