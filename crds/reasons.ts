@@ -54,6 +54,10 @@ export const REASONS = {
       meaning:
         'The hub cannot compile the training graphs. The message names the field or memory limit to change.',
     },
+    VersionNotFound: {
+      conditions: ['ModelReady', 'Failed'],
+      meaning: "The hub does not have `task.evaluation.version`. The EdgeModel's status lists its versions.",
+    },
     NotEnoughNodes: {
       conditions: ['ParticipantsAvailable'],
       meaning: 'Fewer than `completion.minUpdates` nodes can train. `status.participants` gives the reasons.',
@@ -82,7 +86,8 @@ export const REASONS = {
     },
     MergeDiverged: {
       conditions: ['Failed'],
-      meaning: 'The merged parameters were infinite or NaN. Lower the learning rate.',
+      meaning:
+        'The merged parameters were infinite or NaN. Check `status.outliers`, or lower the learning rate.',
     },
     DiskFull: {
       conditions: ['ControllersAvailable', 'Progressing'],
@@ -117,7 +122,7 @@ export const REASONS = {
     HubOutdated: {
       conditions: ['Progressing'],
       meaning:
-        'The EdgeModel has `rollout`, but the hub is too old to support it and would send a new version to all nodes at once. Upgrade the hub; the campaign then publishes its version.',
+        "The hub is too old for a field that the message names, such as `task` or the EdgeModel's `rollout`, and would ignore it. Upgrade the hub; the campaign then continues.",
     },
     PodsRejected: {
       conditions: ['Progressing'],
@@ -128,6 +133,46 @@ export const REASONS = {
     Failed: {
       conditions: ['Progressing'],
       meaning: 'The campaign has failed. See the `Failed` condition.',
+    },
+    NoEvaluations: {
+      conditions: ['Evaluated'],
+      meaning:
+        'No node evaluated the last round, so it has no metrics. The message gives the cause, and the settings that cannot work.',
+    },
+    MetricMissing: {
+      conditions: ['Evaluated'],
+      meaning:
+        'The last round lacks a metric of `evaluation.metrics` or `until`: it does not apply to the model, is undefined for the data, or no node sent statistics.',
+    },
+    NoAnomalyThreshold: {
+      conditions: ['Evaluated'],
+      meaning:
+        'No node sent anomaly scores, usually because each has fewer held-out samples than `survey.minSamples`. The version serves scores but cannot classify.',
+    },
+    NoBetterThanBaseline: {
+      conditions: ['BetterThanBaseline'],
+      meaning:
+        'The final model does not beat a trivial predictor. Check the labels and their scale; for rare classes, try `training.classWeights`.',
+    },
+    GlobalModelServed: {
+      conditions: ['PersonalizationServed'],
+      meaning:
+        'The metrics describe personalized models that agents do not serve. See [personalization.md](../guides/personalization.md).',
+    },
+    SortedByLabel: {
+      conditions: ['SplitRepresentative'],
+      meaning:
+        'The data is sorted by label, so the `Tail` split holds out other classes than it trains on. Use `evaluation.split: Stratified`.',
+    },
+    StatisticsOmitted: {
+      conditions: ['StatisticsComplete'],
+      meaning:
+        'Nodes suppressed more than 5 % of the values, or some zones did not fit into `status.statistics`.',
+    },
+    CompilerWarning: {
+      conditions: ['CompiledCleanly'],
+      meaning:
+        'The model trains, but perhaps not as intended. The message names the parameters or operators.',
     },
     ModelReady: { conditions: ['ModelReady'] },
     EnoughNodes: { conditions: ['ParticipantsAvailable'] },
@@ -141,6 +186,7 @@ export const REASONS = {
     },
     RoundsDone: { conditions: ['Complete'] },
     TargetReached: { conditions: ['Complete', 'Progressing'] },
+    StoppedImproving: { conditions: ['Complete'] },
     Completed: { conditions: ['Progressing'] },
     InProgress: { conditions: ['Complete'] },
     NotFailed: { conditions: ['Failed'] },

@@ -6,6 +6,7 @@ export interface Rule {
   message: string
   messageExpression?: string
   fieldPath?: string
+  reason?: 'FieldValueRequired'
 }
 
 export interface RuleOptions {
@@ -41,6 +42,12 @@ export function immutable(kind: string, field: string, presence: 'Always' | 'Opt
     { fieldPath: `.${field}` },
   )
 }
+
+/** Requires a field unless the CEL expression `exempt` holds. The error is a "Required value", as from a schema. */
+export const required = (field: string, exempt: string, message: string): Rule => ({
+  ...rule(`has(self.${field}) || ${exempt}`, message, { fieldPath: `.${field}` }),
+  reason: 'FieldValueRequired',
+})
 
 export const celList = (texts: readonly string[]): string =>
   `[${texts.map((text) => `'${text}'`).join(', ')}]`

@@ -77,7 +77,7 @@ export const aggregationRules: Rule[] = [
     { fieldPath: '.participants.perRound' },
   ),
   rule(
-    `${strategyType} != 'Scaffold' || self.training.optimizer.type == 'SGD'`,
+    `${strategyType} != 'Scaffold' || !has(self.training) || self.training.optimizer.type == 'SGD'`,
     'Scaffold requires training.optimizer.type SGD: its control variates are mean gradients',
     { fieldPath: '.training.optimizer.type', value: 'self.training.optimizer.type' },
   ),

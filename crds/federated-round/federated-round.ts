@@ -1,19 +1,22 @@
-// FederatedRound: a training campaign for one EdgeModel. Defines its type, defaults and CEL rules.
+// FederatedRound: a campaign that trains or evaluates an EdgeModel, or summarizes data.
 import { z } from 'zod'
-import { listLosses } from '#training/configuration.ts'
 import { Aggregation, aggregationRules } from './aggregation.ts'
 import { Hierarchy, hierarchyRules } from './hierarchy.ts'
 import { LateUpdates, lateUpdatesRules } from './late-updates.ts'
 import { LabelSelector, ObjectName, ResourceRequirements, Toleration } from '../common/kubernetes.ts'
 import { Personalization } from './personalization.ts'
-import { immutable, celList, rule, seconds, validations } from '../common/rules.ts'
+import { immutable, rule, seconds, validations } from '../common/rules.ts'
 import { Survey } from './survey.ts'
+import { Task, taskRules } from './task.ts'
 import { Evaluation, Training } from './training.ts'
 import { Transfer } from './transfer.ts'
+import { metricRules, Until } from './until.ts'
 
 const ModelRef = z
   .object({ name: ObjectName.describe('Name of the EdgeModel.') })
-  .describe('The EdgeModel to train, in the same namespace. Immutable.')
+  .describe(
+    'The EdgeModel to train or evaluate, in the same namespace. Required unless task.type is Statistics. Immutable.',
+  )
 
 const Participants = z
   .object({
@@ -64,26 +67,6 @@ const Completion = z
   .prefault({})
   .describe('When a round is complete.')
 
-const Until = z
-  .object({
-    metric: z
-      .enum(['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError'])
-      .describe(
-        'Evaluation metric, weighted by held-out samples. accuracy applies to the cross-entropy losses, the error metrics to MeanSquaredError and Huber.',
-      ),
-    atLeast: z
-      .number()
-      .optional()
-      .describe('Stop after the first round whose metric is at least this value.'),
-    atMost: z.number().optional().describe('Stop after the first round whose metric is at most this value.'),
-  })
-  .meta(
-    validations(
-      rule('has(self.atLeast) != has(self.atMost)', 'until must set exactly one of atLeast and atMost'),
-    ),
-  )
-  .describe('Stops the campaign early when a metric reaches its target.')
-
 const PodTemplate = z
   .object({
     resources: ResourceRequirements.prefault({
@@ -117,14 +100,35 @@ const PROCESS_MEMORY = '192Mi'
 const trainingLimit = 'string(self.training.memoryLimit)'
 const podLimit = "string(self.template.resources.limits['memory'])"
 const limitsGiven =
-  "has(self.training.memoryLimit) && has(self.template.resources.limits) && 'memory' in self.template.resources.limits && " +
+  "has(self.training) && has(self.training.memoryLimit) && has(self.template.resources.limits) && 'memory' in self.template.resources.limits && " +
   `isQuantity(${trainingLimit}) && isQuantity(${podLimit})`
+
+const servesGlobal =
+  "!has(self.personalization) || !has(self.personalization.serve) || self.personalization.serve != 'Personalized'"
+const personalizationRules = [
+  rule(
+    `${servesGlobal} || self.publish != 'Never'`,
+    'personalization.serve Personalized needs a published version: remove it, or change publish',
+    { fieldPath: '.publish', value: 'self.publish' },
+  ),
+  rule(
+    `${servesGlobal} || self.personalization.type != 'Ditto' || !has(self.training) || !has(self.training.adapters)`,
+    'Ditto models with adapters cannot be served, because the published file has the global adapters merged in: use LocalParameters or remove training.adapters',
+    { fieldPath: '.personalization.serve' },
+  ),
+]
 
 export const FederatedRoundSpec = z
   .object({
-    modelRef: ModelRef,
+    task: Task.optional(),
+    modelRef: ModelRef.optional(),
     dataset: ObjectName.describe('Name of the data set in the DeviceProfiles. Immutable.'),
-    rounds: z.int().min(1).max(100000).describe('Number of rounds. May be changed while the campaign runs.'),
+    rounds: z
+      .int()
+      .min(1)
+      .max(100000)
+      .optional()
+      .describe('Number of rounds. Required to train. May be changed while the campaign runs.'),
     suspend: z
       .boolean()
       .default(false)
@@ -146,7 +150,7 @@ export const FederatedRoundSpec = z
       .describe(
         'Seconds that a node may be unreachable before its training pod is abandoned. Until then the pod is not evicted and its token stays valid. Changes apply only to new pods.',
       ),
-    training: Training,
+    training: Training.optional(),
     evaluation: Evaluation,
     aggregation: Aggregation,
     transfer: Transfer,
@@ -156,17 +160,21 @@ export const FederatedRoundSpec = z
     personalization: Personalization.optional(),
     until: Until.optional(),
     publish: z
-      .enum(['OnCompletion', 'EveryRound', 'Never'])
+      .enum(['OnCompletion', 'EveryRound', 'BestRound', 'Never'])
       .default('OnCompletion')
-      .describe('When the merged model becomes a new version of the EdgeModel.'),
+      .describe(
+        'When the merged model becomes a new version of the EdgeModel. BestRound: on completion, the round with the best until.metric, or else the lowest loss.',
+      ),
     template: PodTemplate,
   })
   .meta(
     validations(
-      ...['modelRef', 'dataset', 'training', 'evaluation', 'aggregation', 'transfer'].map((field) =>
+      ...['dataset', 'evaluation', 'aggregation', 'transfer'].map((field) =>
         immutable('FederatedRound', field),
       ),
-      ...['survey', 'personalization'].map((field) => immutable('FederatedRound', field, 'Optional')),
+      ...['modelRef', 'training', 'survey', 'personalization'].map((field) =>
+        immutable('FederatedRound', field, 'Optional'),
+      ),
       rule(
         '!has(self.participants.perRound) || self.participants.perRound >= self.completion.minUpdates',
         'participants.perRound must be at least completion.minUpdates, or no round can reach its quorum',
@@ -177,14 +185,12 @@ export const FederatedRoundSpec = z
         `template.resources.limits.memory must be at least training.memoryLimit plus ${PROCESS_MEMORY} for the process; samples need extra memory`,
         { fieldPath: '.template.resources.limits' },
       ),
+      ...taskRules,
       ...aggregationRules,
       ...hierarchyRules,
       ...lateUpdatesRules,
-      rule(
-        `!has(self.until) || self.until.metric == 'loss' || (self.until.metric == 'accuracy') == (self.training.loss.type in ${celList(listLosses('Classes'))})`,
-        `until.metric does not match training.loss.type: accuracy applies to ${listLosses('Classes').join(' and ')}, meanAbsoluteError and meanSquaredError to ${listLosses('Numbers').join(' and ')}`,
-        { fieldPath: '.until.metric', value: 'self.until.metric' },
-      ),
+      ...metricRules,
+      ...personalizationRules,
     ),
   )
   .describe('Desired state.')

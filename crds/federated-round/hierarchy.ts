@@ -5,7 +5,7 @@ import { LabelKey, LabelSelector, ObjectName, ResourceRequirements } from '../co
 import { memberRequiresType } from '../common/unions.ts'
 import { rule, seconds, validations, type Rule } from '../common/rules.ts'
 
-const DEFAULT_LABEL = 'topology.kubernetes.io/zone'
+export const DEFAULT_ZONE_LABEL = 'topology.kubernetes.io/zone'
 const PERCENTAGE = /^([1-9][0-9]?|100)%$/
 
 const CountOrPercentage = z.union([z.int().min(1).max(10000), z.string().max(4).regex(PERCENTAGE)]).meta({
@@ -55,7 +55,7 @@ const Controller = z
   .describe('Placement of the edge controllers. Changes apply only to newly placed controllers.')
 
 const Zones = z.object({
-  nodeLabel: LabelKey.default(DEFAULT_LABEL).describe(
+  nodeLabel: LabelKey.default(DEFAULT_ZONE_LABEL).describe(
     'Node label whose value is the zone. Nodes without a value connect directly to the hub. Immutable.',
   ),
   minUpdates: CountOrPercentage.default(1).describe(
@@ -93,7 +93,7 @@ export function getZoneSettings({ type, zones }: Hierarchy): Zones | undefined {
 
 const deadline = 'self.hierarchy.zones.deadlineSeconds'
 const label = (self: string): string =>
-  `(has(${self}.hierarchy.zones) ? ${self}.hierarchy.zones.nodeLabel : '${DEFAULT_LABEL}')`
+  `(has(${self}.hierarchy.zones) ? ${self}.hierarchy.zones.nodeLabel : '${DEFAULT_ZONE_LABEL}')`
 
 export const hierarchyRules: Rule[] = [
   rule(

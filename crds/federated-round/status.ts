@@ -2,9 +2,9 @@
 import { z } from 'zod'
 import { DataStatus } from './data-status.ts'
 import { Conditions, ObservedGeneration } from '../common/kubernetes.ts'
+import { BestStatus, EvaluationStatus, InitialStatus, Metrics, Outliers } from './results.ts'
+import { StatisticsStatus } from './statistics.ts'
 import { SurveyStatus } from './survey.ts'
-
-const Metrics = z.record(z.string().max(63), z.number()).meta({ maxProperties: 16 })
 
 const Late = z
   .object({
@@ -26,7 +26,7 @@ const RoundSummary = z.object({
   wanted: z.int().min(0).describe('Selected nodes; with FedBuff, the buffer size.'),
   samples: z.int().min(0).describe('Training samples behind the merged model.'),
   evaluations: z.int().min(0).describe('Nodes whose evaluation is in the metrics.'),
-  metrics: Metrics.describe('Metrics of the merged model, weighted by held-out samples.'),
+  metrics: Metrics.describe('Metrics of the merged model over the held-out samples.'),
   late: Late,
   completedAt: z.iso.datetime().describe('Time the round completed.'),
 })
@@ -104,6 +104,7 @@ export const FederatedRoundStatus = z
       .max(256)
       .optional()
       .describe('Why the campaign restarted from round 1. Set only if it was restored before it ended.'),
+    task: z.string().max(32).optional().describe('spec.task.type. Omitted for Training.'),
     phase: z.string().max(32).optional().describe('One-word summary of the conditions.'),
     round: z.int().min(0).optional().describe('Current or last round; 0 before the first.'),
     rounds: z.int().min(0).optional().describe('spec.rounds, for the ROUND column.'),
@@ -133,16 +134,22 @@ export const FederatedRoundStatus = z
       .max(16)
       .optional()
       .describe('MODEL column: last version published by this campaign.'),
+    publishedRound: z.int().min(1).optional().describe('Round that modelVersion was made from.'),
     baseVersion: z
       .int()
       .min(0)
       .optional()
-      .describe('Version of the EdgeModel that the campaign started from.'),
+      .describe('Version of the EdgeModel that the campaign started from, or that it evaluates.'),
     history: z
       .array(RoundSummary)
       .max(10)
       .optional()
       .describe('The last finished rounds, newest first; older ones are in the hub.'),
+    evaluation: EvaluationStatus.optional(),
+    initial: InitialStatus.optional(),
+    best: BestStatus.optional(),
+    statistics: StatisticsStatus.optional(),
+    outliers: Outliers.optional(),
     participants: z
       .array(AttentionNeeded)
       .max(50)

@@ -1,5 +1,6 @@
 // spec.training and spec.evaluation of a FederatedRound.
 import { z } from 'zod'
+import { MetricName } from '#federation/metrics/settings.ts'
 import { ADAPTER_FIELDS, Device, GradientClipping, LOSSES } from '#training/configuration.ts'
 import { Quantity } from '../common/kubernetes.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
@@ -34,7 +35,7 @@ export const Training = z
       .max(512)
       .optional()
       .describe(
-        'Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs.',
+        'Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs. With loss Model: the prediction that metrics use.',
       ),
     frozenParameters: z
       .array(z.string().min(1).max(256))
@@ -84,7 +85,9 @@ export const Training = z
       ),
     ),
   )
-  .describe('Local training settings. Immutable.')
+  .describe(
+    'Local training settings. Required to train. Task Evaluation may set loss, output, batchSize, threads and seed. Immutable.',
+  )
 
 export const Evaluation = z
   .object({
@@ -97,10 +100,19 @@ export const Evaluation = z
         "Fraction of each node's samples held out from training, to evaluate the merged model after each round.",
       ),
     split: z
-      .enum(['Tail', 'Random'])
+      .enum(['Tail', 'Random', 'Stratified'])
       .default('Tail')
       .describe(
-        'Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed.',
+        'Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed. Stratified: like Random, with the same fraction of each class; needs one class label per sample, and no windows or reread.',
+      ),
+    metrics: z
+      .array(MetricName)
+      .min(1)
+      .max(16)
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .optional()
+      .describe(
+        'Metrics to compute; docs/guides/metrics.md defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision.',
       ),
     deadlineSeconds: seconds(1, 86400)
       .default(120)

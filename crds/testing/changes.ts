@@ -1,5 +1,5 @@
 // Valid and invalid updates of a stored object. Both the API server tests and the offline tests use them.
-import { minimalModel, minimalRound, type Manifest } from './manifests.ts'
+import { evaluationRound, minimalModel, minimalRound, statisticsRound, type Manifest } from './manifests.ts'
 
 export interface Change {
   name: string
@@ -24,6 +24,12 @@ const hierarchyChange = (name: string, hierarchy: unknown): Change & { says: str
 
 export const INVALID_CHANGES: (Change & { says: string })[] = [
   roundChange('modelRef', { name: 'other' }),
+  {
+    name: 'the version that a FederatedRound evaluates',
+    stored: evaluationRound({}, 'immutable-task'),
+    change: { task: { evaluation: { version: 2 } } },
+    says: 'task cannot be changed: create another FederatedRound',
+  },
   roundChange('dataset', 'other'),
   roundChange('training', { epochs: 7 }),
   roundChange('evaluation', { split: 'Random' }),
@@ -69,6 +75,21 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
 const zones = { minUpdates: '20%', deadlineSeconds: 7, controller: { whenLost: 'UseHub', port: 8444 } }
 
 export const VALID_CHANGES: Change[] = [
+  {
+    name: 'an explicit default task, patience and publish',
+    stored: minimalRound({ evaluation: { metrics: ['auc'], split: 'Stratified' } }, 'mutable-best'),
+    change: { task: { type: 'Training' }, until: { metric: 'macroF1', patience: 3 }, publish: 'BestRound' },
+  },
+  {
+    name: 'until with any metric for a loss of type Model',
+    stored: minimalRound({ training: { loss: { type: 'Model' } } }, 'mutable-own-loss'),
+    change: { until: { metric: 'dice', atLeast: 0.9, patience: 3 } },
+  },
+  ...[
+    evaluationRound(),
+    evaluationRound({ training: { loss: { type: 'Huber' }, batchSize: 8 } }, 'evaluation-loss'),
+    statisticsRound(),
+  ].map((stored) => ({ name: `suspend of ${stored.metadata.name}`, stored, change: { suspend: true } })),
   {
     name: 'zone quorum, deadline and controller settings',
     stored: minimalRound({ hierarchy: { type: 'Zones' } }, 'mutable-tree'),

@@ -10,6 +10,7 @@ import { exportDestinations } from './invalid-exports.ts'
 import { retrainings } from './invalid-retrainings.ts'
 import { rollouts } from './invalid-rollouts.ts'
 import { sensorsAndActuators } from './invalid-sensors.ts'
+import { tasks } from './invalid-tasks.ts'
 import { lateUpdates, zones } from './invalid-zones.ts'
 
 const regression = { loss: { type: 'MeanSquaredError' } }
@@ -117,7 +118,7 @@ const rounds: InvalidManifest[] = [
   {
     name: 'a metric that does not match the loss',
     manifest: minimalRound({ until: { metric: 'meanSquaredError', atMost: 1 } }),
-    says: ['spec.until.metric', '"meanSquaredError"', 'accuracy applies to SoftmaxCrossEntropy'],
+    says: ['spec.until.metric', '"meanSquaredError"', 'apply to MeanSquaredError and Huber'],
   },
   {
     name: 'a quorum larger than perRound',
@@ -566,6 +567,7 @@ const personalizations: InvalidManifest[] = [
 
 export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...rounds,
+  ...tasks,
   ...strategies,
   ...personalizations,
   ...lateUpdates,

@@ -25,6 +25,14 @@ export const minimalRound = (spec: Record<string, unknown> = {}, name = 'digits'
     ...spec,
   })
 
+export const evaluationRound = (spec: Record<string, unknown> = {}, name = 'evaluation'): Manifest =>
+  minimalRound({ task: { type: 'Evaluation' }, rounds: undefined, training: undefined, ...spec }, name)
+
+export const statisticsRound = (spec: Record<string, unknown> = {}, name = 'statistics'): Manifest => {
+  const task = { type: 'Statistics', statistics: { columns: [{ name: 'age', binEdges: [0, 50, 100] }] } }
+  return evaluationRound({ task, modelRef: undefined, ...spec }, name)
+}
+
 export const minimalModel = (spec: Record<string, unknown> = {}, name = 'digits'): Manifest =>
   manifest('EdgeModel', name, { source: { storageUri: 'configmap://digits-model/model.onnx' }, ...spec })
 

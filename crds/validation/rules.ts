@@ -58,7 +58,8 @@ function* checkRule(rule: Rule, values: Values, path: string): Generator<FieldEr
     }
     return
   }
-  yield { path: place, text: `Invalid value: ${formatMessage(rule, values)}` }
+  const kind = rule.reason === 'FieldValueRequired' ? 'Required value' : 'Invalid value'
+  yield { path: place, text: `${kind}: ${formatMessage(rule, values)}` }
 }
 
 /** Falls back to the plain message if the messageExpression fails, as the API server does. */

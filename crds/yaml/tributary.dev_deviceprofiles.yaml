@@ -369,6 +369,12 @@ spec:
                         enum:
                           - Never
                           - EachRound
+                      minCellCount:
+                        description: "Statistics tasks suppress bins, categories and groups with fewer rows on a node. A campaign can
+                          raise this floor but not lower it. Default: 10."
+                        type: integer
+                        minimum: 1
+                        maximum: 1000000
                     required:
                       - name
                     x-kubernetes-validations:

@@ -102,8 +102,112 @@ spec:
                       description: Parameters of type Evaluation.
                     statistics:
                       type: object
-                      properties: {}
-                      description: Placeholder.
+                      properties:
+                        columns:
+                          minItems: 1
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 256
+                                description: Name of the column in the data set.
+                              binEdges:
+                                description: Edges of the histogram, from which quantiles are estimated. A bin includes its lower edge, and
+                                  the last bin both edges. If unset, a number has only a mean and deviation.
+                                minItems: 2
+                                maxItems: 129
+                                type: array
+                                items:
+                                  type: number
+                                  minimum: -1e+30
+                                  maximum: 1e+30
+                                x-kubernetes-list-type: set
+                              categories:
+                                description: Values to count, written as in the column. All other values are counted together.
+                                minItems: 2
+                                maxItems: 128
+                                type: array
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 64
+                                x-kubernetes-list-type: set
+                            required:
+                              - name
+                            x-kubernetes-validations:
+                              - rule: "!has(self.binEdges) || !has(self.categories)"
+                                message: set either binEdges or categories, not both
+                                fieldPath: .categories
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                          description: Columns to describe.
+                        groupBy:
+                          description: Also describes the columns for each category of this column.
+                          type: object
+                          properties:
+                            column:
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                              description: Name of a categorical column. It must not be listed in columns.
+                            categories:
+                              minItems: 2
+                              maxItems: 32
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 64
+                              x-kubernetes-list-type: set
+                              description: One group per value. All other rows form a last group.
+                          required:
+                            - column
+                            - categories
+                        quantiles:
+                          description: "Quantiles to estimate for the columns with binEdges. Default: 0.25, 0.5 and 0.75."
+                          minItems: 1
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: number
+                            minimum: 0
+                            exclusiveMinimum: true
+                            maximum: 1
+                            exclusiveMaximum: true
+                          x-kubernetes-list-type: set
+                        zoneLabel:
+                          description: "Node label whose values are the zones of the result. Default: topology.kubernetes.io/zone."
+                          type: string
+                          maxLength: 317
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                              message: must be a label key such as site or example.com/site
+                              messageExpression: "'\"' + self + '\": must be a label key such as site or example.com/site'"
+                        minCellCount:
+                          description: Nodes suppress bins, categories and groups with fewer rows. The data set's minCellCount in the
+                            DeviceProfile applies if it is higher.
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000
+                      required:
+                        - columns
+                      x-kubernetes-validations:
+                        - rule: "!has(self.groupBy) || self.columns.all(c, c.name != self.groupBy.column)"
+                          message: groupBy.column must not be listed in columns; the status has the row count of each group
+                          fieldPath: .groupBy
+                        - rule: "!has(self.groupBy) || self.columns.size() * (self.groupBy.categories.size() + 2) <= 256"
+                          message: "the result would be too large: columns × (groupBy.categories + 2) must be at most 256; use several
+                            campaigns"
+                          fieldPath: .groupBy
+                        - rule: "!has(self.quantiles) || self.columns.exists(c, has(c.binEdges))"
+                          message: "quantiles are estimated from bins: set binEdges for at least one column"
+                          fieldPath: .quantiles
+                      description: The statistics to compute. There is no minimum or maximum, because each is a single cell.
                   x-kubernetes-validations:
                     - rule: "!has(self.evaluation) || self.type == 'Evaluation'"
                       message: evaluation requires type Evaluation
@@ -709,8 +813,9 @@ spec:
                         - maximum
                       description: Clips the gradient of each step.
                     output:
-                      description: Model output to train and evaluate; optional if there is only one. Parameters used only by other
-                        outputs are unchanged, and published versions keep all outputs.
+                      description: "Model output to train and evaluate; optional if there is only one. Parameters used only by other
+                        outputs are unchanged, and published versions keep all outputs. With loss Model: the
+                        prediction that metrics use."
                       type: string
                       minLength: 1
                       maxLength: 512
@@ -843,7 +948,8 @@ spec:
                       default: Tail
                       description: "Tail: hold out the last rows (the newest, if there is a time column), as time series require.
                         Random: hold out rows drawn with the seed. Stratified: like Random, with the same
-                        fraction of each class. Default: Tail."
+                        fraction of each class; needs one class label per sample, and no windows or reread.
+                        Default: Tail."
                       type: string
                       enum:
                         - Tail
@@ -2349,7 +2455,7 @@ spec:
                       additionalProperties:
                         type: number
                       maxProperties: 32
-                      description: All scalar metrics. Training campaigns also report trainingLoss.
+                      description: All scalar metrics.
                     nodes:
                       type: integer
                       minimum: 0
@@ -2541,6 +2647,410 @@ spec:
                     - metricName
                     - metrics
                   description: The best round so far.
+                statistics:
+                  type: object
+                  properties:
+                    nodes:
+                      type: integer
+                      minimum: 0
+                      description: Nodes that responded.
+                    rows:
+                      type: integer
+                      minimum: 0
+                      description: Rows on these nodes.
+                    suppressedRows:
+                      type: integer
+                      minimum: 0
+                      description: Rows that all columns omit, because their node or group has too few rows.
+                    suppressedShare:
+                      type: number
+                      description: Share of all values, from 0 to 1, that is omitted for any of these reasons.
+                    columns:
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                            description: Name of the column.
+                          count:
+                            type: integer
+                            minimum: 0
+                            description: Values that are not missing.
+                          missing:
+                            type: integer
+                            minimum: 0
+                            description: Missing values.
+                          mean:
+                            description: Mean of the values.
+                            type: number
+                          deviation:
+                            description: Sample standard deviation.
+                            type: number
+                          withheldFromMean:
+                            type: integer
+                            minimum: 0
+                            description: Values that mean and deviation omit, as they would reveal single cells.
+                          histogram:
+                            description: Values per bin or category.
+                            maxItems: 128
+                            type: array
+                            items:
+                              type: integer
+                              minimum: 0
+                          below:
+                            type: integer
+                            minimum: 0
+                            description: Values below the first edge.
+                          above:
+                            type: integer
+                            minimum: 0
+                            description: Values above the last edge.
+                          other:
+                            type: integer
+                            minimum: 0
+                            description: Values of no declared category.
+                          suppressed:
+                            type: integer
+                            minimum: 0
+                            description: Values that the histogram and quantiles omit, as their cells were small.
+                          quantiles:
+                            description: Quantiles, estimated from the histogram.
+                            maxItems: 16
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                quantile:
+                                  type: number
+                                  description: The requested quantile.
+                                value:
+                                  description: Interpolated within its bin. Omitted if outside the bins.
+                                  type: number
+                              required:
+                                - quantile
+                          binEdges:
+                            description: Edges of the bins, in ascending order.
+                            minItems: 2
+                            maxItems: 129
+                            type: array
+                            items:
+                              type: number
+                              minimum: -1e+30
+                              maximum: 1e+30
+                          categories:
+                            description: The categories, in the order of the histogram.
+                            minItems: 2
+                            maxItems: 128
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 64
+                        required:
+                          - name
+                          - count
+                          - missing
+                      description: Statistics of each column over all nodes.
+                    groups:
+                      description: Statistics for each category of groupBy.
+                      maxItems: 33
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          category:
+                            description: Omitted for the rows of no declared category.
+                            type: string
+                            maxLength: 64
+                          rows:
+                            type: integer
+                            minimum: 0
+                            description: Reported rows of the group.
+                          columns:
+                            maxItems: 64
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                  description: Name of the column.
+                                count:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values that are not missing.
+                                missing:
+                                  type: integer
+                                  minimum: 0
+                                  description: Missing values.
+                                mean:
+                                  description: Mean of the values.
+                                  type: number
+                                deviation:
+                                  description: Sample standard deviation.
+                                  type: number
+                                withheldFromMean:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values that mean and deviation omit, as they would reveal single cells.
+                                histogram:
+                                  description: Values per bin or category.
+                                  maxItems: 128
+                                  type: array
+                                  items:
+                                    type: integer
+                                    minimum: 0
+                                below:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values below the first edge.
+                                above:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values above the last edge.
+                                other:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values of no declared category.
+                                suppressed:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values that the histogram and quantiles omit, as their cells were small.
+                                quantiles:
+                                  description: Quantiles, estimated from the histogram.
+                                  maxItems: 16
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      quantile:
+                                        type: number
+                                        description: The requested quantile.
+                                      value:
+                                        description: Interpolated within its bin. Omitted if outside the bins.
+                                        type: number
+                                    required:
+                                      - quantile
+                              required:
+                                - name
+                                - count
+                                - missing
+                            description: Statistics of each column.
+                        required:
+                          - rows
+                          - columns
+                    zones:
+                      description: The same statistics for each zone. Omitted if no node has a zone label.
+                      maxItems: 100
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          zone:
+                            type: string
+                            maxLength: 63
+                            description: Zone name; empty for nodes without one.
+                          nodes:
+                            type: integer
+                            minimum: 0
+                            description: Nodes that responded.
+                          rows:
+                            type: integer
+                            minimum: 0
+                            description: Rows on these nodes.
+                          suppressedRows:
+                            type: integer
+                            minimum: 0
+                            description: Rows that all columns omit, because their node or group has too few rows.
+                          suppressedShare:
+                            type: number
+                            description: Share of all values, from 0 to 1, that is omitted for any of these reasons.
+                          columns:
+                            maxItems: 64
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                  description: Name of the column.
+                                count:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values that are not missing.
+                                missing:
+                                  type: integer
+                                  minimum: 0
+                                  description: Missing values.
+                                mean:
+                                  description: Mean of the values.
+                                  type: number
+                                deviation:
+                                  description: Sample standard deviation.
+                                  type: number
+                                withheldFromMean:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values that mean and deviation omit, as they would reveal single cells.
+                                histogram:
+                                  description: Values per bin or category.
+                                  maxItems: 128
+                                  type: array
+                                  items:
+                                    type: integer
+                                    minimum: 0
+                                below:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values below the first edge.
+                                above:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values above the last edge.
+                                other:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values of no declared category.
+                                suppressed:
+                                  type: integer
+                                  minimum: 0
+                                  description: Values that the histogram and quantiles omit, as their cells were small.
+                                quantiles:
+                                  description: Quantiles, estimated from the histogram.
+                                  maxItems: 16
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      quantile:
+                                        type: number
+                                        description: The requested quantile.
+                                      value:
+                                        description: Interpolated within its bin. Omitted if outside the bins.
+                                        type: number
+                                    required:
+                                      - quantile
+                              required:
+                                - name
+                                - count
+                                - missing
+                            description: Statistics of each column.
+                          groups:
+                            description: Statistics for each category of groupBy.
+                            maxItems: 33
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                category:
+                                  description: Omitted for the rows of no declared category.
+                                  type: string
+                                  maxLength: 64
+                                rows:
+                                  type: integer
+                                  minimum: 0
+                                  description: Reported rows of the group.
+                                columns:
+                                  maxItems: 64
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 256
+                                        description: Name of the column.
+                                      count:
+                                        type: integer
+                                        minimum: 0
+                                        description: Values that are not missing.
+                                      missing:
+                                        type: integer
+                                        minimum: 0
+                                        description: Missing values.
+                                      mean:
+                                        description: Mean of the values.
+                                        type: number
+                                      deviation:
+                                        description: Sample standard deviation.
+                                        type: number
+                                      withheldFromMean:
+                                        type: integer
+                                        minimum: 0
+                                        description: Values that mean and deviation omit, as they would reveal single cells.
+                                      histogram:
+                                        description: Values per bin or category.
+                                        maxItems: 128
+                                        type: array
+                                        items:
+                                          type: integer
+                                          minimum: 0
+                                      below:
+                                        type: integer
+                                        minimum: 0
+                                        description: Values below the first edge.
+                                      above:
+                                        type: integer
+                                        minimum: 0
+                                        description: Values above the last edge.
+                                      other:
+                                        type: integer
+                                        minimum: 0
+                                        description: Values of no declared category.
+                                      suppressed:
+                                        type: integer
+                                        minimum: 0
+                                        description: Values that the histogram and quantiles omit, as their cells were small.
+                                      quantiles:
+                                        description: Quantiles, estimated from the histogram.
+                                        maxItems: 16
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            quantile:
+                                              type: number
+                                              description: The requested quantile.
+                                            value:
+                                              description: Interpolated within its bin. Omitted if outside the bins.
+                                              type: number
+                                          required:
+                                            - quantile
+                                    required:
+                                      - name
+                                      - count
+                                      - missing
+                                  description: Statistics of each column.
+                              required:
+                                - rows
+                                - columns
+                        required:
+                          - zone
+                          - nodes
+                          - rows
+                          - suppressedRows
+                          - suppressedShare
+                          - columns
+                    omittedZones:
+                      type: integer
+                      minimum: 0
+                      description: Zones that did not fit into the status. The overall statistics include them.
+                  required:
+                    - nodes
+                    - rows
+                    - suppressedRows
+                    - suppressedShare
+                    - columns
+                  description: Result of a Statistics task.
                 outliers:
                   maxItems: 50
                   type: array

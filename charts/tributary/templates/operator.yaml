@@ -52,6 +52,8 @@ spec:
               value: {{ .Values.image.edgeAgent.pullPolicy }}
             - name: TRIBUTARY_CAMPAIGNS_FOLDER
               value: {{ .Values.training.storePath | quote }}
+            - name: TRIBUTARY_AGENT_FOLDER
+              value: {{ .Values.agent.storePath | quote }}
             - name: TRIBUTARY_AGENT_PORT
               value: {{ .Values.agent.port | quote }}
             - name: TRIBUTARY_COLLECTOR

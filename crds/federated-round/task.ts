@@ -1,0 +1,100 @@
+// spec.task of a FederatedRound, and the rules for which fields each task requires or rejects.
+import { z } from 'zod'
+import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
+import { required, rule, validations, type Rule } from '../common/rules.ts'
+import { StatisticsTask } from './statistics.ts'
+
+const TaskType = z.enum(['Training', 'Evaluation', 'Statistics'])
+export type TaskType = z.output<typeof TaskType>
+
+const EvaluationTask = z
+  .object({
+    version: z
+      .int()
+      .min(1)
+      .max(2147483647)
+      .optional()
+      .describe('Version of the EdgeModel. Default: the version that is served when the campaign starts.'),
+  })
+  .describe('Parameters of type Evaluation.')
+
+export const Task = z
+  .object({
+    type: TaskType.default('Training').describe(
+      "Training: trains the EdgeModel. Evaluation: evaluates one version on all of each node's data. Statistics: summarizes columns, without a model. Evaluation and Statistics run one round and never publish.",
+    ),
+    evaluation: EvaluationTask.optional(),
+    statistics: StatisticsTask.optional(),
+  })
+  .meta(validations(...memberRequiresType('Evaluation', 'Statistics'), ...typeRequiresMember('Statistics')))
+  .describe('What the campaign does. If unset, it trains. Immutable.')
+
+const isTask = (type: TaskType, self = 'self'): string =>
+  type === 'Training'
+    ? `(!has(${self}.task) || ${self}.task.type == 'Training')`
+    : `(has(${self}.task) && ${self}.task.type == '${type}')`
+
+/** The API server fills in defaults before it runs rules, so a field with a default may only keep that value. */
+type UnusedFields = Readonly<Record<string, string>>
+
+const UNUSED_WITHOUT_TRAINING: UnusedFields = {
+  rounds: '!has(self.rounds)',
+  until: '!has(self.until)',
+  personalization: '!has(self.personalization)',
+  publish: "self.publish in ['OnCompletion', 'Never']",
+  lateUpdates: "self.lateUpdates == 'Drop'",
+  aggregation: "self.aggregation.strategy.type == 'FedAvg'",
+  hierarchy: "self.hierarchy.type == 'Flat'",
+  'transfer.upload': "self.transfer.upload.codec.type == 'Float32'",
+  'transfer.download': "self.transfer.download.type == 'Full'",
+  'evaluation.holdoutFraction': 'self.evaluation.holdoutFraction == 0.2',
+  'evaluation.split': "self.evaluation.split == 'Tail'",
+  'evaluation.deadlineSeconds': 'self.evaluation.deadlineSeconds == 120',
+}
+
+const UNUSED_BY_STATISTICS: UnusedFields = {
+  modelRef: '!has(self.modelRef)',
+  training: '!has(self.training)',
+  survey: 'self.survey.minSamples == 20',
+  'evaluation.metrics': '!has(self.evaluation.metrics)',
+}
+
+const TRAINING_UNUSED_BY_EVALUATION: UnusedFields = {
+  optimizer:
+    "self.training.optimizer.type == 'SGD' && self.training.optimizer.learningRate == 0.01 && !has(self.training.optimizer.sgd)",
+  schedule: "self.training.schedule.type == 'Constant' && self.training.schedule.warmupRounds == 0",
+  epochs: 'self.training.epochs == 1',
+  ...Object.fromEntries(
+    ['classWeights', 'gradientClipping', 'frozenParameters', 'adapters', 'memoryLimit', 'device'].map(
+      (field) => [field, `!has(self.training.${field})`],
+    ),
+  ),
+}
+
+function rejectFields(fields: UnusedFields, exempt: string, prefix = ''): Rule[] {
+  return Object.entries(fields).map(([field, isUnset]) =>
+    rule(`${exempt} || (${isUnset})`, `this task.type does not use ${prefix}${field}: remove it`, {
+      fieldPath: `.${prefix}${field}`,
+      value: 'self.task.type',
+    }),
+  )
+}
+
+export const taskRules: Rule[] = [
+  rule(
+    `(${isTask('Training')} && ${isTask('Training', 'oldSelf')}) || (has(self.task) && has(oldSelf.task) && self.task == oldSelf.task)`,
+    'task cannot be changed: create another FederatedRound',
+    { fieldPath: '.task' },
+  ),
+  required('modelRef', isTask('Statistics'), 'only task.type Statistics needs no modelRef'),
+  ...['rounds', 'training'].map((field) =>
+    required(field, `!${isTask('Training')}`, `a campaign that trains needs ${field}`),
+  ),
+  ...rejectFields(UNUSED_WITHOUT_TRAINING, isTask('Training')),
+  ...rejectFields(UNUSED_BY_STATISTICS, `!${isTask('Statistics')}`),
+  ...rejectFields(
+    TRAINING_UNUSED_BY_EVALUATION,
+    `!${isTask('Evaluation')} || !has(self.training)`,
+    'training.',
+  ),
+]
