@@ -17,6 +17,7 @@ import { discardRestoredProgress, findLostProgress } from './restore/restore.ts'
 import type { Situation } from './situation.ts'
 import { assessSituation } from './situation.ts'
 import { buildStatus } from './status/status.ts'
+import { hasRequiredModel } from './task-plan.ts'
 import { getRetentionDeadline } from './edge-controllers/retention.ts'
 import { buildZonePlans } from './edge-controllers/plan.ts'
 import { createEdgeControllers, findSupersededPods } from './edge-controllers/pods.ts'
@@ -81,7 +82,7 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
       const request = {
         modelUid: observation.model?.uid ?? '',
         campaign: observation.campaign.uid,
-        round: situation.round.round,
+        round: situation.publishedRound,
       }
       return [{ kind: 'publishVersion', request }]
     }
@@ -99,8 +100,9 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
 
 /** Cancels the planned first round. Otherwise the hub would open that round after compiling the model. */
 function withdrawFirstRound(observation: Observation, placed: Placement[]): Action[] {
-  const { hub, model, pods } = observation
-  if (!model || hub.kind !== 'known' || !hub.state.known || hub.state.current) return []
+  const { hub, pods } = observation
+  if (!hasRequiredModel(observation) || hub.kind !== 'known' || !hub.state.known || hub.state.current)
+    return []
   const nodes = pods.map((pod) => pod.node).sort()
   const plan = buildCampaignPlan(observation, {
     round: undefined,
@@ -126,7 +128,7 @@ function planRoundActions(observation: Observation, placed: Placement[], round: 
   const shouldDelete = (pod: PodView): boolean =>
     !isEligible(pod.node) ||
     isReplaceable(pod, observation.now) ||
-    (observation.model !== undefined && isOutdated(pod, matching.get(pod.node)))
+    (hasRequiredModel(observation) && isOutdated(pod, matching.get(pod.node)))
   const canStart = observation.pods.some(
     (pod) => selected.has(pod.node) && pod.phase === 'Running' && !pod.deleting && !shouldDelete(pod),
   )
@@ -158,11 +160,17 @@ function isOutdated({ configKey }: PodView, candidate: Candidate | undefined): b
 
 function createPods(observation: Observation, wanted: readonly Candidate[]): Action[] {
   const present = new Set(observation.pods.map((pod) => pod.node))
+  const modelUid = observation.model?.signedUid ?? observation.model?.uid
   return wanted
     .filter((candidate) => !present.has(candidate.node.name))
     .map(({ node, ...rest }) => ({
       kind: 'createPod',
-      pod: { name: getPodName(observation.campaign, node.name), node: node.name, ...rest },
+      pod: {
+        name: getPodName(observation.campaign, node.name),
+        node: node.name,
+        ...rest,
+        ...(modelUid !== undefined && { modelUid }),
+      },
     }))
 }
 
@@ -180,7 +188,7 @@ function planShutdown(
   const known = observation.hub.kind === 'known' && observation.hub.state.known
   const notifyHub: Action[] =
     known &&
-    observation.model &&
+    hasRequiredModel(observation) &&
     (nodes.length + observation.edgeControllers.length > 0 || isRunningInBackup(observation))
       ? [
           {
@@ -207,7 +215,9 @@ function planShutdown(
 function isRunningInBackup(observation: Observation): boolean {
   const { hub, model } = observation
   return (
-    hub.kind === 'known' && hub.state.modelUid === model?.uid && findLostProgress(observation) !== undefined
+    hub.kind === 'known' &&
+    hub.state.modelUid === (model?.uid ?? '') &&
+    findLostProgress(observation) !== undefined
   )
 }
 

@@ -1,4 +1,5 @@
 // Plans a campaign's next round or attempt, and counts the nodes that are available for it. Pure.
+import { getRounds } from '#crds/federated-round/spec-access.ts'
 import type { ParticipantState, RoundPlan } from '#federation/wire/generated/tributary.ts'
 import { listTrainingNodes, sampleParticipants } from './participants/participants.ts'
 import { getPool, getUsableNodes } from './participants/pool.ts'
@@ -23,7 +24,7 @@ export function planNextRound(observed: Observation): RoundPlan {
     participants,
     minimumUpdates: minUpdates,
     deadlineSeconds,
-    rounds: observed.campaign.spec.rounds,
+    rounds: getRounds(observed.campaign.spec),
     population: Math.max(getPool(observed).length, participants.length),
   }
 }

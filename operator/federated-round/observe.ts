@@ -1,5 +1,7 @@
 // Gathers the input for a FederatedRound decision. An unreachable hub is reported as a value, not thrown.
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
+import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { DEFAULT_ANOMALY_QUANTILE } from '#federation/metrics/settings.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
@@ -55,7 +57,8 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     metadata.labels?.[LABELS.component] === COMPONENTS.controller
   const controllers = pods.filter(isEdgeController)
   const others = await fetchUncachedControllers(sources, campaign, controllers)
-  const model = sources.models.get({ namespace: campaign.namespace, name: campaign.spec.modelRef.name })
+  const { modelRef } = campaign.spec
+  const model = modelRef && sources.models.get({ namespace: campaign.namespace, name: modelRef.name })
   const observed: Observation = {
     now: sources.now(),
     campaign,
@@ -69,7 +72,8 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     edgeControllers: [...controllers, ...others].map(toEdgeControllerView),
     hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid)),
   }
-  return observed.hub.kind === 'known'
+  // Only training has a completion record. Other tasks publish nothing, so they may run again after a restore.
+  return observed.hub.kind === 'known' && isTrainingSpec(campaign.spec)
     ? { ...observed, ...(await fetchCampaignRecord(sources, campaign)) }
     : observed
 }
@@ -106,7 +110,7 @@ async function fetchUncachedControllers(
 
 async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise<ModelView> {
   const uid = model.metadata.uid ?? ''
-  const shared = { uid, data: getModelDataConfig(model.spec), survey: getSurveyShape(model.spec) }
+  const shared = { uid, ...describeModel(model) }
   const response = await tryHubCall(() => hub.getModel(uid))
   if (response.kind === 'unreachable')
     return { ...shared, admitted: 'NotYet', message: response.message, agents: undefined }
@@ -117,6 +121,17 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
   return {
     ...{ ...shared, admitted: toAdmission(state), message: describeAdmission(state), agents: state.agents },
     ignoresRollout: model.spec.rollout !== undefined && state.rollout === undefined,
+  }
+}
+
+function describeModel({ spec, status }: EdgeModelResource): Partial<ModelView> {
+  const [{ classes, reconstruct, anomalyQuantile = DEFAULT_ANOMALY_QUANTILE } = {}] = spec.outputs ?? []
+  return {
+    data: getModelDataConfig(spec),
+    survey: getSurveyShape(spec),
+    ...(status?.history && { signedUid: status.history.uid }),
+    ...(classes && { classNames: classes }),
+    ...(reconstruct && { anomalyQuantile }),
   }
 }
 

@@ -1,9 +1,14 @@
 // Builds the campaign plan for the hub. The plan is deterministic, so resending it is idempotent.
+import { z } from 'zod'
+import { getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { DEFAULT_ZONE_LABEL } from '#crds/federated-round/hierarchy.ts'
+import { Training } from '#crds/federated-round/training.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { flattenUnion } from '#crds/common/unions.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import type {
   CampaignPlan,
+  Participant,
   RoundPlan,
   RoundState,
   TierNode,
@@ -14,6 +19,8 @@ import { parseQuantity } from '#crds/common/quantity.ts'
 import { getLocalObjective } from '#federation/aggregation/create-strategy.ts'
 import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
+import { findNode } from './participants/pool.ts'
+import { buildEvaluationSettings, buildTaskPlan } from './task-plan.ts'
 
 export interface PlanParts {
   round: RoundPlan | undefined
@@ -34,8 +41,9 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     namespace: campaign.namespace,
     name: campaign.name,
     modelUid: observed.model?.uid ?? '',
-    training: { ...buildTrainingPlan(campaign.spec), ...buildSurveyPlan(observed) },
-    participants: parts.nodes.map((node) => ({ node, pod: getPodName(campaign, node) })),
+    training: getTaskType(campaign.spec) === 'Statistics' ? undefined : buildTrainingPlan(observed),
+    ...buildTaskPlan(campaign.spec),
+    participants: parts.nodes.map((node) => buildParticipant(observed, node)),
     round: parts.round,
     finished: parts.finished !== undefined,
     finishedReason: parts.finished ?? '',
@@ -45,6 +53,22 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     lateUpdates: LATE_UPDATES[campaign.spec.lateUpdates],
   }
 }
+
+function buildParticipant(observed: Observation, node: string): Participant {
+  const { campaign } = observed
+  const statistics = campaign.spec.task?.statistics
+  const zone = statistics && findNode(observed, node)?.labels[statistics.zoneLabel ?? DEFAULT_ZONE_LABEL]
+  return { node, pod: getPodName(campaign, node), ...(zone !== undefined && zone !== '' && { zone }) }
+}
+
+const SPLITS = {
+  Tail: HoldoutSplit.TAIL,
+  Random: HoldoutSplit.RANDOM,
+  Stratified: HoldoutSplit.STRATIFIED,
+} as const satisfies Record<FederatedRoundSpec['evaluation']['split'], HoldoutSplit>
+
+/** The settings of an Evaluation without spec.training. The hub infers the loss from the model. */
+const DEFAULT_TRAINING = z.object(Training.shape).omit({ loss: true }).parse({})
 
 const LATE_UPDATES = {
   Drop: LateUpdates.DROP,
@@ -60,7 +84,7 @@ export function rebuildRoundPlan(observed: Observation, round: RoundState, pool:
     participants: round.participants,
     minimumUpdates: round.minimumUpdates,
     deadlineSeconds: observed.campaign.spec.completion.deadlineSeconds,
-    rounds: observed.campaign.spec.rounds,
+    rounds: getRounds(observed.campaign.spec),
     population: Math.max(pool, round.participants.length),
   }
 }
@@ -72,14 +96,16 @@ export function isBuffered({ aggregation }: FederatedRoundSpec): boolean {
 
 /** Omitted unless needed, so that the plan stays identical to that of older releases. */
 function buildSurveyPlan({ model, campaign }: Observation): Pick<TrainingPlan, 'survey'> {
+  if (!isTrainingSpec(campaign.spec)) return {}
   const { training, survey } = campaign.spec
   const shape = model?.survey ?? { columns: 0, classes: 0 }
-  if (shape.columns === 0 && training.classWeights !== 'Balanced') return {}
+  if (shape.columns === 0 && !shape.labels && training.classWeights !== 'Balanced') return {}
   return { survey: { minimumSamples: survey.minSamples, ...shape } }
 }
 
-function buildTrainingPlan(spec: FederatedRoundSpec): TrainingPlan {
-  const { optimizer, epochs, seed, schedule } = spec.training
+function buildTrainingPlan(observed: Observation): TrainingPlan {
+  const { spec } = observed.campaign
+  const { optimizer, epochs, seed, schedule } = spec.training ?? DEFAULT_TRAINING
   const { upload, download } = spec.transfer
   return {
     training: JSON.stringify(buildTrainingConfig(spec)),
@@ -87,23 +113,32 @@ function buildTrainingPlan(spec: FederatedRoundSpec): TrainingPlan {
       epochs,
       learningRate: optimizer.learningRate,
       seed,
-      holdoutFraction: spec.evaluation.holdoutFraction,
-      holdoutSplit: spec.evaluation.split === 'Tail' ? HoldoutSplit.TAIL : HoldoutSplit.RANDOM,
+      holdoutFraction: isTrainingSpec(spec) ? spec.evaluation.holdoutFraction : 1,
+      holdoutSplit: SPLITS[spec.evaluation.split],
+      evaluation: JSON.stringify(buildEvaluationSettings(observed)),
     },
     schedule: JSON.stringify({ ...flattenUnion(schedule), warmupRounds: schedule.warmupRounds }),
     strategy: JSON.stringify(flattenUnion(spec.aggregation.strategy)),
     transfer: JSON.stringify({ upload: { ...upload, codec: flattenUnion(upload.codec) }, download }),
     ...(spec.personalization && { personalization: JSON.stringify(flattenUnion(spec.personalization)) }),
+    ...buildSurveyPlan(observed),
   }
 }
 
 /** Converts the spec to the compiler's training configuration, which has the same defaults. */
 export function buildTrainingConfig({ training, aggregation }: FederatedRoundSpec): object {
-  const { loss, optimizer, batchSize, threads, gradientClipping, output, frozenParameters } = training
+  const loss = training && flattenUnion(training.loss)
+  return { loss, ...buildStepConfig(training ?? DEFAULT_TRAINING, aggregation) }
+}
+
+function buildStepConfig(
+  training: typeof DEFAULT_TRAINING,
+  aggregation: FederatedRoundSpec['aggregation'],
+): object {
+  const { optimizer, batchSize, threads, gradientClipping, output, frozenParameters } = training
   const isBalanced = training.classWeights === 'Balanced'
   const memoryLimit = parseQuantity(training.memoryLimit)
   return {
-    loss: flattenUnion(loss),
     optimizer: flattenUnion(optimizer),
     batchSize,
     // Omitted for one thread, so that the plan stays identical to that of older releases.

@@ -1,5 +1,7 @@
 // Reads a campaign's progress from the hub's state. Pure.
-import type { RoundState } from '#federation/wire/generated/tributary.ts'
+import { getBestMetric, getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import type { Reason } from '#crds/reasons.ts'
+import type { EvaluationSummary, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './types.ts'
 
@@ -10,8 +12,43 @@ export function findLastDoneRound(observed: Observation): RoundState | undefined
   return current?.phase === Phase.DONE ? current : history.find((round) => round.phase === Phase.DONE)
 }
 
+/** Returns the best finished round. Ignores one that the hub chose before until.metric changed and that lacks it. */
+export function findBestRound({ hub, campaign }: Observation): EvaluationSummary | undefined {
+  const best = hub.kind === 'known' ? hub.state.best : undefined
+  return best?.metrics[getBestMetric(campaign.spec)] === undefined ? undefined : best
+}
+
+/** Returns why the campaign ends after this round; undefined if another round follows. */
+export function findCompletion(
+  observed: Observation,
+  done: RoundState,
+): { reason: Reason; message: string } | undefined {
+  const { spec } = observed.campaign
+  const target = describeReachedTarget(observed, done)
+  if (target !== undefined) return { reason: 'TargetReached', message: `${target} after round ${done.round}` }
+  const plateau = describePlateau(observed, done)
+  if (plateau !== undefined) return { reason: 'StoppedImproving', message: plateau }
+  if (done.round < getRounds(spec)) return undefined
+  const messages = {
+    Training: `all ${getRounds(spec)} rounds are done`,
+    Evaluation: `${done.received} of ${done.wanted} nodes evaluated the model`,
+    Statistics: `${done.received} of ${done.wanted} nodes sent statistics`,
+  }
+  return { reason: 'RoundsDone', message: messages[getTaskType(spec)] }
+}
+
+/** A round without the metric shows nothing about progress, so it never ends the campaign. */
+function describePlateau(observed: Observation, done: RoundState): string | undefined {
+  const { until } = observed.campaign.spec
+  const best = findBestRound(observed)
+  if (until?.patience === undefined || !best || done.metrics[until.metric] === undefined) return undefined
+  const rounds = done.round - best.round
+  if (rounds < until.patience) return undefined
+  return `${until.metric} has not improved in the ${rounds} rounds since round ${best.round} (until.patience)`
+}
+
 /** Describes how the round met the spec.until target; undefined if it did not. */
-export function describeReachedTarget(observed: Observation, round: RoundState): string | undefined {
+function describeReachedTarget(observed: Observation, round: RoundState): string | undefined {
   const until = observed.campaign.spec.until
   const value = until && round.metrics[until.metric]
   if (!until || value === undefined) return undefined
@@ -20,6 +57,28 @@ export function describeReachedTarget(observed: Observation, round: RoundState):
   if (until.atMost !== undefined && value <= until.atMost)
     return `${until.metric} ${value.toFixed(4)} is at most ${until.atMost}`
   return undefined
+}
+
+/** Returns the number of the round that must be published, now that `done` has finished. */
+export function findRoundToPublish(observed: Observation, done: RoundState): number | undefined {
+  const { spec } = observed.campaign
+  if (!isTrainingSpec(spec) || spec.publish === 'Never') return undefined
+  if (spec.publish !== 'EveryRound' && !findCompletion(observed, done)) return undefined
+  const best = spec.publish === 'BestRound' ? findBestRound(observed) : undefined
+  return (best ?? done).round
+}
+
+/** Names the round that BestRound published, as a message suffix. */
+export function formatPublishedRound(observed: Observation): string {
+  const { hub, campaign } = observed
+  if (campaign.spec.publish !== 'BestRound' || hub.kind !== 'known') return ''
+  const metric = getBestMetric(campaign.spec)
+  const { publishedRound } = hub.state
+  const best = findBestRound(observed)
+  if (!best) return `; published round ${publishedRound}, because no round has a value for ${metric}`
+  return best.round === publishedRound
+    ? `; published round ${publishedRound}, which has the best ${metric}`
+    : `; round ${best.round} has the best ${metric}, but round ${publishedRound} was already published`
 }
 
 /** Returns the newest version that this campaign published, if it is from the given round or a later one. */

@@ -13,12 +13,15 @@ import {
   findLastDoneRound,
   getPublishedVersion,
   findRoundBelowQuorum,
-  describeReachedTarget,
+  findCompletion,
+  findRoundToPublish,
+  formatPublishedRound,
 } from './progress.ts'
 import type { CampaignResult } from './restore/record.ts'
 import { getReportedRejection } from './training-pod/rejected-pods.ts'
 import { describeRestored, findLostProgress } from './restore/restore.ts'
 import { findProfileError } from './participants/profile-errors.ts'
+import { listUnsupportedFields } from './task-plan.ts'
 import { countNodes, getParticipantStates, listCarriedNodes, planNextRound } from './next-round.ts'
 
 export type Situation =
@@ -34,8 +37,8 @@ export type Situation =
   | { kind: 'suspended' }
   | { kind: 'backingOff'; round: RoundState; until: number }
   | { kind: 'running'; round: RoundState }
-  | { kind: 'publishing'; round: RoundState }
-  | { kind: 'hubOutdated'; round: RoundState }
+  | { kind: 'publishing'; round: RoundState; publishedRound: number }
+  | { kind: 'hubOutdated'; message: string }
   | { kind: 'planning'; plan: RoundPlan; short: RoundState | undefined }
 
 /** Backoff after the first attempt that misses its quorum; doubles with each further attempt. */
@@ -55,6 +58,7 @@ const CHECKS: Check[] = [
   checkModelAdmitted,
   checkHubFailure,
   checkRoundOpen,
+  checkHubOutdated,
   checkPublishDue,
   checkRoundsDone,
   checkSuspended,
@@ -122,12 +126,13 @@ function checkModelReplaced({ hub, model, campaign }: Observation): Situation | 
   if (started === '' || !model || model.uid === started) return undefined
   return toFailed(
     'ModelReplaced',
-    `EdgeModel ${campaign.spec.modelRef.name} was deleted and recreated after the campaign started: create a new FederatedRound`,
+    `EdgeModel ${campaign.spec.modelRef?.name ?? ''} was deleted and recreated after the campaign started: create a new FederatedRound`,
   )
 }
 
 function checkModelAdmitted(observed: Observation): Situation | undefined {
-  const name = observed.campaign.spec.modelRef.name
+  const name = observed.campaign.spec.modelRef?.name
+  if (name === undefined) return undefined
   if (!observed.model)
     return waitOrTimeOut(
       observed,
@@ -150,8 +155,15 @@ function checkModelAdmitted(observed: Observation): Situation | undefined {
 
 function checkHubFailure({ hub }: Observation): Situation | undefined {
   if (hub.kind !== 'known' || hub.state.failureReason === '') return undefined
-  const { failureReason, failureMessage } = hub.state
-  return toFailed(failureReason === 'MergeDiverged' ? failureReason : 'TrainingNotPossible', failureMessage)
+  const { failureReason, failureMessage, outliers } = hub.state
+  if (failureReason !== 'MergeDiverged')
+    return toFailed(
+      failureReason === 'VersionNotFound' ? failureReason : 'TrainingNotPossible',
+      failureMessage,
+    )
+  const [outlier] = outliers?.nodes ?? []
+  const suspect = outlier ? `; check node ${outlier.node} (status.outliers): ${outlier.message}` : ''
+  return toFailed(failureReason, failureMessage + suspect)
 }
 
 function checkRoundOpen({ hub }: Observation): Situation | undefined {
@@ -161,23 +173,26 @@ function checkRoundOpen({ hub }: Observation): Situation | undefined {
   return open.includes(current.phase) ? { kind: 'running', round: current } : undefined
 }
 
+function checkHubOutdated(observed: Observation): Situation | undefined {
+  const fields = listUnsupportedFields(observed)
+  if (fields.length === 0) return undefined
+  const message = `the hub runs an older release that does not support this ${fields.join(', ')}; upgrade it`
+  return { kind: 'hubOutdated', message }
+}
+
 function checkPublishDue(observed: Observation): Situation | undefined {
   const done = findLastDoneRound(observed)
-  const policy = observed.campaign.spec.publish
-  if (!done || policy === 'Never' || getPublishedVersion(observed, done.round) !== undefined) return undefined
-  const last =
-    done.round >= observed.campaign.spec.rounds || describeReachedTarget(observed, done) !== undefined
-  if (policy !== 'EveryRound' && !last) return undefined
-  return { kind: observed.model?.ignoresRollout ? 'hubOutdated' : 'publishing', round: done }
+  const round = done && findRoundToPublish(observed, done)
+  if (!done || round === undefined || getPublishedVersion(observed, round) !== undefined) return undefined
+  if (!observed.model?.ignoresRollout) return { kind: 'publishing', round: done, publishedRound: round }
+  const message = `cannot publish round ${round}: the hub runs an older release that does not support the EdgeModel's spec.rollout; upgrade it`
+  return { kind: 'hubOutdated', message }
 }
 
 function checkRoundsDone(observed: Observation): Situation | undefined {
   const done = findLastDoneRound(observed)
-  if (!done) return undefined
-  const target = describeReachedTarget(observed, done)
-  if (target !== undefined) return toComplete('TargetReached', `${target} after round ${done.round}`)
-  if (done.round < observed.campaign.spec.rounds) return undefined
-  return toComplete('RoundsDone', `all ${observed.campaign.spec.rounds} rounds are done`)
+  const completion = done && findCompletion(observed, done)
+  return completion && toComplete(completion.reason, completion.message + formatPublishedRound(observed))
 }
 
 function checkSuspended({ campaign }: Observation): Situation | undefined {

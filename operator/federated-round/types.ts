@@ -19,9 +19,14 @@ export interface ModelView {
   agents: AgentState[] | undefined
   /** The hub is an older release that would ignore spec.rollout and send a new version to all nodes at once. */
   ignoresRollout?: boolean
+  /** The UID that versions are signed for, if the EdgeModel's status has one. It differs after an adoption. */
+  signedUid?: string | undefined
   data?: ModelDataConfig
-  /** The number of columns and classes to survey. */
-  survey?: Pick<SurveyPlan, 'columns' | 'classes'>
+  classNames?: readonly string[] | undefined
+  /** Set only if the model reconstructs its input. */
+  anomalyQuantile?: number | undefined
+  /** The number of columns, classes and labels to survey. */
+  survey?: Pick<SurveyPlan, 'columns' | 'classes' | 'labels'>
 }
 
 export interface Observation {
@@ -66,6 +71,8 @@ export interface TrainingPod {
   name: string
   node: string
   dataset: NodeDataset
+  /** The UID that the model's versions are signed for; absent without a model. */
+  modelUid?: string
   /** Bandwidth limit for transfers; unlimited if absent. */
   bytesPerSecond?: number
 }

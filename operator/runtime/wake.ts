@@ -215,7 +215,7 @@ function wakeRetraining({ models }: Caches, queues: Queues, change: Change<Feder
     metadata: model,
     spec: { retraining },
   } of models.values()) {
-    const reads = retraining?.federatedRoundRef.name === metadata.name || spec.modelRef.name === model.name
+    const reads = retraining?.federatedRoundRef.name === metadata.name || spec.modelRef?.name === model.name
     if (retraining && reads && model.namespace === metadata.namespace) queues.models.add(toKey(model))
   }
 }
@@ -230,7 +230,7 @@ function wakeCampaigns(
 }
 
 function usesModel({ metadata, spec }: FederatedRoundResource, model: ObjectRef): boolean {
-  return metadata.namespace === model.namespace && spec.modelRef.name === model.name
+  return metadata.namespace === model.namespace && spec.modelRef?.name === model.name
 }
 
 /** Whether the change matters to other objects. A status update does not. */

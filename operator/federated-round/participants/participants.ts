@@ -4,9 +4,16 @@ import { hash } from 'node:crypto'
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { DataProfile, FederatedRound, NodeView } from '#operator/runtime/types.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
+import { getSeed } from '#crds/federated-round/spec-access.ts'
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
-import { buildNodeDataset, type NodeDataset, type ModelDataConfig } from '../training-pod/dataset-config.ts'
+import {
+  buildNodeDataset,
+  type NodeDataset,
+  type ModelDataConfig,
+  withCampaignSettings,
+} from '../training-pod/dataset-config.ts'
+import { getStatisticsDataConfig } from '../training-pod/statistics-config.ts'
 
 export interface Candidate {
   node: NodeView
@@ -23,13 +30,15 @@ export function findCandidates(
   data: ModelDataConfig = {},
 ): Candidate[] {
   const { participants, dataset } = campaign.spec
+  const statistics = campaign.spec.task?.statistics
+  const config = statistics ? getStatisticsDataConfig(statistics) : withCampaignSettings(data, campaign.spec)
   const offers = participants.profiles
     .flatMap((name) => profiles.filter((profile) => profile.name === name))
     .flatMap((profile) => {
       const declared = findDataset(profile.spec, dataset)
       if (!declared) return []
       const part = {
-        dataset: buildNodeDataset(declared, data, profile.spec.datasets),
+        dataset: buildNodeDataset(declared, config, profile.spec.datasets),
         ...getRateLimit(campaign, profile),
       }
       return [{ selector: profile.spec.nodeSelector, part, isUsable: !isLinkUnknown(campaign, profile) }]
@@ -70,7 +79,7 @@ export function sampleParticipants(
   const kept = new Set(attempt.keep)
   const others = usable.map(({ node }) => node).filter(({ name }) => !kept.has(name))
   const wanted = (campaign.spec.participants.perRound ?? Infinity) - attempt.keep.length
-  const salt = `${campaign.uid}/${campaign.spec.training.seed}/${attempt.round}/${attempt.attempt}`
+  const salt = `${campaign.uid}/${getSeed(campaign.spec)}/${attempt.round}/${attempt.attempt}`
   const sampled = others
     .map((node) => ({
       name: node.name,

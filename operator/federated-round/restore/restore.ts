@@ -29,9 +29,11 @@ function hasForeignStatus({ uid, createdAt, status }: FederatedRound): boolean {
   return first !== undefined && Date.parse(first.lastTransitionTime) < createdAt - CLOCK_SKEW_MS
 }
 
-export function describeRestored({ round, modelVersion }: CampaignResult): string {
+export function describeRestored({ round, modelVersion, publishedRound = round }: CampaignResult): string {
   const after = round === undefined ? '' : ` after round ${round}`
-  const published = modelVersion === undefined ? '' : ` and published ${modelVersion}`
+  const source =
+    publishedRound === undefined || publishedRound === round ? '' : ` from round ${publishedRound}`
+  const published = modelVersion === undefined ? '' : ` and published ${modelVersion}${source}`
   return `completed${after}${published} before it was restored; to train again, delete and recreate it`
 }
 

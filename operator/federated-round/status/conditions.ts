@@ -1,5 +1,6 @@
 // Computes a FederatedRound's conditions from the observation and the assessed situation. Pure.
 import { isValidReason, type Reason } from '#crds/reasons.ts'
+import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '#operator/runtime/conditions.ts'
 import { hubUnreachable, formatTimestamp, buildKstatusConditions } from '#operator/runtime/conditions.ts'
@@ -45,8 +46,9 @@ function buildPrerequisiteConditions(
   placements: Placement[],
 ): ConditionInput[] {
   if (situation.kind === 'ended' && situation.restored) return []
+  const { modelRef } = observed.campaign.spec
   return [
-    { type: 'ModelReady', ...evaluateModelReady(observed, situation) },
+    ...(modelRef ? [{ type: 'ModelReady', ...evaluateModelReady(observed, situation, modelRef.name) }] : []),
     { type: 'ParticipantsAvailable', ...evaluateParticipants(observed, situation) },
     ...buildControllerConditions(observed, placements),
   ]
@@ -54,15 +56,8 @@ function buildPrerequisiteConditions(
 
 function evaluateProgressing({ campaign: { spec }, hub }: Observation, situation: Situation): ConditionState {
   switch (situation.kind) {
-    case 'ended': {
-      const reason =
-        situation.outcome === 'Failed'
-          ? 'Failed'
-          : situation.reason === 'TargetReached'
-            ? 'TargetReached'
-            : 'Completed'
-      return { status: 'False', reason, message: situation.message }
-    }
+    case 'ended':
+      return { status: 'False', reason: getFinalReason(situation), message: situation.message }
     case 'hubUnreachable':
       return hubUnreachable(situation.message)
     case 'waiting': {
@@ -88,23 +83,30 @@ function evaluateProgressing({ campaign: { spec }, hub }: Observation, situation
       return {
         status: 'True',
         reason: 'RoundRunning',
-        message: describeRound(situation.round, isBuffered(spec)),
+        message: isTrainingSpec(spec)
+          ? describeRound(situation.round, isBuffered(spec))
+          : describeTask(situation.round),
       }
     case 'publishing':
       return {
         status: 'True',
         reason: 'RoundRunning',
-        message: `round ${situation.round.round} is being published${formatBlocker(situation.round)}`,
+        message: `round ${situation.publishedRound} is being published${formatBlocker(situation.round)}`,
       }
     case 'hubOutdated':
       return {
         status: 'False',
         reason: 'HubOutdated',
-        message: `cannot publish round ${situation.round.round}: the hub runs an older release that does not support the EdgeModel's spec.rollout; upgrade it`,
+        message: situation.message,
       }
     case 'planning':
       return { status: 'True', reason: 'RoundPlanned', message: describePlan(situation.plan, hub) }
   }
+}
+
+function getFinalReason({ outcome, reason }: Extract<Situation, { kind: 'ended' }>): Reason {
+  if (outcome === 'Failed') return 'Failed'
+  return reason === 'TargetReached' ? reason : 'Completed'
 }
 
 function describePlan({ round, attempt, participants }: RoundPlan, hub: Observation['hub']): string {
@@ -130,6 +132,10 @@ function describeRound(round: RoundState, buffered: boolean): string {
   }
 }
 
+function describeTask({ attempt, wanted, minimumUpdates, deadlineUnixMs }: RoundState): string {
+  return `attempt ${attempt}: waiting for the results of ${wanted} nodes, or until ${formatTimestamp(deadlineUnixMs)} for at least ${minimumUpdates}`
+}
+
 function describeCollecting(round: RoundState, buffered: boolean): string {
   const { wanted, participants, minimumUpdates } = round
   const deadline = formatTimestamp(round.deadlineUnixMs)
@@ -148,8 +154,7 @@ function evaluateReady(situation: Situation, progressing: ConditionState): Condi
   return progressing
 }
 
-function evaluateModelReady(observed: Observation, situation: Situation): ConditionState {
-  const name = observed.campaign.spec.modelRef.name
+function evaluateModelReady(observed: Observation, situation: Situation, name: string): ConditionState {
   if (situation.kind === 'ended' && isValidReason('ModelReady', situation.reason)) {
     return { status: 'False', reason: situation.reason, message: situation.message }
   }

@@ -2,6 +2,7 @@
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { StatusEvent } from '#operator/runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '#operator/runtime/status-events.ts'
+import { WARNING_TYPES } from './warnings.ts'
 
 export function deriveEvents(
   before: FederatedRoundStatus | undefined,
@@ -18,13 +19,14 @@ export function deriveEvents(
     ...nodeEvents(before?.participants, after.participants, ['PodPending', 'NotConnected']),
     ...conflictEvents(before, after),
     ...dataDroppedEvents(before, after),
+    ...outlierEvents(before, after),
     ...controllerReplacedEvents(before, after),
     ...conditionEvents(before?.conditions, after.conditions, {
-      warnWhenFalse: ['ParticipantsAvailable', 'ControllersAvailable'],
+      warnWhenFalse: ['ParticipantsAvailable', 'ControllersAvailable', ...WARNING_TYPES],
       normalWhenTrue: ['Complete'],
       warnWhenTrue: ['Failed'],
       warnReasons: {
-        Progressing: ['HubUnreachable', 'PodsGivenUp', 'DiskFull', 'PodsRejected'],
+        Progressing: ['HubUnreachable', 'PodsGivenUp', 'DiskFull', 'PodsRejected', 'HubOutdated'],
         ModelReady: ['ModelNotFound'],
       },
       normalReasons: { Progressing: ['Suspended'] },
@@ -44,6 +46,12 @@ function dataDroppedEvents(
 ): StatusEvent[] {
   const toCauses = (status: FederatedRoundStatus | undefined) =>
     status?.data?.dropping?.map((entry) => ({ ...entry, reason: 'DataDropped' }))
+  return nodeEvents(toCauses(before), toCauses(after), [])
+}
+
+function outlierEvents(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): StatusEvent[] {
+  const toCauses = (status: FederatedRoundStatus | undefined) =>
+    status?.outliers?.map((entry) => ({ ...entry, reason: 'Outlier' }))
   return nodeEvents(toCauses(before), toCauses(after), [])
 }
 
@@ -81,8 +89,17 @@ function roundDoneEvents(
     .map((round) => ({
       type: 'Normal',
       reason: 'RoundDone',
-      note: `round ${round.round}: merged ${round.updates} of ${round.wanted} updates; ${formatMetrics(round.metrics)}`,
+      note: [describeRound(round, after.task), formatMetrics(round.metrics)].filter(Boolean).join('; '),
     }))
+}
+
+function describeRound(
+  { round, updates, wanted }: Record<'round' | 'updates' | 'wanted', number>,
+  task: string | undefined,
+): string {
+  return task === undefined
+    ? `round ${round}: merged ${updates} of ${wanted} updates`
+    : `received the results of ${updates} of ${wanted} nodes`
 }
 
 function formatMetrics(metrics: Record<string, number>): string {
@@ -93,11 +110,13 @@ function formatMetrics(metrics: Record<string, number>): string {
 
 function publishEvents(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): StatusEvent[] {
   if (after.modelVersion === undefined || before?.modelVersion === after.modelVersion) return []
+  const { publishedRound } = after
+  const isOlder = publishedRound !== undefined && publishedRound < (after.history?.[0]?.round ?? 0)
   return [
     {
       type: 'Normal',
       reason: 'VersionPublished',
-      note: `published the merged model as version ${after.modelVersion} of the EdgeModel`,
+      note: `published the merged model${isOlder ? ` of round ${publishedRound}` : ''} as version ${after.modelVersion} of the EdgeModel`,
     },
   ]
 }

@@ -1,13 +1,17 @@
 // Builds a FederatedRound's status. Every reconcile recomputes it in full from the observation and situation.
-import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
+import type { ConditionInput } from '#operator/runtime/conditions.ts'
+import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { buildCommonStatus, isConditionTrue, formatTimestamp } from '#operator/runtime/conditions.ts'
 import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
 import { listParticipantIssues, mergePreviousIssues } from './participant-issues.ts'
 import { buildConditions } from './conditions.ts'
+import { buildResults } from './evaluation.ts'
+import { buildWarnings, keepWarnings } from './warnings.ts'
 import type { Observation } from '../types.ts'
-import { findLastDoneRound, getPublishedVersion } from '../progress.ts'
+import { findLastDoneRound } from '../progress.ts'
 import { findLostProgress } from '../restore/restore.ts'
 import type { Situation } from '../situation.ts'
 import { buildSurveyStatus } from './survey.ts'
@@ -26,26 +30,53 @@ export function buildStatus(
   const { campaign, now } = observed
   if (situation.kind === 'ended' && hasEnded(campaign.status))
     return keepFinalStatus(campaign.status, campaign.generation)
-  const common = {
-    ...buildCommonStatus(campaign, buildConditions(observed, situation, placements, rejection), now),
+  const conditions = buildConditions(observed, situation, placements, rejection)
+  const buildCommon = (warnings: ConditionInput[]) => ({
+    ...buildCommonStatus(campaign, [...conditions, ...warnings], now),
     observedUid: campaign.uid,
-    phase:
-      rejection !== undefined && derivePhase(situation) === 'Training' ? 'Waiting' : derivePhase(situation),
-    rounds: campaign.spec.rounds,
-  }
-  if (situation.kind === 'ended' && situation.restored) return { ...situation.restored, ...common }
+    ...buildTaskStatus(campaign.spec, derivePhase(situation), rejection),
+  })
+  if (situation.kind === 'ended' && situation.restored) return { ...situation.restored, ...buildCommon([]) }
+  const { warnings, ...progress } = buildHubFields(observed, situation, placements)
   return withoutUndefined({
-    ...(isHubStateMissing(observed)
-      ? keepHubFields(campaign.status)
-      : {
-          ...buildProgress(observed),
-          ...buildZonesStatus(observed, placements, situation.kind === 'ended'),
-        }),
-    ...common,
+    ...progress,
+    ...buildCommon(warnings),
     restarted: campaign.status?.restarted,
     waitingSince: getWaitingSince(situation, campaign.status),
     participants: buildParticipants(observed, situation),
   })
+}
+
+function buildHubFields(
+  observed: Observation,
+  situation: Situation,
+  placements: Placement[],
+): Partial<FederatedRoundStatus> & { warnings: ConditionInput[] } {
+  if (isHubStateMissing(observed))
+    return { ...keepHubFields(observed.campaign.status), warnings: keepWarnings(observed) }
+  const progress = buildProgress(observed)
+  const isEnded = situation.kind === 'ended'
+  return {
+    ...progress,
+    ...buildZonesStatus(observed, placements, isEnded),
+    warnings: buildWarnings(observed, progress, isEnded && situation.outcome === 'Complete'),
+  }
+}
+
+const WORKING_PHASES = { Training: 'Training', Evaluation: 'Evaluating', Statistics: 'Collecting' }
+
+function buildTaskStatus(
+  spec: FederatedRoundSpec,
+  phase: string,
+  rejection: string | undefined,
+): Pick<FederatedRoundStatus, 'task' | 'phase' | 'rounds'> {
+  const task = getTaskType(spec)
+  const working = rejection === undefined ? WORKING_PHASES[task] : 'Waiting'
+  return {
+    ...(task !== 'Training' && { task }),
+    phase: phase === 'Training' ? working : phase,
+    rounds: getRounds(spec),
+  }
 }
 
 function isHubStateMissing(observed: Observation): boolean {
@@ -128,14 +159,15 @@ function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
   const { current, history, baseVersion, conflicts } = observed.hub.state
   const done = findLastDoneRound(observed)
   const reported = current ?? done
-  const rounds = observed.campaign.spec.rounds
+  const rounds = getRounds(observed.campaign.spec)
   return {
     round: reported?.round ?? 0,
     roundProgress: `${reported?.round ?? 0}/${rounds}`,
     ...(baseVersion > 0 ? { baseVersion } : {}),
     ...(reported ? buildRoundStatus(reported) : {}),
     ...buildMetricStatus(observed, done),
-    ...buildVersionStatus(observed),
+    ...buildVersionStatus(observed, observed.hub.state),
+    ...buildResults(observed, observed.hub.state),
     ...buildSurveyStatus(observed.hub.state.survey, observed.model?.data),
     ...buildDataStatus(observed.hub.state),
     ...buildTrainedOnStatus(observed.hub.state),
@@ -145,10 +177,15 @@ function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
 }
 
 /** The reported version never decreases: it stays in the status even if the hub has lost that version. */
-function buildVersionStatus(observed: Observation): Partial<FederatedRoundStatus> {
-  const reported = Number(observed.campaign.status?.modelVersion?.slice(1) ?? 0)
-  const version = Math.max(getPublishedVersion(observed) ?? 0, reported)
-  return version > 0 ? { modelVersion: `v${version}` } : {}
+function buildVersionStatus(observed: Observation, state: CampaignState): Partial<FederatedRoundStatus> {
+  const { modelVersion = 'v0', publishedRound: reportedRound } = observed.campaign.status ?? {}
+  const version = Math.max(state.publishedVersion, Number(modelVersion.slice(1)))
+  if (version === 0) return {}
+  const publishedRound = version === state.publishedVersion ? state.publishedRound : reportedRound
+  return {
+    modelVersion: `v${version}`,
+    ...(publishedRound !== undefined && publishedRound > 0 && { publishedRound }),
+  }
 }
 
 function buildDataStatus({ data }: CampaignState): Partial<FederatedRoundStatus> {

@@ -1,0 +1,110 @@
+// Builds the status fields that describe a campaign's results, within the bounds of their schemas. Pure.
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import {
+  MAX_CLASSES,
+  MAX_CONFUSION_CLASSES,
+  MAX_NOTES,
+  MAX_OUTLIERS,
+  type EvaluationStatus,
+} from '#crds/federated-round/results.ts'
+import { getBestMetric, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { StatisticsStatus } from '#crds/federated-round/statistics.ts'
+import type { CampaignState, EvaluationSummary, NodeValue } from '#federation/wire/generated/tributary.ts'
+import { EvaluationDetails, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { truncate } from '#operator/runtime/conditions.ts'
+import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
+import { findBestRound } from '../progress.ts'
+import type { Observation } from '../types.ts'
+
+type Results = Pick<FederatedRoundStatus, 'evaluation' | 'initial' | 'best' | 'outliers' | 'statistics'>
+
+export function buildResults(observed: Observation, state: CampaignState): Results {
+  const { initial, outliers } = state
+  const best = findBestRound(observed)
+  const metricName = getBestMetric(observed.campaign.spec)
+  const evaluation = buildEvaluation(observed, state)
+  const nodes = (outliers?.nodes ?? []).slice(0, MAX_OUTLIERS)
+  return {
+    ...(evaluation && { evaluation }),
+    ...(initial && {
+      initial: { evaluations: initial.evaluations, metrics: toStatusMetrics(initial.metrics) },
+    }),
+    ...(best && { best: { round: best.round, metricName, metrics: toStatusMetrics(best.metrics) } }),
+    ...parseStatistics(state.statistics),
+    ...(nodes.length > 0 && {
+      outliers: nodes.map(({ node, round, message }) => ({ node, round, message: truncate(message, 512) })),
+    }),
+  }
+}
+
+/** A result that this release cannot parse is omitted, and warnings.ts reports it. */
+function parseStatistics(json: string | undefined): Pick<Results, 'statistics'> {
+  if (json === undefined) return {}
+  try {
+    return { statistics: StatisticsStatus.parse(JSON.parse(json)) }
+  } catch {
+    return {}
+  }
+}
+
+/** The hub reports details for the best round and for the newest finished round that has evaluations. */
+function buildEvaluation(
+  { campaign, model }: Observation,
+  state: CampaignState,
+): EvaluationStatus | undefined {
+  if (getTaskType(campaign.spec) === 'Statistics') return undefined
+  const { best, current, history, publishedRound } = state
+  const isBestPublished = campaign.spec.publish === 'BestRound' && best?.round === publishedRound
+  const summary = isBestPublished
+    ? best
+    : [current, ...history].find((round) => round?.phase === Phase.DONE && round.details)
+  return summary ? toEvaluationStatus(summary, model?.classNames) : campaign.status?.evaluation
+}
+
+export function toEvaluationStatus(
+  { round, evaluations, metrics, details = EvaluationDetails.fromPartial({}) }: EvaluationSummary,
+  classNames: readonly string[] = [],
+): EvaluationStatus {
+  const { nodes, samples, withheld, baseline, anomalyThreshold, notes } = details
+  return {
+    ...{ round, evaluations, metrics: toStatusMetrics(metrics), nodes, samples },
+    ...(Object.keys(withheld).length > 0 && { withheld: toStatusMetrics(withheld) }),
+    ...(baseline && { baseline: { type: baseline.type, metrics: toStatusMetrics(baseline.metrics) } }),
+    ...buildClasses(details, classNames),
+    ...buildSpread(details),
+    ...(anomalyThreshold !== undefined && { anomalyThreshold: roundValue(anomalyThreshold) }),
+    ...(notes.length > 0 && { notes: notes.slice(0, MAX_NOTES).map((note) => truncate(note, 512)) }),
+  }
+}
+
+function buildClasses(
+  { classes, confusion }: EvaluationDetails,
+  classNames: readonly string[],
+): Pick<EvaluationStatus, 'classes' | 'confusion'> {
+  const getName = (index: number): string => truncate(classNames[index] ?? String(index), 256)
+  const named = classes.slice(0, MAX_CLASSES).map(({ index, support, precision, recall }) => ({
+    name: getName(index),
+    support,
+    ...(precision !== undefined && { precision: roundValue(precision) }),
+    ...(recall !== undefined && { recall: roundValue(recall) }),
+  }))
+  const size = Math.sqrt(confusion.length)
+  const length = Number.isInteger(size) && size <= MAX_CONFUSION_CLASSES ? size : 0
+  const rows = Array.from({ length }, (_, index) => ({
+    label: getName(index),
+    predicted: confusion.slice(index * size, (index + 1) * size),
+  }))
+  return { ...(named.length > 0 && { classes: named }), ...(length > 0 && { confusion: rows }) }
+}
+
+function buildSpread({ spreads }: EvaluationDetails): Pick<EvaluationStatus, 'spread'> {
+  const toNode = ({ node, value }: NodeValue): NodeValue => ({ node, value: roundValue(value) })
+  const spread = spreads.flatMap(({ metric, worst, median, best }) =>
+    worst && median && best
+      ? [{ metric, worst: toNode(worst), median: toNode(median), best: toNode(best) }]
+      : [],
+  )
+  return spread.length > 0 ? { spread } : {}
+}
+
+const roundValue = (value: number): number => Number(value.toPrecision(6))

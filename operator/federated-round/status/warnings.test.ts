@@ -1,0 +1,145 @@
+import { describe, expect, it } from 'vitest'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import {
+  EvaluationDetails,
+  FleetData,
+  RoundState_Phase as Phase,
+} from '#federation/wire/generated/tributary.ts'
+import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
+import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
+import { decide } from '../decide.ts'
+import type { ModelView } from '../types.ts'
+import { deriveEvents } from './events.ts'
+import { listWarnings } from './warnings.ts'
+
+interface Case {
+  spec?: object
+  round?: Partial<RoundState>
+  state?: Partial<CampaignState>
+  model?: Partial<ModelView>
+}
+
+/** By default, the last of three rounds is done and published. */
+function buildStatus({ spec, round, state, model }: Case): FederatedRoundStatus {
+  const current = aRoundState({ round: 3, phase: Phase.DONE, evaluations: 3, metrics: { loss: 1 }, ...round })
+  const observation = anObservation({
+    campaign: aCampaign(spec),
+    model: { uid: 'uid-model', admitted: 'Yes', message: '', agents: [], ...model },
+    hub: aHubState({ supportsTasks: true, current, publishedVersion: 2, publishedRound: 3, ...state }),
+  })
+  return decide(observation).status ?? {}
+}
+
+type Metrics = Record<string, number>
+const against = (metrics: Metrics, trivial: Metrics): Partial<RoundState> => ({
+  metrics,
+  details: EvaluationDetails.fromPartial({ baseline: { type: 'MostFrequentClass', metrics: trivial } }),
+})
+
+const unevaluated = { evaluations: 0, metrics: {}, noMetrics: 'a failed: the loss is NaN' }
+const tooFew = { details: EvaluationDetails.fromPartial({ withheld: { TooFewSamples: 3 } }) }
+const commonest = { accuracy: 0.991, macroF1: 0.498 }
+const local = { type: 'LocalParameters', localParameters: { names: ['head.*'] } }
+const sorted = { message: 'the data is sorted by label', count: 2, node: 'a' }
+
+const WARNINGS: [reason: string, text: string, Case][] = [
+  ['NoEvaluations', 'no node evaluated round 3: a failed: the loss is NaN', { round: unevaluated }],
+  ['NoEvaluations', 'within 120 s (evaluation.deadlineSeconds)', { round: { evaluations: 0 } }],
+  [
+    'NoEvaluations',
+    'until cannot check loss',
+    { round: unevaluated, spec: { until: { metric: 'loss', patience: 1 } } },
+  ],
+  ['NoEvaluations', 'falls back to the last', { round: unevaluated, spec: { publish: 'BestRound' } }],
+  ['NoEvaluations', 'cannot classify', { round: unevaluated, model: { anomalyQuantile: 0.99 } }],
+  [
+    'MetricMissing',
+    'has no auc; 3 nodes sent no statistics',
+    { round: tooFew, spec: { evaluation: { metrics: ['auc'] } } },
+  ],
+  ['MetricMissing', 'until cannot check dice', { spec: { until: { metric: 'dice', atLeast: 1 } } }],
+  ['NoAnomalyThreshold', 'survey.minSamples', { round: tooFew, model: { anomalyQuantile: 0.99 } }],
+  [
+    'NoBetterThanBaseline',
+    'macroF1 0.498 against 0.498',
+    { round: against({ ...commonest, accuracy: 0.992 }, commonest) },
+  ],
+  [
+    'NoBetterThanBaseline',
+    '1255 against 34',
+    { round: against({ meanAbsoluteError: 1255 }, { meanAbsoluteError: 34 }) },
+  ],
+  [
+    'NoBetterThanBaseline',
+    'macroF1',
+    { round: against({ ...commonest, auc: 0.7 }, { ...commonest, auc: 0.5 }) },
+  ],
+  ['GlobalModelServed', 'local parameters are untrained', { spec: { personalization: local } }],
+  [
+    'SortedByLabel',
+    '2 nodes, such as a',
+    { state: { data: FleetData.fromPartial({ nodes: 3, notes: [sorted] }) } },
+  ],
+  ['CompilerWarning', 'one; two', { state: { warnings: { messages: ['one', 'two'] } } }],
+]
+
+const QUIET: [name: string, Case][] = [
+  ['an ordinary campaign', {}],
+  [
+    'a model that trades accuracy for a rare class',
+    { round: against({ accuracy: 0.98, macroF1: 0.7 }, commonest) },
+  ],
+  ['a poor model before the end', { round: against(commonest, commonest), spec: { rounds: 9 } }],
+  [
+    'a threshold of 0',
+    {
+      round: { details: EvaluationDetails.fromPartial({ anomalyThreshold: 0 }) },
+      model: { anomalyQuantile: 0.99 },
+    },
+  ],
+  ['served personalization', { spec: { personalization: { ...local, serve: 'Personalized' } } }],
+  ['personalization that is not published', { spec: { personalization: local, publish: 'Never' } }],
+]
+
+describe('warnings', () => {
+  it.each(WARNINGS)('reports %s with "%s", in a condition and one event', (reason, text, input) => {
+    const status = buildStatus(input)
+    expect(status.phase).toBe('Completed')
+    expect(listWarnings(status)).toMatchObject([{ status: 'False', reason }])
+    expect(listWarnings(status)[0]?.message).toContain(text)
+    const events = deriveEvents(undefined, status).filter(({ type }) => type === 'Warning')
+    expect(events.map((event) => event.reason)).toEqual([reason])
+    expect(deriveEvents(status, status)).toEqual([])
+  })
+
+  it.each(QUIET)('reports nothing for %s', (_name, input) => {
+    expect(listWarnings(buildStatus(input))).toEqual([])
+  })
+
+  it('keeps a warning while the hub is unreachable', () => {
+    const before = buildStatus({ round: unevaluated, spec: { rounds: 9 } })
+    const campaign = aCampaign({ rounds: 9 }, { status: before })
+    const { status } = decide(anObservation({ campaign, hub: { kind: 'unreachable', message: 'down' } }))
+    expect(listWarnings(status)).toEqual(listWarnings(before))
+    expect(listWarnings(status)).toHaveLength(1)
+  })
+})
+
+describe('outliers', () => {
+  it('names the node in the status, an event and the failure', () => {
+    const nodes = [{ node: 'b', round: 1, message: 'its loss is 9000 times the median' }]
+    const failure = { failureReason: 'MergeDiverged', failureMessage: 'NaN' }
+    const status = buildStatus({ state: { ...failure, outliers: { nodes } } })
+    expect(status).toMatchObject({ phase: 'Failed', outliers: nodes })
+    expect(deriveEvents(undefined, status)).toEqual(
+      expect.arrayContaining([
+        { type: 'Warning', reason: 'Outlier', note: 'b: its loss is 9000 times the median' },
+        {
+          type: 'Warning',
+          reason: 'MergeDiverged',
+          note: 'NaN; check node b (status.outliers): its loss is 9000 times the median',
+        },
+      ]),
+    )
+  })
+})

@@ -1,0 +1,183 @@
+// Conditions that warn about a campaign's results without stopping it. Each is present only while it applies. Pure.
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { servesPersonalized } from '#crds/federated-round/personalization.ts'
+import type { EvaluationStatus } from '#crds/federated-round/results.ts'
+import { getBestMetric, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import type { Condition } from '#crds/common/kubernetes.ts'
+import type { Reason } from '#crds/reasons.ts'
+import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings.ts'
+import type { RoundState } from '#federation/wire/generated/tributary.ts'
+import type { ConditionInput } from '#operator/runtime/conditions.ts'
+import { getParticipantStates } from '../next-round.ts'
+import { findBestRound, findLastDoneRound } from '../progress.ts'
+import type { Observation } from '../types.ts'
+
+/** These conditions are False when present. */
+export const WARNING_TYPES = [
+  'Evaluated',
+  'BetterThanBaseline',
+  'PersonalizationServed',
+  'SplitRepresentative',
+  'CompiledCleanly',
+  'StatisticsComplete',
+] as const
+
+export const listWarnings = (status: FederatedRoundStatus | undefined): Condition[] =>
+  (status?.conditions ?? []).filter(({ type }) => WARNING_TYPES.some((each) => each === type))
+
+/** For use while the hub's state is missing, so that warnings neither disappear nor repeat their events. */
+export function keepWarnings({ campaign }: Observation): ConditionInput[] {
+  return listWarnings(campaign.status).map(({ type, status, reason, message }) => ({
+    ...{ type, status, reason: reason as Reason, message },
+  }))
+}
+
+const MAX_SUPPRESSED_SHARE = 0.05
+
+type Warning = { reason: Reason; message: string } | undefined
+
+export function buildWarnings(
+  observed: Observation,
+  { evaluation, data, statistics }: Pick<FederatedRoundStatus, 'evaluation' | 'data' | 'statistics'>,
+  isComplete: boolean,
+): ConditionInput[] {
+  const warnings: Record<(typeof WARNING_TYPES)[number], Warning> = {
+    Evaluated: checkEvaluated(observed, evaluation),
+    BetterThanBaseline: isComplete && evaluation ? checkBaseline(observed, evaluation) : undefined,
+    PersonalizationServed: checkPersonalization(observed),
+    SplitRepresentative: checkSplit(data),
+    CompiledCleanly: checkCompiler(observed),
+    StatisticsComplete:
+      isComplete && observed.campaign.spec.task?.statistics ? checkStatistics(statistics) : undefined,
+  }
+  return Object.entries(warnings).flatMap(([type, warning]) =>
+    warning ? [{ type, status: 'False' as const, ...warning }] : [],
+  )
+}
+
+function checkEvaluated(observed: Observation, evaluation: EvaluationStatus | undefined): Warning {
+  const done = findLastDoneRound(observed)
+  if (!done || getTaskType(observed.campaign.spec) === 'Statistics') return undefined
+  if (done.evaluations > 0) return checkMetrics(observed, done, evaluation)
+  const cause = `no node evaluated round ${done.round}: ${explainNoEvaluations(observed, done)}`
+  const effects = [...listBlockedSettings(observed, done), ...listBlockedThreshold(observed, undefined)]
+  return { reason: 'NoEvaluations', message: [cause, ...effects].join('; ') }
+}
+
+function explainNoEvaluations(observed: Observation, { noMetrics }: RoundState): string {
+  if (noMetrics !== undefined) return noMetrics
+  const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
+  if (failing) return `${failing.node} ${failing.failureReason}: ${failing.failureMessage}`
+  return `no evaluation arrived within ${observed.campaign.spec.evaluation.deadlineSeconds} s (evaluation.deadlineSeconds)`
+}
+
+function checkMetrics(
+  observed: Observation,
+  done: RoundState,
+  evaluation: EvaluationStatus | undefined,
+): Warning {
+  const { until, evaluation: settings } = observed.campaign.spec
+  const wanted = new Set([...(settings.metrics ?? []), ...(until ? [until.metric] : [])])
+  const missing = [...wanted].filter((name) => done.metrics[name] === undefined)
+  const threshold = listBlockedThreshold(observed, evaluation)
+  const causes = listCauses(evaluation)
+  if (missing.length === 0)
+    return threshold.length === 0
+      ? undefined
+      : { reason: 'NoAnomalyThreshold', message: [...threshold, ...causes].join('; ') }
+  const summary = `round ${done.round} has no ${missing.join(', ')}`
+  const effects = [...listBlockedSettings(observed, done), ...threshold]
+  return { reason: 'MetricMissing', message: [summary, ...effects, ...causes].join('; ') }
+}
+
+function listCauses(evaluation: EvaluationStatus | undefined): string[] {
+  const { withheld = {}, notes = [] } = evaluation ?? {}
+  const describe = ([reason, count]: [string, number]): string =>
+    `${count} nodes sent no statistics (${reason === 'TooFewSamples' ? 'fewer evaluated samples than survey.minSamples' : reason})`
+  return [...Object.entries(withheld).map(describe), ...notes]
+}
+
+/** Describes the settings that need a metric that the round lacks. */
+function listBlockedSettings(observed: Observation, done: RoundState): string[] {
+  const { spec } = observed.campaign
+  const metric = getBestMetric(spec)
+  if (done.metrics[metric] !== undefined) return []
+  const lacksBest = spec.publish === 'BestRound' && !findBestRound(observed)
+  return [
+    ...(spec.until ? [`until cannot check ${metric}`] : []),
+    ...(lacksBest ? ['publish BestRound has no round to choose and falls back to the last'] : []),
+  ]
+}
+
+function listBlockedThreshold(
+  { campaign, model }: Observation,
+  evaluation: EvaluationStatus | undefined,
+): string[] {
+  const isWanted = model?.anomalyQuantile !== undefined && isTrainingSpec(campaign.spec)
+  return isWanted && evaluation?.anomalyThreshold === undefined
+    ? ['without an anomaly threshold, a version serves scores but cannot classify']
+    : []
+}
+
+function checkBaseline({ campaign }: Observation, { round, metrics, baseline }: EvaluationStatus): Warning {
+  if (!baseline) return undefined
+  const pairs = Object.entries(baseline.metrics).flatMap(([name, trivial]) => {
+    const value = metrics[name]
+    return value !== undefined && findMetric(name) ? [{ name, value, trivial }] : []
+  })
+  const isNoBetter = ({ name, value, trivial }: (typeof pairs)[number]) => !isBetter(name, value, trivial)
+  const target = pairs.filter(({ name }) => name === campaign.spec.until?.metric)
+  // The means also cover nodes that the baseline does not. Ranking metrics hide a model that predicts only one class.
+  const means = pairs.filter(({ name }) => MEAN_METRICS.some((mean) => mean === name))
+  const pooled = pairs.filter(
+    (pair) => !means.includes(pair) && !['auc', 'averagePrecision'].includes(pair.name),
+  )
+  const failed = [pooled.length > 0 ? pooled : means, target].find(
+    (set) => set.length > 0 && set.every(isNoBetter),
+  )
+  if (!failed) return undefined
+  const values = failed.map(({ name, value, trivial }) => `${name} ${value} against ${trivial}`).join(', ')
+  const subject = isTrainingSpec(campaign.spec) ? `the model of round ${round}` : 'the model'
+  return {
+    reason: 'NoBetterThanBaseline',
+    message: `${subject} is no better than the baseline ${baseline.type}: ${values}`,
+  }
+}
+
+function checkPersonalization({ campaign: { spec } }: Observation): Warning {
+  if (!spec.personalization || servesPersonalized(spec) || spec.publish === 'Never') return undefined
+  const untrained =
+    spec.personalization.type === 'LocalParameters' ? ', whose local parameters are untrained' : ''
+  return {
+    reason: 'GlobalModelServed',
+    message: `the metrics describe the personalized models, but agents serve the global model${untrained}: create the campaign with personalization.serve Personalized`,
+  }
+}
+
+function checkSplit(data: FederatedRoundStatus['data']): Warning {
+  const note = data?.notes?.find(({ message }) => message.includes('sorted by label'))
+  return (
+    note && { reason: 'SortedByLabel', message: `${note.count} nodes, such as ${note.node}: ${note.message}` }
+  )
+}
+
+function checkStatistics(statistics: FederatedRoundStatus['statistics']): Warning {
+  if (!statistics)
+    return { reason: 'StatisticsOmitted', message: 'the hub sent no result that this release can read' }
+  const { suppressedShare, omittedZones = 0 } = statistics
+  const share = (100 * suppressedShare).toFixed(1)
+  const omissions = [
+    ...(suppressedShare > MAX_SUPPRESSED_SHARE
+      ? [`nodes suppressed ${share} % of the values in small cells: use wider bins or fewer categories`]
+      : []),
+    ...(omittedZones > 0
+      ? [`${omittedZones} zones did not fit into the status: request fewer columns, bins or groups`]
+      : []),
+  ]
+  return omissions.length === 0 ? undefined : { reason: 'StatisticsOmitted', message: omissions.join('; ') }
+}
+
+function checkCompiler({ hub }: Observation): Warning {
+  const warnings = hub.kind === 'known' ? (hub.state.warnings?.messages ?? []) : []
+  return warnings.length === 0 ? undefined : { reason: 'CompilerWarning', message: warnings.join('; ') }
+}

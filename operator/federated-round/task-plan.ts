@@ -1,0 +1,47 @@
+// The parts of a campaign's plan that depend on its task and its metrics. Pure.
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getBestMetric, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { MEAN_METRICS, type EvaluationSettings } from '#federation/metrics/settings.ts'
+import type { CampaignPlan } from '#federation/wire/generated/tributary.ts'
+import type { Observation } from './types.ts'
+
+export function buildTaskPlan(spec: FederatedRoundSpec): Pick<CampaignPlan, 'task' | 'bestBy'> {
+  if (isTrainingSpec(spec)) return { bestBy: getBestMetric(spec) }
+  const { statistics, evaluation } = spec.task ?? {}
+  if (statistics)
+    return { task: { kind: { $case: 'statistics', value: { request: JSON.stringify(statistics) } } } }
+  return { task: { kind: { $case: 'evaluation', value: { version: evaluation?.version ?? 0 } } } }
+}
+
+export function buildEvaluationSettings({ campaign: { spec }, model }: Observation): EvaluationSettings {
+  const { evaluation, until, survey } = spec
+  return {
+    ...(evaluation.metrics && { metrics: evaluation.metrics }),
+    ...(until && { also: [until.metric] }),
+    minimumSamples: survey.minSamples,
+    ...(model?.anomalyQuantile !== undefined && { anomalyQuantile: model.anomalyQuantile }),
+  }
+}
+
+/** Whether a plan can be built: every task except Statistics needs its EdgeModel. */
+export function hasRequiredModel({ campaign, model }: Observation): boolean {
+  return model !== undefined || getTaskType(campaign.spec) === 'Statistics'
+}
+
+/** Fields that a hub of 0.2.0 or older would ignore or misread. */
+const NEWER_FIELDS: Record<string, (spec: FederatedRoundSpec) => boolean> = {
+  'task.type': (spec) => !isTrainingSpec(spec),
+  'training.loss.type': ({ training }) => training?.loss.type === 'Model',
+  'evaluation.metrics': ({ evaluation }) => evaluation.metrics !== undefined,
+  'evaluation.split': ({ evaluation }) => evaluation.split === 'Stratified',
+  'until.metric': ({ until }) => until !== undefined && !MEAN_METRICS.includes(until.metric),
+  'until.patience': ({ until }) => until?.patience !== undefined,
+  publish: ({ publish }) => publish === 'BestRound',
+}
+
+export function listUnsupportedFields({ hub, campaign }: Observation): string[] {
+  if (hub.kind !== 'known' || hub.state.supportsTasks) return []
+  return Object.entries(NEWER_FIELDS).flatMap(([field, isUsed]) =>
+    isUsed(campaign.spec) ? [`spec.${field}`] : [],
+  )
+}
