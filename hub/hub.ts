@@ -138,7 +138,8 @@ class Hub {
         this.#campaigns.modelChanged(model.plan.uid)
       },
     })
-    const baseVersion = (uid: string): BaseVersion | undefined => this.#models.baseVersion(uid)
+    const baseVersion = (uid: string, wanted: number): BaseVersion | undefined =>
+      this.#models.baseVersion(uid, wanted)
     const shared = { spares: this.#spares, clock, logger, metrics: this.#metrics }
     const { kernels } = options
     const stages = new HubStages({

@@ -50,8 +50,8 @@ try {
 
 async function validateAndMerge(codec: UpdateCodec, path: string, using: Kernels): Promise<void> {
   for (let k = 0; k < UPDATES; k++) {
-    const problem = await codec.validateFile(path, using)
-    if (problem !== undefined) throw new Error(problem)
+    const verdict = await codec.checkFile(path, using)
+    if (verdict?.ok === false) throw new Error(verdict.detail)
   }
   const metadata = { samples: 1, steps: 1, initialLoss: 1, staleness: 0, open: codec.open(path, using) }
   await mergeUpdates({

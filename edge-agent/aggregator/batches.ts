@@ -57,7 +57,14 @@ export function toMembers(
 ): Member[] {
   return updates
     .filter(({ participant }) => !counted.has(participant))
-    .map(({ participant: node, digest, samples, steps, loss }) => ({ node, digest, samples, steps, loss }))
+    .map(({ participant: node, digest, samples, steps, loss, norm }) => ({
+      node,
+      digest,
+      samples,
+      steps,
+      loss,
+      norm,
+    }))
 }
 
 async function readCommits(round: Round): Promise<CommitRecord[]> {

@@ -8,16 +8,10 @@ import { join } from 'node:path'
 import { z } from 'zod'
 
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { MemberRecord } from '#federation/coordinator/store/records.ts'
 import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
 
-const Member = z.object({
-  node: z.string(),
-  digest: z.string(),
-  samples: z.number(),
-  steps: z.number(),
-  loss: z.number(),
-})
-const Offer = z.object({ members: z.array(Member), digest: z.string() })
+const Offer = z.object({ members: z.array(MemberRecord), digest: z.string() })
 export type Offer = z.infer<typeof Offer>
 const Sum = z.object({ digest: z.string(), size: z.number() })
 export type Sum = z.infer<typeof Sum>

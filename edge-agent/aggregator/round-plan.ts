@@ -100,7 +100,7 @@ function selectRoster(
 
 function createAttempt(
   { round, attempt, deadlineSeconds }: RoundPlan,
-  { parameters, learningRate, population, deltas }: RoundBasis,
+  { parameters, learningRate, population, deltas, bestRound }: RoundBasis,
   { nowMs, ...roster }: Roster & { nowMs: number },
 ): AttemptRecord {
   return {
@@ -110,6 +110,7 @@ function createAttempt(
     state: {},
     learningRate,
     population,
+    ...(bestRound !== undefined && { bestRound }),
     openedMs: nowMs,
     deadlineMs: nowMs + deadlineSeconds * 1000,
     base: requireField(parameters, 'basis.parameters'),

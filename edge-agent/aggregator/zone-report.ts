@@ -5,6 +5,7 @@ import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { AggregatorMessage, TierReport } from '#federation/wire/generated/tributary.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
 
 const MIN_INTERVAL_MS = 1_000
 
@@ -76,12 +77,14 @@ export function listNodeMessages({ rounds, current }: Pick<Campaign, 'rounds' | 
 
 function listNodeResults(round: Round): KeyedMessage[] {
   const { number, result } = round
-  const evaluations = [...round.evaluations.values()].map(({ participant: node, ...payload }) => {
-    const parametersDigest = result?.parameters.digest ?? ''
-    const value = { node, result: { round: number, parametersDigest, ...payload } }
-    const message: AggregatorMessage = { kind: { $case: 'evaluation', value } }
-    return [`${number}/${node}/evaluation`, message] as KeyedMessage
-  })
+  const evaluations = [...round.evaluations.values()].map(
+    ({ participant: node, stored: _stored, zone: _zone, ...payload }) => {
+      const parametersDigest = result?.parameters.digest ?? ''
+      const value = { node, result: { round: number, parametersDigest, ...payload } }
+      const message: AggregatorMessage = { kind: { $case: 'evaluation', value } }
+      return [`${number}/${node}/evaluation`, message] as KeyedMessage
+    },
+  )
   const failures = [...round.failures.values()].map(({ participant: node, reason, message, ...failure }) => {
     const attempt = failure.during === 'training' ? failure.attempt : undefined
     const value = { node, failure: { round: number, reason, message }, attempt }
@@ -104,12 +107,30 @@ function listRejections({ number: round, dropped, conflicts }: Round): KeyedMess
   return [...late, ...conflicting]
 }
 
+/** Returns a function that completes an evaluation with its statistics from disk, if it has any. */
+function getStatisticsLoader(
+  { rounds }: Pick<Campaign, 'rounds'>,
+  { kind }: AggregatorMessage,
+): (() => Promise<AggregatorMessage>) | undefined {
+  if (kind?.$case !== 'evaluation' || !kind.value.result) return undefined
+  const { node, result } = kind.value
+  const round = rounds.get(result.round)
+  if (!round?.evaluations.get(node)?.stored) return undefined
+  return async () => {
+    const stored = await round.statistics.read(node).catch(() => UNREADABLE)
+    return { kind: { $case: 'evaluation', value: { node, result: { ...result, ...stored } } } }
+  }
+}
+
+const UNREADABLE = { statistics: { values: {}, withheld: 'DiskUnusable' } }
+
 export class Reporter {
   readonly #campaign: Campaign
   readonly #problem: () => Problem | undefined
   readonly #stopObserving: () => void
   #send: ((message: AggregatorMessage) => void) | undefined
   readonly #sentKeys = new Set<string>()
+  readonly #reads = new SerialQueue()
   #reported = ''
   #throttle: NodeJS.Timeout | undefined
   #isDue = false
@@ -155,8 +176,21 @@ export class Reporter {
     if (text !== this.#reported) send({ kind: { $case: 'report', value } })
     this.#reported = text
     for (const [key, message] of listNodeMessages(this.#campaign)) {
-      if (!this.#sentKeys.has(key)) send(message)
+      if (!this.#sentKeys.has(key)) this.#relay(message, send)
       this.#sentKeys.add(key)
     }
+  }
+
+  #relay(message: AggregatorMessage, send: (message: AggregatorMessage) => void): void {
+    const load = getStatisticsLoader(this.#campaign, message)
+    if (!load) {
+      send(message)
+      return
+    }
+    this.#reads.add(async () => {
+      const complete = await load()
+      // A new stream resends everything.
+      if (this.#send === send) send(complete)
+    })
   }
 }

@@ -31,14 +31,13 @@ import { requireUser } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { toModelVersion, unknownModel, type Model } from '../models/stored-model.ts'
 import type { Models } from '../models/models.ts'
-import type { Publication } from '../models/version-publisher.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { validateCompletionPlan } from '#federation/coordinator/plan/completion.ts'
 import { validateCampaignPlan, validateModelPlan } from '#federation/coordinator/plan/plan.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Campaigns } from '../campaigns/campaigns.ts'
-import { buildCampaignState, meanMetrics, unknownCampaign } from '../campaigns/campaign-state.ts'
-import { type Published, findDeltaChain } from '#federation/coordinator/merging/delta-base.ts'
+import { buildCampaignState, unknownCampaign } from '../campaigns/campaign-state.ts'
+import { buildPublication } from '../campaigns/results/publication.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 
 export interface ControlContext extends CallContext {
@@ -167,48 +166,24 @@ async function publishRound(
   request: PublishRequest,
 ): Promise<VersionRecord> {
   const published = models.get(request.modelUid)?.findNewestVersion(request.campaign)
-  const publication = buildPublication(campaigns, request, published)
-  const campaign = campaigns.get(request.campaign)
+  const campaign = requireCampaign(campaigns, request)
+  const publication = buildPublication(campaign, request.round, published)
   try {
     const version = await models.publish(request.modelUid, publication)
-    if (campaign) campaign.blockers.setPublishFailure(undefined)
+    campaign.blockers.setPublishFailure(undefined)
     return version
   } catch (error) {
-    if (campaign) campaign.blockers.setPublishFailure(toRequestError(error))
+    campaign.blockers.setPublishFailure(toRequestError(error))
     throw error
   }
 }
 
-function buildPublication(campaigns: Campaigns, request: PublishRequest, published: Published): Publication {
+function requireCampaign(campaigns: Campaigns, request: PublishRequest): Campaign {
   const campaign = campaigns.get(request.campaign)
   if (!campaign?.start)
     throw new RequestError('missing', 'CampaignUnknown', `campaign ${request.campaign} has not started`)
-  if (campaign.plan.modelUid !== request.modelUid) {
-    const { modelUid } = campaign.plan
-    throw new RequestError(
-      'invalid',
-      'OtherModel',
-      `campaign ${request.campaign} trains model ${modelUid}, not ${request.modelUid}`,
-    )
-  }
-  const round = campaign.rounds.get(request.round)
-  if (!round?.closed || !round.result || !round.commit) {
-    throw new RequestError(
-      'conflict',
-      'RoundNotDone',
-      `round ${request.round} of campaign ${request.campaign} is not done`,
-    )
-  }
-  return {
-    campaign: request.campaign,
-    round: request.round,
-    baseDigest: campaign.start.baseDigest,
-    modelDigest: campaign.start.model?.digest ?? campaign.start.baseDigest,
-    compilationDigest: campaign.start.graphs.manifest.digest,
-    parametersDigest: round.result.parameters.digest,
-    rounding: findDeltaChain(campaign, round, published),
-    metrics: meanMetrics([...round.evaluations.values()]),
-    participants: round.commit.updates.length,
-    samples: round.commit.updates.reduce((sum, update) => sum + update.samples, 0),
-  }
+  const { modelUid } = campaign.plan
+  if (modelUid === request.modelUid) return campaign
+  const detail = `campaign ${request.campaign} trains model ${modelUid}, not ${request.modelUid}`
+  throw new RequestError('invalid', 'OtherModel', detail)
 }

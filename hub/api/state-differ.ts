@@ -1,5 +1,6 @@
 // Remembers the last state sent for each model and campaign, so that the next response contains only changed nodes.
 // After a restart or a lost response, the operator's state differs, so the operator gets all nodes.
+import { isDeepStrictEqual } from 'node:util'
 import type { StateChanges } from '#federation/wire/generated/tributary.ts'
 
 interface NodeState {
@@ -59,13 +60,13 @@ export class StateDiffer {
   }
 }
 
-/** A shallow comparison is enough: node states contain only strings, numbers and booleans. */
+/** Compares by identity first, which settles nearly all fields. */
 function isSame(before: NodeState | undefined, state: NodeState): boolean {
   // A removed field is also a change.
   if (!before || Object.keys(before).length !== Object.keys(state).length) return false
   for (const name in state) {
     const field = name as keyof NodeState
-    if (before[field] !== state[field]) return false
+    if (before[field] !== state[field] && !isDeepStrictEqual(before[field], state[field])) return false
   }
   return true
 }

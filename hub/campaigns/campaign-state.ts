@@ -1,4 +1,4 @@
-// Builds the campaign state for the operator. The state is recomputed from the records on every request.
+// Builds the campaign state for the operator. The state is rebuilt on every request; results/ has the stored parts.
 import {
   RoundState_Phase,
   type CampaignState,
@@ -7,7 +7,7 @@ import {
   type ParticipantState,
   type RoundState,
 } from '#federation/wire/generated/tributary.ts'
-import type { EvaluationRecord, UpdateRecord } from '#federation/coordinator/store/records.ts'
+import type { UpdateRecord } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { getPhase, type Phase } from '#federation/coordinator/campaign/decide.ts'
 import { getRoundFacts } from '#federation/coordinator/campaign/round-facts.ts'
@@ -16,6 +16,7 @@ import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
 import { RETAINED_ROUNDS } from '#federation/coordinator/placement.ts'
 import { sumFleetData } from './fleet-data.ts'
 import { groupByAccelerator } from './accelerator-usage.ts'
+import { buildCampaignResults, buildRoundResults } from './results/result-state.ts'
 import { buildZoneStates } from './zone-states.ts'
 
 const PHASES: Record<Phase, RoundState_Phase> = {
@@ -58,7 +59,14 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
     trainedOn: groupByAccelerator(campaign.rounds.values()),
     data: sumFleetData(campaign.rounds.values()),
     problem: (campaign.current ? undefined : campaign.blockers.current?.message) ?? '',
+    ...buildCampaignResults(campaign),
+    ...getWarnings(campaign),
+    supportsTasks: true,
   }
+}
+
+function getWarnings({ start }: Campaign): Pick<CampaignState, 'warnings'> {
+  return start?.warnings ? { warnings: { messages: start.warnings } } : {}
 }
 
 /** Only the hub can count idle rounds, because an edge controller sees only its own part of each round. */
@@ -105,6 +113,7 @@ export function unknownCampaign(uid: string): CampaignState {
     conflicts: [],
     survey: undefined,
     problem: '',
+    supportsTasks: true,
   }
 }
 
@@ -114,12 +123,11 @@ function buildRoundState(campaign: Campaign, round: Round): RoundState {
     round: round.number,
     attempt: round.attempt.attempt,
     phase: PHASES[getPhase(getRoundFacts(campaign, round))],
-    ...sumContributions(round.commit?.updates ?? [...campaign.counted.get(round.number).values()]),
+    ...sumContributions(listContributions(campaign, round)),
     wanted: campaign.lateRule?.bufferSize ?? countExpected(campaign, round),
     ...buildSurveyState(campaign, round),
     minimumUpdates: round.attempt.minimumUpdates,
-    metrics: meanMetrics([...round.evaluations.values()]),
-    evaluations: round.evaluations.size,
+    ...buildRoundResults(campaign, round),
     openedUnixMs: round.attempt.openedMs,
     deadlineUnixMs: campaign.getDeadline(round),
     closedUnixMs: getClosedAtMs(round),
@@ -158,12 +166,20 @@ function getRoundReason(campaign: Campaign, round: Round): Pick<RoundState, 'rea
   return { reason: found?.reason ?? '', message: found?.message ?? '' }
 }
 
-function countExpected({ counted }: Campaign, { number, attempt }: Round): number {
-  return new Set([...attempt.participants, ...counted.get(number).keys()]).size
+function countExpected({ counted, plan }: Campaign, { number, attempt, evaluations }: Round): number {
+  return new Set([...attempt.participants, ...(plan.task ? evaluations : counted.get(number)).keys()]).size
+}
+
+type Contribution = Pick<UpdateRecord, 'samples' | 'loss'>
+
+/** The round's updates, or the responses to a task. */
+function listContributions({ counted, plan }: Campaign, round: Round): readonly Contribution[] {
+  if (plan.task) return [...round.evaluations.values()].map(({ samples }) => ({ samples, loss: 0 }))
+  return round.commit?.updates ?? [...counted.get(round.number).values()]
 }
 
 function sumContributions(
-  updates: readonly Pick<UpdateRecord, 'samples' | 'loss'>[],
+  updates: readonly Contribution[],
 ): Pick<RoundState, 'received' | 'samples' | 'trainingLoss'> {
   const samples = updates.reduce((sum, update) => sum + update.samples, 0)
   const weightedLoss = updates.reduce((sum, update) => sum + update.samples * update.loss, 0)
@@ -173,20 +189,4 @@ function sumContributions(
 function getClosedAtMs(round: Round): number {
   if (round.closed) return round.closed.closedMs
   return round.isShort() ? (round.short?.closedMs ?? 0) : 0
-}
-
-/** The sample-weighted mean of each metric. Values are summed in order of node name. Omits non-finite means. */
-export function meanMetrics(evaluations: readonly EvaluationRecord[]): Record<string, number> {
-  const sums = new Map<string, { weighted: number; samples: number }>()
-  for (const { samples, metrics } of evaluations.toSorted((a, b) =>
-    a.participant < b.participant ? -1 : 1,
-  )) {
-    for (const [name, value] of Object.entries(metrics)) {
-      const sum = sums.get(name) ?? { weighted: 0, samples: 0 }
-      sums.set(name, { weighted: sum.weighted + samples * value, samples: sum.samples + samples })
-    }
-  }
-  const means = [...sums].map(([name, sum]) => [name, sum.weighted / sum.samples] as const)
-  const measured = means.filter(([, mean]) => Number.isFinite(mean)).sort(([a], [b]) => (a < b ? -1 : 1))
-  return Object.fromEntries(measured)
 }

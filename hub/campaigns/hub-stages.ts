@@ -6,6 +6,7 @@ import type { Statistics } from '#federation/survey/aggregator.ts'
 import {
   ModelRejectedError,
   type CompiledTraining,
+  type CompileSettings,
   type ModelCompiler,
 } from '#federation/coordinator/compiler.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
@@ -18,6 +19,10 @@ import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { type MergedWithDeltas, withDeltas, withoutDeltas } from '#federation/coordinator/merging/deltas.ts'
 import { chooseDeltaBase, type Published } from '#federation/coordinator/merging/delta-base.ts'
+import { getEvaluatedVersion, getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
+import { describeLargestUpdate } from './results/outliers.ts'
+import { dropStatistics, summarizeRound } from './results/summarize-round.ts'
+import { failOutdatedPods, skipMerge, validateVersion } from './tasks.ts'
 import { selectEvaluators } from './evaluators.ts'
 import { mergeRound, type Merged } from '#federation/coordinator/merging/merging.ts'
 import { attemptToOpen } from './open-attempt.ts'
@@ -40,11 +45,14 @@ export interface HubStagesContext {
   readonly clock: WallClock
   readonly logger: Logger
   readonly metrics: HubMetrics
-  /** Returns a model's newest version, or undefined until the model is admitted. */
-  readonly baseVersion: (modelUid: string) => BaseVersion | undefined
+  /** Returns the `wanted` version if it exists, or else the served one. Undefined until the model is admitted. */
+  readonly baseVersion: (modelUid: string, wanted: number) => BaseVersion | undefined
   /** The newest version published by a campaign. */
   readonly published: (campaign: Campaign) => Published
 }
+
+const MAX_WARNINGS = 8
+const MAX_WARNING_LENGTH = 1024
 
 export class HubStages implements Stages {
   readonly #context: HubStagesContext
@@ -54,12 +62,19 @@ export class HubStages implements Stages {
   }
 
   async prepare(campaign: Campaign): Promise<void> {
-    const { blobs, clock } = this.#context
+    const { clock } = this.#context
+    const { plan } = campaign
+    await failOutdatedPods(campaign)
     if (campaign.start) return beginTraining(campaign, clock)
-    const base = this.#context.baseVersion(campaign.plan.modelUid)
-    if (campaign.failure || campaign.plan.finished || !base || awaitsSurvey(campaign, base, clock)) return
+    if (campaign.failure || plan.finished || getStatisticsRequest(plan) !== undefined) return
+    const base = this.#context.baseVersion(plan.modelUid, getEvaluatedVersion(plan))
+    if (base && !awaitsSurvey(campaign, base, clock)) await this.#start(campaign, base)
+  }
+
+  async #start(campaign: Campaign, base: BaseVersion): Promise<void> {
+    const { blobs, clock } = this.#context
     const survey = campaign.survey?.statistics()
-    const problem = survey && validateSurvey(campaign, survey, base)
+    const problem = survey ? validateSurvey(campaign, survey, base) : validateVersion(campaign, base)
     if (problem) {
       await campaign.locked(() => campaign.saveFailure(problem))
       campaign.changed()
@@ -78,6 +93,7 @@ export class HubStages implements Stages {
           localRanges: [...(compiled.localRanges ?? [])],
           ...(compiled.model && { model: await blobs.put(compiled.model) }),
           ...(survey && { survey }),
+          ...limitWarnings(compiled),
         }
         await campaign.locked(() => campaign.saveStart(record))
       })
@@ -92,6 +108,10 @@ export class HubStages implements Stages {
 
   async afterCommit(campaign: Campaign, round: Round): Promise<boolean> {
     const { blobs, kernels, metrics, clock, logger, spares } = this.#context
+    if (campaign.plan.task) {
+      await skipMerge(campaign, round, clock.now())
+      return true
+    }
     const stopTimer = metrics.mergeSeconds.startTimer()
     try {
       await blobs.hold(async () => {
@@ -103,7 +123,8 @@ export class HubStages implements Stages {
       if (!(error instanceof RangeError)) throw error
       // Fail the campaign: merging is deterministic, so a retry would diverge too.
       logger.warn({ err: error, campaign: campaign.uid, round: round.number }, 'merge diverged')
-      await campaign.locked(() => campaign.saveFailure({ reason: 'MergeDiverged', message: error.message }))
+      const message = error.message + describeLargestUpdate(round.commit?.updates ?? [])
+      await campaign.locked(() => campaign.saveFailure({ reason: 'MergeDiverged', message }))
       return true
     }
     stopTimer()
@@ -111,22 +132,24 @@ export class HubStages implements Stages {
     return true
   }
 
+  async close(campaign: Campaign, round: Round, closedMs: number): Promise<void> {
+    await round.save('closed', { closedMs, results: await summarizeRound(campaign, round) })
+    await dropStatistics(round)
+  }
+
   /**
    * If the model or plan is at fault, a retry cannot help. This method then fails the campaign and returns undefined.
    */
   async #compile(
     campaign: Campaign,
-    { digest, unlearnt: data }: BaseVersion,
+    base: BaseVersion,
     surveyed: Statistics | undefined,
   ): Promise<CompiledTraining | undefined> {
     const { compiler, blobs } = this.#context
-    const { personalization } = campaign.plan.training
-    const configuration = resolveConfiguration(campaign, surveyed)
-    const survey = surveyed && data !== undefined && { survey: { data, columns: surveyed.columns } }
-    const settings = { configuration, personalization, ...survey }
+    const settings = getCompileSettings(campaign, base, surveyed)
     try {
       const { signal, uid } = campaign
-      const compiled = await raceAbort(compiler.compile(blobs.path(digest), settings, signal), signal)
+      const compiled = await raceAbort(compiler.compile(blobs.path(base.digest), settings, signal), signal)
       for (const warning of compiled.warnings ?? [])
         this.#context.logger.warn({ campaign: uid, warning }, 'compiled the training graphs with a warning')
       return compiled
@@ -158,6 +181,27 @@ export class HubStages implements Stages {
       return withoutDeltas(merged, origin)
     }
   }
+}
+
+function getCompileSettings(
+  campaign: Campaign,
+  { unlearnt: data }: BaseVersion,
+  surveyed: Statistics | undefined,
+): CompileSettings {
+  const { task, training } = campaign.plan
+  if (task) return { configuration: training.training, evaluationOnly: true }
+  const survey = surveyed &&
+    data !== undefined && { survey: { data, columns: surveyed.columns, labels: surveyed.labels?.columns } }
+  const configuration = resolveConfiguration(campaign, surveyed)
+  return { configuration, personalization: training.personalization, ...survey }
+}
+
+function limitWarnings({ warnings = [] }: CompiledTraining): Pick<StartRecord, 'warnings'> {
+  if (warnings.length === 0) return {}
+  const rest = warnings.length - MAX_WARNINGS + 1
+  const shown =
+    rest > 1 ? [...warnings.slice(0, -rest), `${rest} more warnings: see the hub's log`] : warnings
+  return { warnings: shown.map((warning) => warning.slice(0, MAX_WARNING_LENGTH)) }
 }
 
 /** Matches transient OS errors, such as a full disk or too many processes. */

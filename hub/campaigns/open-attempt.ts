@@ -2,17 +2,22 @@
 // even if the plan changes later.
 import { learningRateAt } from '#training/runtime/schedule.ts'
 import { parseSchedule } from '#federation/coordinator/plan/plan.ts'
+import { getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
+import { findBestRound } from '#federation/coordinator/summary/finished-rounds.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 
-type Basis = Pick<AttemptRecord, 'base' | 'state' | 'learningRate' | 'population' | 'surveys'>
+type Basis = Pick<AttemptRecord, 'base' | 'state' | 'learningRate' | 'population' | 'surveys' | 'bestRound'>
+
+/** A Statistics task has no model. */
+const NO_MODEL: Basis = { base: { digest: '', size: 0 }, state: {}, learningRate: 1, population: 1 }
 
 /** Returns undefined unless the plan asks for the next round or a newer attempt. */
 export function attemptToOpen(campaign: Campaign, openedMs: number): AttemptRecord | undefined {
-  const { plan, start, survey, current } = campaign
+  const { plan, current } = campaign
   const planned = plan.round
-  if (!planned || !(start ?? survey) || plan.finished) return undefined
-  const basis = current?.number === planned.round ? getAttemptBasis(campaign) : getRoundBasis(campaign)
+  if (!planned || plan.finished) return undefined
+  const basis = current?.number === planned.round ? getAttemptBasis(campaign) : getNextBasis(campaign)
   if (!basis) return undefined
   const { round, attempt, participants, minimumUpdates, deadlineSeconds } = planned
   const deadlineMs = openedMs + deadlineSeconds * 1000
@@ -21,8 +26,22 @@ export function attemptToOpen(campaign: Campaign, openedMs: number): AttemptReco
 
 function getAttemptBasis({ plan, current }: Campaign): Basis | undefined {
   if (!current || current.commit || (plan.round?.attempt ?? 0) <= current.attempt.attempt) return undefined
-  const { base, state, learningRate, population, surveys } = current.attempt
-  return { base, state, learningRate, population, ...(surveys && { surveys }) }
+  const { base, state, learningRate, population, surveys, bestRound } = current.attempt
+  return {
+    base,
+    state,
+    learningRate,
+    population,
+    ...(surveys && { surveys }),
+    ...(bestRound && { bestRound }),
+  }
+}
+
+function getNextBasis(campaign: Campaign): Basis | undefined {
+  if (getStatisticsRequest(campaign.plan) !== undefined) return NO_MODEL
+  const basis = getRoundBasis(campaign)
+  const best = basis && findBestRound(campaign)
+  return best ? { ...basis, bestRound: best.round } : basis
 }
 
 function getRoundBasis({ plan, start, survey, current }: Campaign): Basis | undefined {

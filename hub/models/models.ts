@@ -106,13 +106,16 @@ export class Models {
     return [...this.#models.values()]
   }
 
-  /** The version that a campaign starts from; undefined before admission and during recovery. */
-  baseVersion(uid: string): BaseVersion | undefined {
+  /** The version that a campaign starts from: `wanted`, if it exists. Undefined before admission and during recovery. */
+  baseVersion(uid: string, wanted = 0): BaseVersion | undefined {
     const model = this.#models.get(uid)
     if (model?.admission?.outcome !== 'Ready' || !model.latest) return undefined
     if (model.isFrozen || model.mayBeOutdated) return undefined
     const { version, digest, size, campaign } =
-      findServedAhead(model, this.recovery.inventory.listByModel(model.key)) ?? model.base ?? model.latest
+      model.versions.find((record) => record.version === wanted) ??
+      findServedAhead(model, this.recovery.inventory.listByModel(model.key)) ??
+      model.base ??
+      model.latest
     // Only the first campaign computes column scales; later campaigns reuse them.
     const isTrained = campaign !== ''
     return { version, digest, size, unlearnt: isTrained ? undefined : getDataNeedingSurvey(model.plan.data) }

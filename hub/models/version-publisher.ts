@@ -1,5 +1,5 @@
 // Publishes the parameters of a round as the next version of a model.
-import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import type { ModelCompiler, PublishParts } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
 import type { WallClock } from '#lib/clock.ts'
@@ -19,6 +19,7 @@ export interface Publication extends Pick<VersionRecord, 'rounding'> {
   /** The graph descriptor of the campaign's compiled graphs. */
   readonly compilationDigest: string
   readonly parametersDigest: string
+  readonly anomalyThreshold?: number | undefined
   readonly metrics: Record<string, number>
   readonly participants: number
   readonly samples: number
@@ -65,11 +66,7 @@ export class VersionPublisher {
     if (published) return published
     assertHistoryIsComplete(model)
     return blobs.hold(async () => {
-      const parts = {
-        model: blobs.path(publication.modelDigest),
-        manifest: blobs.path(publication.compilationDigest),
-        parameters: blobs.path(publication.parametersDigest),
-      }
+      const parts = toPublishParts(blobs, publication)
       const file = await blobs.put(await raceAbort(compiler.publish(parts, signal), signal))
       return registry.run(async () => {
         signal.throwIfAborted()
@@ -97,6 +94,15 @@ export class VersionPublisher {
         ({ version, digest }) => version > latest && !this.#context.deletions.hasVersion(model.key, digest),
       )
       .map(({ version }) => version)
+  }
+}
+
+export function toPublishParts(blobs: PublisherContext['blobs'], publication: Publication): PublishParts {
+  return {
+    model: blobs.path(publication.modelDigest),
+    manifest: blobs.path(publication.compilationDigest),
+    parameters: blobs.path(publication.parametersDigest),
+    anomalyThreshold: publication.anomalyThreshold,
   }
 }
 

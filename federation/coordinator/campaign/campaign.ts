@@ -7,7 +7,7 @@ import type { DownloadType } from '#federation/codecs/configuration.ts'
 import { RETAINED_ROUNDS, toLateRule, type HubRules, type LateRule } from '../placement.ts'
 import {
   CampaignPlanSchema,
-  assertUnchanged,
+  assertSameCampaign,
   parseStrategy,
   parseTransfer,
   type CheckedCampaignPlan,
@@ -28,8 +28,6 @@ import type { Survey } from './survey.ts'
 
 /** How long to wait for a participant to reconnect, including after a hub restart. */
 export const RECONNECT_GRACE_MS = 30_000
-
-const IMMUTABLE_FIELDS = ['namespace', 'name', 'modelUid', 'training', 'lateUpdates'] as const
 
 export interface CampaignsByUid {
   get(uid: string): Campaign | undefined
@@ -182,7 +180,7 @@ export class Campaign {
   async applyPlan(planned: CheckedCampaignPlan, nowMs: number): Promise<void> {
     const isNew = await this.locked(async () => {
       const plan = { ...planned, tiers: withNewestEpochs(this.plan.tiers, planned.tiers) }
-      assertUnchanged(`campaign ${plan.uid}`, IMMUTABLE_FIELDS, this.plan, plan)
+      assertSameCampaign(this.plan, plan)
       const isNew = JSON.stringify(plan) !== JSON.stringify(this.plan)
       if (isNew) {
         await this.presence.controllers.replace(this.plan.tiers, plan.tiers)

@@ -1,6 +1,7 @@
 // Validates and opens a campaign's encoded updates. The layout comes from the hub's compiler, never from a node.
+import type { UpdateVerdict } from '#federation/aggregation/check-update.ts'
 import { float32File } from '#federation/aggregation/float32-file.ts'
-import type { Kernels } from '#kernels/kernels.ts'
+import { GRAM_LANES, sumLanes, type Kernels } from '#kernels/kernels.ts'
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import { openUpdate, updateSizeBound } from '#federation/codecs/codec.ts'
 import type { UploadCodec } from '#federation/codecs/configuration.ts'
@@ -40,22 +41,25 @@ export class UpdateCodec {
     return this.#layout.length * Float32Array.BYTES_PER_ELEMENT
   }
 
-  /** Decodes a spooled update and returns an error message on failure. Float32 is checked during upload instead. */
-  async validateFile(path: string, kernels: Kernels): Promise<string | undefined> {
+  /** Decodes a spooled update and measures its norm. Returns undefined for Float32, which is checked during upload. */
+  async checkFile(path: string, kernels: Kernels): Promise<UpdateVerdict | undefined> {
     if (this.type === 'Float32') return undefined
     try {
       const reader = await this.open(path, kernels)()
       const values = new Float32Array(Math.min(SLICE, this.#layout.length))
+      const lanes = new Float64Array(GRAM_LANES)
       try {
         for (let start = 0; start < this.#layout.length; start += SLICE) {
-          await reader.read(start, values.subarray(0, Math.min(SLICE, this.#layout.length - start)))
+          const slice = values.subarray(0, Math.min(SLICE, this.#layout.length - start))
+          await reader.read(start, slice)
+          kernels.addSquares(lanes, new Uint8Array(slice.buffer, 0, slice.byteLength), 0)
         }
       } finally {
         await reader.close()
       }
-      return undefined
+      return { ok: true, squaredNorm: sumLanes(lanes) }
     } catch (error) {
-      if (error instanceof EncodingError) return error.message
+      if (error instanceof EncodingError) return { ok: false, detail: error.message }
       throw error
     }
   }

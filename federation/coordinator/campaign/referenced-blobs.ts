@@ -1,10 +1,12 @@
 // Lists the blobs that a campaign still needs. Lagging nodes and late updates need earlier rounds' parameters. Only the
-// newest strategy state is kept, because it is large. A finished campaign keeps only its final parameters.
+// newest strategy state is kept, because it is large. A finished campaign keeps only its final and its best
+// parameters.
 import type { CampaignFailureRecord, StartRecord } from '../store/records.ts'
+import { findBestRound, findNewestResults } from '../summary/finished-rounds.ts'
 import type { Round } from './round.ts'
 
 interface Facts {
-  readonly plan: { readonly finished: boolean }
+  readonly plan: { readonly finished: boolean; readonly bestBy?: string | undefined }
   readonly start: StartRecord | undefined
   readonly failure: CampaignFailureRecord | undefined
   readonly rounds: ReadonlyMap<number, Round>
@@ -14,14 +16,13 @@ type Blob = { readonly digest: string } | undefined
 
 /** Digests of the blobs that must not be garbage-collected. */
 export function referencedBlobs(campaign: Facts): string[] {
-  const { start, current } = campaign
-  const rounds = [...campaign.rounds.values()]
+  const { start } = campaign
   const always: Blob[] = start
     ? [...Object.values(start.graphs), { digest: start.baseDigest }, start.model]
     : []
   const all: Blob[] = isOver(campaign)
-    ? getFinalBlobs(campaign)
-    : [start?.parameters, ...rounds.flatMap(getParameterBlobs), ...(current ? getStateBlobs(current) : [])]
+    ? [...getFinalBlobs(campaign), findBestRound(campaign)?.parameters]
+    : getRunningBlobs(campaign)
   return [...always, ...all].flatMap((blob) => blob?.digest ?? [])
 }
 
@@ -29,6 +30,15 @@ export function referencedBlobs(campaign: Facts): string[] {
 function isOver({ plan, failure, current }: Facts): boolean {
   const isMerging = current?.commit !== undefined && current.result === undefined && failure === undefined
   return plan.finished && !isMerging
+}
+
+function getRunningBlobs({ start, rounds, current }: Facts): Blob[] {
+  return [
+    start?.parameters,
+    findNewestResults({ rounds })?.earlierBest?.parameters,
+    ...[...rounds.values()].flatMap(getParameterBlobs),
+    ...(current ? getStateBlobs(current) : []),
+  ]
 }
 
 function getFinalBlobs({ start, rounds }: Facts): Blob[] {

@@ -5,7 +5,9 @@ import type { Round } from './round.ts'
 export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
   const { presence, startedMs } = campaign
   const { attempt, result } = round
-  const accepted = new Set(campaign.counted.get(round.number).keys())
+  const accepted = new Set(
+    (campaign.plan.task ? round.evaluations : campaign.counted.get(round.number)).keys(),
+  )
   const awaitedUntilMs = (node: string): number => {
     if (presence.isConnected(node)) return Number.POSITIVE_INFINITY
     return Math.max(presence.get(node).lastSeenMs, result?.mergedMs ?? 0, startedMs) + RECONNECT_GRACE_MS

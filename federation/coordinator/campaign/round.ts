@@ -18,6 +18,7 @@ import {
   UpdateRecord,
 } from '../store/records.ts'
 import type { SpareFiles } from '../store/spare-files.ts'
+import { StatisticsFiles } from '../store/statistics-files.ts'
 import { sumKey, toMemberUpdates } from './sum-members.ts'
 import { dropUpdateFiles, listUnaccepted, uploadDirectory, uploadPath } from './update-files.ts'
 
@@ -55,10 +56,12 @@ export class Round {
   readonly conflicts = new Map<string, ConflictRecord>()
   readonly failures = new Map<string, FailureRecord>()
   readonly evaluations = new Map<string, EvaluationRecord>()
+  readonly statistics: StatisticsFiles
 
   private constructor(directory: string, attempt: AttemptRecord) {
     this.number = attempt.round
     this.directory = directory
+    this.statistics = new StatisticsFiles(directory)
     this.attempt = attempt
     this.#chosen = new Set(attempt.participants)
     this.#askedBefore = new Set(attempt.askedBefore)
@@ -222,12 +225,17 @@ export class Round {
     await removeTree(this.directory)
   }
 
-  /** The participant's failure, if any. A new attempt or an update clears a training failure. */
+  /** The participant's failure, if any. A new attempt, an update or a task's response clears a training failure. */
   getFailure(participant: string): FailureRecord | undefined {
     const failure = this.failures.get(participant)
     if (failure?.during !== 'training') return failure
-    const isCurrent = failure.attempt === this.attempt.attempt && !this.updates.has(participant)
-    return isCurrent ? failure : undefined
+    const hasDelivered = this.updates.has(participant) || this.#hasResponded(participant)
+    return failure.attempt === this.attempt.attempt && !hasDelivered ? failure : undefined
+  }
+
+  /** Only a task's round has evaluations without having evaluators. */
+  #hasResponded(participant: string): boolean {
+    return this.evaluations.has(participant) && !this.result?.evaluators.length
   }
 
   failedInTraining(): Set<string> {

@@ -155,7 +155,8 @@ export class CampaignRunner {
         this.#context.metrics.roundsEnded.inc({ outcome: 'short' })
         break
       case 'close':
-        await round.save('closed', { closedMs: nowMs })
+        await (this.#context.stages.close?.(this.#campaign, round, nowMs) ??
+          round.save('closed', { closedMs: nowMs }))
         this.#context.metrics.roundsEnded.inc({ outcome: 'done' })
         await this.#campaign.pruneOldRounds()
         this.#context.sweep()

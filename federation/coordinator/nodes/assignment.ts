@@ -20,6 +20,7 @@ import {
 } from '../placement.ts'
 import type { CheckedCampaignPlan } from '../plan/plan.ts'
 import type { StartRecord } from '../store/records.ts'
+import { assignTask } from './task-responses.ts'
 
 export function computeAssignment(campaign: Campaign, node: string): Assignment {
   const { kind } = assignWork(campaign, node)
@@ -32,6 +33,7 @@ function assignWork(campaign: Campaign, node: string): Assignment {
   const { plan, failure } = campaign
   if (plan.finished) return { kind: { $case: 'finished', value: { reason: plan.finishedReason } } }
   if (failure) return idle(failure.reason)
+  if (plan.task) return { kind: assignTask(campaign, node) }
   if (campaign.survey && !campaign.start) return assignSurvey(campaign, campaign.survey, node)
   const route = campaign.presence.getRoute(node)
   if (route.to === 'here') return assignRound(campaign, node)
@@ -50,6 +52,7 @@ function assignSurvey(campaign: Campaign, survey: Survey, node: string): Assignm
     training: getLocalTraining(plan, current),
     minimumSamples: survey.plan.minimumSamples,
     columns: survey.plan.columns,
+    labels: survey.plan.labels,
     deadlineUnixMs: campaign.getDeadline(current),
   }
   return { kind: { $case: 'survey', value } }
@@ -91,6 +94,7 @@ function assignTraining(campaign: Campaign, round: Round, start: StartRecord): A
     measureInitialLoss: campaign.strategy.needsInitialLoss,
     transfer: campaign.plan.training.transfer,
     deltas: round.attempt.deltas ?? campaign.rounds.get(round.number - 1)?.result?.deltas ?? [],
+    bestRound: round.attempt.bestRound,
     ...getKeptParameters(campaign, start),
   }
   return { kind: { $case: 'train', value } }

@@ -5,13 +5,17 @@ import type {
   Conflict,
   DataSummary,
   EvaluationResult,
+  InitialEvaluation,
   MemberDropped,
   MemberFailure,
   ParticipantFailure,
 } from '../../wire/generated/tributary.ts'
+import { acceptsResponse, findTaskZone, validateResponse } from './task-responses.ts'
 import { validateEvaluation } from './validate-evaluation.ts'
 import { saveConflict, recordZoneDrop } from '../updates/accept-update.ts'
 import type { Campaign } from '../campaign/campaign.ts'
+import type { Round } from '../campaign/round.ts'
+import type { EvaluationRecord } from '../store/records.ts'
 import { findTrainingRound } from '../placement.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
@@ -64,21 +68,48 @@ export async function recordEvaluation(
   node: string,
   result: EvaluationResult,
 ): Promise<void> {
-  const { samples, metrics, columns } = result
-  // A newer release may send unknown values. Drop the affected status details, but keep the evaluation.
-  const { data: device } = AcceleratorUse.safeParse(result.device)
-  const { data } = DataReport.safeParse(result.data)
-  const message = validateEvaluation(result)
+  const { task } = campaign.plan
+  const message = task ? validateResponse(task, result) : validateEvaluation(result)
   if (message !== undefined) {
     return recordFailure(campaign, node, { round: result.round, reason: 'EvaluationRefused', message })
   }
   await campaign.lockedFor(node, async () => {
     const round = campaign.rounds.get(result.round)
-    if (!round?.result || round.closed || round.result.parameters.digest !== result.parametersDigest) return
-    if (!round.result.evaluators.includes(node) || round.evaluations.has(node)) return
-    await round.addEvaluation({ participant: node, samples, metrics, columns, device, data })
+    if (!round || round.evaluations.has(node)) return
+    if ((task ? acceptsResponse : acceptsEvaluation)(round, node, result))
+      await saveEvaluation(round, { participant: node, zone: findTaskZone(campaign.plan, node) }, result)
   })
   campaign.changedFor(node)
+}
+
+function acceptsEvaluation(
+  { result, closed }: Round,
+  node: string,
+  { parametersDigest }: EvaluationResult,
+): boolean {
+  return !closed && result?.parameters.digest === parametersDigest && result.evaluators.includes(node)
+}
+
+/** The statistics are written first, because the record is the commit point. */
+async function saveEvaluation(
+  round: Round,
+  sender: Pick<EvaluationRecord, 'participant' | 'zone'>,
+  result: EvaluationResult,
+): Promise<void> {
+  const { samples, metrics, columns, statistics } = result
+  // A newer release may send unknown values. Drop the affected status details, but keep the evaluation.
+  const { data: device } = AcceleratorUse.safeParse(result.device)
+  const { data } = DataReport.safeParse(result.data)
+  const initial = result.initial && sanitizeInitial(result.initial)
+  const stored = (statistics ?? initial) && { initial: initial !== undefined }
+  if (stored) await round.statistics.write(sender.participant, { statistics, initial })
+  await round.addEvaluation({ ...sender, samples, metrics, columns, device, data, stored })
+}
+
+/** An invalid initial evaluation must not cost the node its evaluation. It is counted as withheld instead. */
+function sanitizeInitial(initial: InitialEvaluation): InitialEvaluation {
+  if (validateEvaluation(initial) === undefined) return initial
+  return { samples: 0, metrics: {}, statistics: { values: {}, withheld: 'EvaluationRefused' } }
 }
 
 /** Records a node's data summary. The summary is ignored once the campaign has started. */

@@ -33,7 +33,13 @@ export class ParticipantHandler {
     this.#node = node
     this.#clock = clock
     this.#helloRound = hello.round
-    this.#updatePresence({ stream: this, trainsFrom: hello.round, kept: sanitizeKeptUpdates(hello.kept) })
+    const kept = sanitizeKeptUpdates(hello.kept)
+    this.#updatePresence({
+      stream: this,
+      trainsFrom: hello.round,
+      kept,
+      lacksTasks: hello.runsTasks !== true,
+    })
     this.#recordLeftController(hello)
   }
 
@@ -82,7 +88,7 @@ export class ParticipantHandler {
   end(): void {
     // A newer stream from the same pod may have replaced this one.
     if (this.#campaign.presence.get(this.#node).stream !== this) return
-    this.#updatePresence({ stream: undefined })
+    this.#updatePresence({ stream: undefined, lacksTasks: false })
     this.#campaign.changedFor(this.#node)
   }
 

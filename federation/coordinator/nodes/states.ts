@@ -19,14 +19,15 @@ function buildParticipantState(campaign: Campaign, node: string): Omit<Participa
   const number = round?.number ?? 0
   const trainsFrom = findTrainingRound(campaign, node)?.number ?? 0
   const failure = round?.getFailure(node)
+  const evaluated = round?.evaluations.has(node) === true
   const progress = presence.getProgress(node)
   const isCurrent = progress?.round === (trainsFrom === 0 ? round?.number : trainsFrom)
   return {
     node,
     connected: presence.isConnected(node),
     round: number,
-    updateAccepted: counted.get(number).has(node),
-    evaluated: round?.evaluations.has(node) ?? false,
+    updateAccepted: campaign.plan.task ? evaluated : counted.get(number).has(node),
+    evaluated,
     failureReason: failure?.reason ?? '',
     failureMessage: failure?.message ?? '',
     lastSeenUnixMs: Math.max(

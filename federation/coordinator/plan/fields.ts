@@ -1,5 +1,6 @@
 // Schemas of plan fields. UIDs and node names become file names, so they must follow Kubernetes naming rules.
 import { z } from 'zod'
+import { EvaluationSettings } from '#federation/metrics/settings.ts'
 
 const MAX_NAME_LENGTH = 200
 
@@ -17,3 +18,25 @@ export const seconds = z
   .int()
   .min(1)
   .max(31 * 24 * 3600)
+
+export const MAX_JSON_LENGTH = 64 * 1024
+
+/** Schema for a JSON configuration string. Fills in defaults, so that equivalent plans compare equal. */
+export function configuration(schema: z.ZodType, maxLength = MAX_JSON_LENGTH): z.ZodType<string, string> {
+  return z
+    .string()
+    .max(maxLength)
+    .transform((text, context): unknown => {
+      try {
+        return JSON.parse(text)
+      } catch {
+        context.addIssue({ code: 'custom', message: 'is not JSON' })
+        return z.NEVER
+      }
+    })
+    .pipe(schema)
+    .transform((value) => JSON.stringify(value))
+}
+
+/** Keeps unknown keys, so that an edge controller relays the settings of a newer hub. */
+export const evaluationSettings = configuration(EvaluationSettings.loose()).optional()

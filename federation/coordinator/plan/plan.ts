@@ -15,35 +15,23 @@ import {
 } from '../../wire/generated/tributary.ts'
 import { RequestError } from '../errors.ts'
 import { MAX_ZONES, PlannedZone, validateZones } from './zones.ts'
-import { name, seconds, uid } from './fields.ts'
+import { configuration, evaluationSettings, MAX_JSON_LENGTH, name, seconds, uid } from './fields.ts'
+import { Task, TaskTraining } from './task.ts'
 
 const positiveInt = z.int().min(1)
-
-const MAX_JSON_LENGTH = 64 * 1024
-
-/** Schema for a JSON configuration string. Fills in defaults, so that equivalent plans compare equal. */
-function configuration(schema: z.ZodType): z.ZodType<string, string> {
-  return z
-    .string()
-    .max(MAX_JSON_LENGTH)
-    .transform((text, context): unknown => {
-      try {
-        return JSON.parse(text)
-      } catch {
-        context.addIssue({ code: 'custom', message: 'is not JSON' })
-        return z.NEVER
-      }
-    })
-    .pipe(schema)
-    .transform((value) => JSON.stringify(value))
-}
 
 const LocalTraining = z.object({
   epochs: positiveInt,
   learningRate: z.number().gt(0),
   seed: z.int().min(0),
   holdoutFraction: z.number().min(0).lt(1),
-  holdoutSplit: z.enum([HoldoutSplit.UNSPECIFIED, HoldoutSplit.TAIL, HoldoutSplit.RANDOM]),
+  holdoutSplit: z.enum([
+    HoldoutSplit.UNSPECIFIED,
+    HoldoutSplit.TAIL,
+    HoldoutSplit.RANDOM,
+    HoldoutSplit.STRATIFIED,
+  ]),
+  evaluation: evaluationSettings,
 })
 
 const TrainingPlan = z
@@ -59,6 +47,7 @@ const TrainingPlan = z
         minimumSamples: positiveInt,
         columns: z.int().min(0).max(4096),
         classes: z.int().min(0).max(1024),
+        labels: z.int().min(0).max(4096).optional(),
       })
       .optional(),
   })
@@ -85,36 +74,48 @@ const RoundPlan = z
     message: 'contains a duplicate node',
   })
 
-const CampaignPlanSchema = z
-  .object({
-    uid,
-    namespace: name,
-    name,
-    modelUid: uid,
-    training: TrainingPlan,
-    participants: z.array(z.object({ node: name, pod: name })).max(20_000),
-    round: RoundPlan.optional(),
-    finished: z.boolean(),
-    finishedReason: z.string().max(1024),
-    evaluationDeadlineSeconds: seconds,
-    // Absent in plans persisted before zones were introduced.
-    tiers: z.array(PlannedZone).max(MAX_ZONES).default([]),
-    // Absent in plans persisted before this option was introduced.
-    lateUpdates: z
-      .enum([LateUpdates.UNSPECIFIED, LateUpdates.DROP, LateUpdates.CARRY, LateUpdates.DISCOUNT])
-      .default(LateUpdates.DROP)
-      .transform((chosen) => (chosen === LateUpdates.UNSPECIFIED ? LateUpdates.DROP : chosen)),
-    // Absent in older plans. With such a plan, the edge controllers stop when the campaign finishes.
-    controllersStay: z.boolean().default(false),
-  })
-  .refine((plan) => new Set(plan.participants.map(({ node }) => node)).size === plan.participants.length, {
-    path: ['participants'],
-    message: 'contains a duplicate node',
-  })
-  .superRefine(({ training, round }, context) => {
-    const problem = round && validateUpdateCount(parseStrategy(training), round.minimumUpdates)
-    if (problem) context.addIssue({ code: 'custom', path: ['round', 'minimumUpdates'], message: problem })
-  })
+const CampaignFields = z.object({
+  uid,
+  namespace: name,
+  name,
+  modelUid: uid,
+  training: TrainingPlan,
+  participants: z
+    .array(z.object({ node: name, pod: name, zone: z.string().max(253).optional() }))
+    .max(20_000)
+    .refine((all) => new Set(all.map(({ node }) => node)).size === all.length, 'contains a duplicate node'),
+  round: RoundPlan.optional(),
+  finished: z.boolean(),
+  finishedReason: z.string().max(1024),
+  evaluationDeadlineSeconds: seconds,
+  // Absent in plans persisted before zones were introduced.
+  tiers: z.array(PlannedZone).max(MAX_ZONES).default([]),
+  // Absent in plans persisted before this option was introduced.
+  lateUpdates: z
+    .enum([LateUpdates.UNSPECIFIED, LateUpdates.DROP, LateUpdates.CARRY, LateUpdates.DISCOUNT])
+    .default(LateUpdates.DROP)
+    .transform((chosen) => (chosen === LateUpdates.UNSPECIFIED ? LateUpdates.DROP : chosen)),
+  // Absent in older plans. With such a plan, the edge controllers stop when the campaign finishes.
+  controllersStay: z.boolean().default(false),
+  task: Task.optional(),
+  // An edge controller does not use the name, and may not know it.
+  bestBy: z.string().max(64).optional(),
+})
+
+const TaskPlanSchema = CampaignFields.extend({
+  modelUid: z.union([uid, z.literal('')]),
+  training: TaskTraining,
+  tiers: z.array(PlannedZone).max(0, 'must be empty: a task has no edge controllers').default([]),
+  round: RoundPlan.refine(({ round }) => round === 1, 'must be round 1: a task has one round').optional(),
+}).refine(({ task, modelUid }) => (task?.kind.$case === 'statistics') === (modelUid === ''), {
+  path: ['modelUid'],
+  message: 'must be set for an Evaluation task and empty for a Statistics task',
+})
+
+const TrainingPlanSchema = CampaignFields.superRefine(({ training, round }, context) => {
+  const problem = round && validateUpdateCount(parseStrategy(training), round.minimumUpdates)
+  if (problem) context.addIssue({ code: 'custom', path: ['round', 'minimumUpdates'], message: problem })
+})
   .superRefine(({ training, round }, context) => {
     const strategy = parseStrategy(training)
     if (strategy.type !== 'FedBuff' || !round || round.minimumUpdates <= strategy.bufferSize) return
@@ -136,6 +137,14 @@ const CampaignPlanSchema = z
     const message = `is ${lateUpdates}; ${type} is not a plain sample-weighted mean and requires ${LateUpdates.DROP}`
     context.addIssue({ code: 'custom', path: ['lateUpdates'], message })
   })
+
+const CampaignPlanSchema = z.looseObject({}).transform((plan, context): CheckedCampaignPlan => {
+  const result = (plan['task'] === undefined ? TrainingPlanSchema : TaskPlanSchema).safeParse(plan)
+  for (const { path, message } of result.error?.issues ?? [])
+    context.addIssue({ code: 'custom', path, message })
+  return result.data ?? z.NEVER
+})
+
 type Configurations = Readonly<Record<'training' | 'schedule' | 'strategy' | 'transfer', string>>
 
 export function parseTraining({ training }: Pick<Configurations, 'training'>): TrainingConfiguration {
@@ -159,7 +168,7 @@ export function isLastRound({ round }: Pick<CheckedCampaignPlan, 'round'>, numbe
   return number >= (round?.rounds ?? number)
 }
 
-export type CheckedCampaignPlan = z.infer<typeof CampaignPlanSchema>
+export type CheckedCampaignPlan = z.infer<typeof CampaignFields>
 export { CampaignPlanSchema }
 
 export const ModelPlanSchema = z.object({
@@ -212,6 +221,23 @@ export function hasControllers({
   controllersStay,
 }: Pick<CheckedCampaignPlan, 'finished' | 'controllersStay'>): boolean {
   return !finished || controllersStay
+}
+
+const IMMUTABLE_FIELDS = ['namespace', 'name', 'modelUid', 'training', 'lateUpdates', 'task'] as const
+
+/** Throws if the new plan changes a setting that the campaign's records depend on. */
+export function assertSameCampaign(before: CheckedCampaignPlan, after: CheckedCampaignPlan): void {
+  assertUnchanged(`campaign ${after.uid}`, IMMUTABLE_FIELDS, omitMutable(before), omitMutable(after))
+}
+
+/** An upgraded operator adds these fields to the plans of running campaigns. */
+function omitMutable(plan: CheckedCampaignPlan): CheckedCampaignPlan {
+  const { local, survey } = plan.training
+  const omitted = {
+    local: { ...local, evaluation: undefined },
+    survey: survey && { ...survey, labels: undefined },
+  }
+  return { ...plan, training: { ...plan.training, ...omitted } }
 }
 
 /** Throws if any of the given fields differs between the two plans. */

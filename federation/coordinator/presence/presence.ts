@@ -23,6 +23,8 @@ export interface NodeRecord {
   readonly assignedMs: number
   /** Updates that the pod still stores in case its edge controller is lost. */
   readonly kept: readonly KeptUpdate[]
+  /** The pod is from a release that cannot run tasks. */
+  readonly lacksTasks: boolean
 }
 
 const UNKNOWN: NodeRecord = {
@@ -32,6 +34,7 @@ const UNKNOWN: NodeRecord = {
   trainsFrom: 0,
   assignedMs: Number.NEGATIVE_INFINITY,
   kept: [],
+  lacksTasks: false,
 }
 
 export type NodeRoute =

@@ -17,13 +17,16 @@
 //       conflicts/<node>.json                the node sent a different update after one was accepted
 //       failures/<node>.json short.json      a node's failure; an attempt that ended below quorum
 //       commit.json result.json              the set of updates to merge; the merged parameters
-//       evaluations/<node>.json closed.json
+//       evaluations/<node>.json              a node's evaluation, or its response to a task
+//       statistics/<node>.bin                its statistics; deleted at close, unless the round has initial evaluations
+//       closed.json                          the round's summary, and the campaign's best round and outliers so far
 //   campaigns/<uid>/controllers/<zone>.json  the edge controller's endpoint and its fenced predecessors
 //
 // A round's phase is derived solely from which of these files exist.
 import { z } from 'zod'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
+import { ResultsRecord } from './results.ts'
 
 const BlobRecord = z.object({ digest: z.string(), size: z.number() })
 const ServerState = z.record(z.string(), BlobRecord)
@@ -73,8 +76,10 @@ export const StartRecord = z.object({
       samples: z.number(),
       columns: z.array(ColumnStatistics),
       classes: z.array(z.number()),
+      labels: z.object({ columns: z.array(ColumnStatistics) }).optional(),
     })
     .optional(),
+  warnings: z.array(z.string()).optional(),
 })
 export type StartRecord = z.infer<typeof StartRecord>
 
@@ -108,6 +113,8 @@ export const AttemptRecord = z.object({
   learningRate: z.number(),
   /** The number of nodes eligible for selection, including nodes that are not Ready. */
   population: z.number(),
+  /** The campaign's best round when this round opened. */
+  bestRound: z.number().optional(),
 })
 export type AttemptRecord = z.infer<typeof AttemptRecord>
 
@@ -123,18 +130,21 @@ export const UpdateRecord = z.object({
   steps: z.number(),
   loss: z.number(),
   initialLoss: z.number().optional(),
+  /** Euclidean norm of the update's values. */
+  norm: z.number().optional(),
   acceptedMs: z.number(),
   /** The key of the zone sum that contains the update, if any. An update in a sum has no file of its own. */
   through: z.string().optional(),
 })
 export type UpdateRecord = z.infer<typeof UpdateRecord>
 
-const MemberRecord = z.object({
+export const MemberRecord = z.object({
   node: z.string(),
   digest: z.string(),
   samples: z.number(),
   steps: z.number(),
   loss: z.number(),
+  norm: z.number().optional(),
 })
 export type MemberRecord = z.infer<typeof MemberRecord>
 
@@ -205,6 +215,7 @@ export const CommitRecord = z.object({
       steps: z.number(),
       loss: z.number(),
       initialLoss: z.number().optional(),
+      norm: z.number().optional(),
       /** Key of the zone sum that contains the update: `<zone>/<offer digest in hex>`. */
       through: z.string().optional(),
     }),
@@ -231,10 +242,15 @@ export const EvaluationRecord = z.object({
   columns: z.string().optional(),
   device: AcceleratorUse.optional(),
   data: DataReport.optional(),
+  /** Set if the node has a statistics file; says whether that includes an initial evaluation. */
+  stored: z.object({ initial: z.boolean() }).optional(),
+  /** The node's zone in a Statistics task. */
+  zone: z.string().optional(),
 })
 export type EvaluationRecord = z.infer<typeof EvaluationRecord>
 
-export const ClosedRecord = z.object({ closedMs: z.number() })
+/** Only the hub writes `results`. */
+export const ClosedRecord = z.object({ closedMs: z.number(), results: ResultsRecord.optional() })
 export type ClosedRecord = z.infer<typeof ClosedRecord>
 
 /** A published version of a model. */

@@ -4,5 +4,5 @@ export const MAX_SAMPLES = 1e9
 
 export const MAX_STEPS = 1e9
 
-/** Largest absolute value of a loss or metric. */
-export const MAX_METRIC = 1e12
+/** Largest absolute value of a loss, metric or norm. The squared difference of two float32 values is below 1e78. */
+export const MAX_METRIC = 1e80

@@ -1,10 +1,11 @@
 // An upload awaiting acceptance: a node's update or a zone sum. The two differ only in headers and validation.
 import type { IncomingHttpHeaders } from 'node:http'
 import { rm } from 'node:fs/promises'
-import type { UpdateCheck } from '#federation/aggregation/check-update.ts'
+import type { UpdateCheck, UpdateVerdict } from '#federation/aggregation/check-update.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import { acceptUpdate } from './accept-update.ts'
 import { acceptSum } from './accept-zone-sum.ts'
+import { MAX_METRIC } from './bounds.ts'
 import {
   checkAlreadyAccepted,
   toUpdateStats,
@@ -24,10 +25,10 @@ export interface Candidate {
   readonly announced: TransferHeaders
   /** Runs the checks that need no body, and throws on failure. */
   assertAcceptable(): void
-  /** Returns an error message if the complete file at `path` cannot be merged. */
-  validateFile(path: string, kernels: Kernels): Promise<string | undefined>
+  /** Checks the values of the complete file at `path`. Returns undefined if the streaming check covers them. */
+  checkFile(path: string, kernels: Kernels): Promise<UpdateVerdict | undefined>
   /** Accepts the upload once its bytes are durable. Throws if a different update was accepted in the meantime. */
-  accept(acceptedMs: number): Promise<void>
+  accept(acceptedMs: number, norm: number): Promise<void>
 }
 
 export function createCandidate(target: UploadTarget, headers: IncomingHttpHeaders): Candidate {
@@ -42,9 +43,9 @@ export function createUpdateCandidate(target: UploadTarget, announced: UpdateHea
   return {
     announced,
     assertAcceptable: () => assertUpdateAcceptable(target, announced),
-    validateFile: async (path, kernels) => campaign.codec.validateFile(path, kernels),
-    accept: async (acceptedMs) => {
-      const update = { participant, digest, size, ...toUpdateStats(announced), acceptedMs }
+    checkFile: async (path, kernels) => campaign.codec.checkFile(path, kernels),
+    accept: async (acceptedMs, norm) => {
+      const update = { participant, digest, size, ...toUpdateStats(announced), norm, acceptedMs }
       if (!(await acceptUpdate(campaign, round, update)))
         await checkAlreadyAccepted(target, digest, acceptedMs)
     },
@@ -62,7 +63,7 @@ function createSumCandidate(
     announced,
     assertAcceptable: () => assertSumAcceptable(target, offered, announced),
     // A sum is float32, so its values were already checked during the upload.
-    validateFile: async () => Promise.resolve(undefined),
+    checkFile: async () => Promise.resolve(undefined),
     accept: async (acceptedMs) => {
       const members = [...offered.members]
       return acceptSum(target.campaign, target.round, {
@@ -89,11 +90,13 @@ export async function acceptSpooled(
   { kernels, nowMs }: { readonly kernels: Kernels; readonly nowMs: () => number },
 ): Promise<void> {
   const { digest, length: size } = candidate.announced
-  const verdict = check.verdict({ size, digest })
-  const problem = verdict.ok ? await candidate.validateFile(path, kernels) : verdict.detail
-  if (problem !== undefined) {
+  const streamed = check.verdict({ size, digest })
+  const verdict = streamed.ok ? ((await candidate.checkFile(path, kernels)) ?? streamed) : streamed
+  if (!verdict.ok) {
     await rm(path, { force: true })
-    throw updateRejectedError(problem)
+    throw updateRejectedError(verdict.detail)
   }
-  await candidate.accept(nowMs())
+  // A decoded value can overflow, and JSON cannot store the resulting norm.
+  const { squaredNorm } = verdict
+  await candidate.accept(nowMs(), Number.isFinite(squaredNorm) ? Math.sqrt(squaredNorm) : MAX_METRIC)
 }

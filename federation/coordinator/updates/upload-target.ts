@@ -55,8 +55,10 @@ export async function resolveUploadTarget(
   return { campaign, round, participant, directory, offered: { tier: participant, epoch, offer, members } }
 }
 
-/** Returns the round. Throws if it has been removed, is not open yet or is still surveying. */
+/** Returns the round. Throws if it has been removed, is not open yet or is still surveying, and for a task. */
 export function requireRound(campaign: Campaign, number: number): Round {
+  if (campaign.plan.task)
+    throw new RequestError('refused', 'UpdateRefused', `campaign ${campaign.uid} does not train a model`)
   const round = campaign.rounds.get(number)
   if (round && !round.attempt.surveys) return round
   const newest = campaign.current?.number ?? 0

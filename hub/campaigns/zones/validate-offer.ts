@@ -15,18 +15,19 @@ export function validateOffer({ tier, members }: IntermediateOffer): OfferRecord
     const problem = validateMember(member, members[index - 1])
     if (problem !== undefined) throw invalidOfferError(`member "${member.node.slice(0, 64)}": ${problem}`)
   }
-  const list = members.map(({ node, digest, samples, steps, loss }) => ({
+  const list = members.map(({ node, digest, samples, steps, loss, norm }) => ({
     node,
     digest,
     samples,
     steps,
     loss,
+    ...(norm !== undefined && { norm }),
   }))
   return { tier, members: list }
 }
 
 function validateMember(
-  { node, digest, samples, steps, loss }: Member,
+  { node, digest, samples, steps, loss, norm = 0 }: Member,
   before: Member | undefined,
 ): string | undefined {
   if (before && before.node >= node) return `comes after ${before.node}; members must be sorted and unique`
@@ -35,6 +36,7 @@ function validateMember(
     Number.isSafeInteger(value) && value >= 1 && value <= max
   if (!isCount(samples, MAX_SAMPLES)) return `samples is ${samples}; expected 1 to ${MAX_SAMPLES}`
   if (!isCount(steps, MAX_STEPS)) return `steps is ${steps}; expected 1 to ${MAX_STEPS}`
+  if (!(norm >= 0 && norm <= MAX_METRIC)) return `norm is ${norm}; expected 0 to ${MAX_METRIC}`
   if (Math.abs(loss) <= MAX_METRIC) return undefined
   return `loss is ${loss}; expected a finite number of at most ±${MAX_METRIC}`
 }

@@ -78,14 +78,23 @@ function toCampaignStart({ tensors, localRanges, ...start }: StartRecord): Campa
 
 function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<string>): RoundBasis {
   const { counted: updates, rounds } = campaign
-  const { base, learningRate, population } = round.attempt
+  const { base, learningRate, population, bestRound } = round.attempt
   const counted = [...updates.get(round.number).keys()].filter((node) => members.has(node)).sort()
   // Include only nodes that are connected to the hub. Other nodes report failures directly to the controller.
   const failed = [...round.failedInTraining()]
     .filter((node) => members.has(node) && campaign.presence.getRoute(node).to === 'here')
     .sort()
   const deltas = rounds.get(round.number - 1)?.result?.deltas ?? []
-  return { round: round.number, parameters: base, learningRate, population, deltas, counted, failed }
+  return {
+    round: round.number,
+    parameters: base,
+    learningRate,
+    population,
+    deltas,
+    counted,
+    failed,
+    bestRound,
+  }
 }
 
 function getMergedRound({ rounds }: Campaign, members: ReadonlySet<string>): MergedRound | undefined {

@@ -1,0 +1,58 @@
+// The one round of an Evaluation or Statistics task. A response is stored as an evaluation and counts like an update.
+import { validateColumnStatistics } from '#federation/statistics/response.ts'
+import type { Assignment, EvaluationResult } from '#federation/wire/generated/tributary.ts'
+import { memoize } from '#lib/memoize.ts'
+import type { Campaign } from '../campaign/campaign.ts'
+import type { Round } from '../campaign/round.ts'
+import type { CheckedCampaignPlan } from '../plan/plan.ts'
+import { getStatisticsRequest, parseStatisticsRequest, type Task } from '../plan/task.ts'
+import { validateEvaluation, validateSamples } from './validate-evaluation.ts'
+
+const findRequest = memoize((task: Task) => {
+  const json = getStatisticsRequest({ task })
+  return json === undefined ? undefined : parseStatisticsRequest(json)
+})
+
+const indexZones = memoize(
+  ({ participants }: CheckedCampaignPlan) => new Map(participants.map(({ node, zone }) => [node, zone])),
+)
+
+/** The zone is stored with the response, because the node may leave the plan before the round closes. */
+export function findTaskZone(plan: CheckedCampaignPlan, node: string): string | undefined {
+  return plan.task && indexZones(plan).get(node)
+}
+
+/** Returns an error message for an invalid response. */
+export function validateResponse(task: Task, result: EvaluationResult): string | undefined {
+  const request = findRequest(task)
+  const hasMetrics = Object.keys(result.metrics).length > 0
+  if (!request) return hasMetrics ? validateEvaluation(result) : 'the evaluation has no metrics'
+  if (hasMetrics) return 'the response has metrics; a Statistics task expects none'
+  return validateSamples(result) ?? validateColumnStatistics(request, result.statistics)
+}
+
+/** Like an update, a response is still accepted between two attempts. */
+export function acceptsResponse(round: Round, node: string, { parametersDigest }: EvaluationResult): boolean {
+  return !round.commit && round.wasAsked(node) && round.attempt.base.digest === parametersDigest
+}
+
+export function assignTask(campaign: Campaign, node: string): NonNullable<Assignment['kind']> {
+  const { current, plan, start } = campaign
+  if (!current) return { $case: 'idle', value: { reason: 'WaitingForRound' } }
+  const reason = getIdleReason(campaign, current, node)
+  if (reason !== undefined) return { $case: 'idle', value: { reason } }
+  const shared = { round: current.number, deadlineUnixMs: campaign.getDeadline(current) }
+  const request = getStatisticsRequest(plan)
+  if (request !== undefined) return { $case: 'statistics', value: { ...shared, request } }
+  const model = { graphs: start?.graphs, parameters: current.attempt.base, deltas: [] }
+  return { $case: 'evaluate', value: { ...shared, ...model, training: plan.training.local } }
+}
+
+function getIdleReason({ presence }: Campaign, round: Round, node: string): string | undefined {
+  if (round.commit) return 'RoundDone'
+  if (round.attempt.pausedMs !== undefined) return 'RoundPaused'
+  if (round.isShort()) return 'RoundShort'
+  if (!round.isChosen(node)) return 'NotInThisRound'
+  if (round.evaluations.has(node)) return 'ResponseAccepted'
+  return round.getFailure(node) || presence.get(node).lacksTasks ? 'FailedInThisRound' : undefined
+}

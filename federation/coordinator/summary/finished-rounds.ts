@@ -1,0 +1,86 @@
+// Looks up the results of finished rounds. The best round stays available after its directory is deleted.
+import { isBetter } from '#federation/metrics/settings.ts'
+import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
+import { EvaluationDetails } from '#federation/wire/generated/tributary.ts'
+import { memoizeLast } from '#lib/memoize.ts'
+import type { ClosedRecord, CommitRecord, EvaluationRecord, ResultRecord } from '../store/records.ts'
+import type { FinishedRound, ResultsRecord, SummaryRecord } from '../store/results.ts'
+
+interface RoundRecords {
+  readonly number: number
+  readonly commit: CommitRecord | undefined
+  readonly result: ResultRecord | undefined
+  readonly closed: ClosedRecord | undefined
+  readonly evaluations: ReadonlyMap<string, EvaluationRecord>
+}
+
+interface CampaignRecords {
+  readonly plan: { readonly bestBy?: string | undefined }
+  readonly rounds: ReadonlyMap<number, RoundRecords>
+}
+
+const cacheMeans = memoizeLast<SummaryRecord>()
+const cacheFinished = memoizeLast<FinishedRound>()
+
+/** An unfinished round, or one that an older release closed, has only the metrics that need no statistics. */
+export function getSummary(round: RoundRecords): SummaryRecord {
+  const { closed, evaluations } = round
+  if (closed?.results) return closed.results.summary
+  return cacheMeans(round, [evaluations.size], () => ({
+    evaluations: evaluations.size,
+    metrics: summarizeEvaluations([...evaluations.values()], undefined).metrics,
+  }))
+}
+
+export function encodeDetails(details: EvaluationDetails): string {
+  return Buffer.from(EvaluationDetails.encode(details).finish()).toString('base64')
+}
+
+export function decodeDetails({ details }: SummaryRecord): EvaluationDetails | undefined {
+  return details === undefined ? undefined : EvaluationDetails.decode(Buffer.from(details, 'base64'))
+}
+
+/** The campaign-wide results as of the newest finished round. */
+export function findNewestResults({ rounds }: Pick<CampaignRecords, 'rounds'>): ResultsRecord | undefined {
+  const newestFirst = [...rounds.values()].sort((a, b) => b.number - a.number)
+  return newestFirst.find(({ closed }) => closed?.results)?.closed?.results
+}
+
+export function findFinishedRound(campaign: CampaignRecords, number: number): FinishedRound | undefined {
+  return listFinishedRounds(campaign).find(({ round }) => round === number)
+}
+
+/**
+ * The earliest finished round with the best value of the plan's `bestBy`. If `bestBy` has changed, the candidates are
+ * the retained rounds and the best round by the previous metric.
+ */
+export function findBestRound(campaign: CampaignRecords): FinishedRound | undefined {
+  const { bestBy } = campaign.plan
+  if (bestBy === undefined) return undefined
+  let best: { readonly round: FinishedRound; readonly value: number } | undefined
+  for (const round of listFinishedRounds(campaign)) {
+    const value = round.summary.metrics[bestBy]
+    if (value !== undefined && (!best || isBetter(bestBy, value, best.value))) best = { round, value }
+  }
+  return best?.round
+}
+
+/** Oldest first. */
+function listFinishedRounds(campaign: CampaignRecords): FinishedRound[] {
+  const retained = [...campaign.rounds.values()].flatMap((round) => toFinishedRound(round) ?? [])
+  const best = findNewestResults(campaign)?.earlierBest
+  const all = best && !campaign.rounds.has(best.round) ? [best, ...retained] : retained
+  return all.sort((a, b) => a.round - b.round)
+}
+
+function toFinishedRound(round: RoundRecords): FinishedRound | undefined {
+  const { number, commit, result, closed } = round
+  if (!closed || !result || !commit) return undefined
+  return cacheFinished(round, [closed], () => ({
+    round: number,
+    parameters: result.parameters,
+    participants: commit.updates.length,
+    samples: commit.updates.reduce((sum, update) => sum + update.samples, 0),
+    summary: getSummary(round),
+  }))
+}

@@ -1,0 +1,26 @@
+// Explains why a round has no metrics.
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+
+const MAX_QUOTED_LENGTH = 512
+
+export function explainMissingMetrics(
+  round: Pick<Round, 'result' | 'failures' | 'evaluations' | 'missingEvaluations'>,
+): string {
+  const failed = [...round.failures.values()]
+    .filter(({ during, participant }) => during === 'evaluation' && !round.evaluations.has(participant))
+    .sort((a, b) => (a.participant < b.participant ? -1 : 1))
+  const [first] = failed
+  const example =
+    first && `${first.participant}: ${first.reason}: ${first.message.slice(0, MAX_QUOTED_LENGTH)}`
+  const causes = [
+    [failed.length, `failed to evaluate (${example})`],
+    [round.evaluations.size, 'had no held-out samples'],
+    [round.missingEvaluations().length, 'disconnected or missed the evaluation deadline'],
+  ] as const
+  const found = causes
+    .filter(([count]) => count > 0)
+    .map(([count, cause]) => `${count} ${count === 1 ? 'node' : 'nodes'} ${cause}`)
+  return found.length > 0
+    ? found.join('; ')
+    : 'no node was asked to evaluate: all had failed or were still training'
+}

@@ -1,0 +1,32 @@
+// Describes the model version that a finished round becomes.
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { type Published, findDeltaChain } from '#federation/coordinator/merging/delta-base.ts'
+import { decodeDetails, findFinishedRound } from '#federation/coordinator/summary/finished-rounds.ts'
+import type { Publication } from '../../models/version-publisher.ts'
+
+/** Throws unless the round is one of the retained finished rounds or the best round. */
+export function buildPublication(campaign: Campaign, number: number, published: Published): Publication {
+  const { uid, start, plan, rounds } = campaign
+  if (plan.task)
+    throw new RequestError('invalid', 'NothingToPublish', `campaign ${uid} does not train a model`)
+  if (!start) throw new RequestError('missing', 'CampaignUnknown', `campaign ${uid} has not started`)
+  const finished = findFinishedRound(campaign, number)
+  if (!finished)
+    throw new RequestError('conflict', 'RoundNotDone', `round ${number} of campaign ${uid} is not done`)
+  const { parameters, summary, participants, samples } = finished
+  return {
+    campaign: uid,
+    round: number,
+    baseDigest: start.baseDigest,
+    modelDigest: start.model?.digest ?? start.baseDigest,
+    compilationDigest: start.graphs.manifest.digest,
+    parametersDigest: parameters.digest,
+    // A deleted round has no quantized deltas left, so agents get a lossless delta or the whole file.
+    rounding: findDeltaChain(campaign, { result: rounds.get(number)?.result }, published),
+    anomalyThreshold: decodeDetails(summary)?.anomalyThreshold,
+    metrics: summary.metrics,
+    participants,
+    samples,
+  }
+}

@@ -1,0 +1,46 @@
+// The parts of the campaign state that come from stored results. Their cost does not grow with the fleet.
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import type { SummaryRecord } from '#federation/coordinator/store/results.ts'
+import {
+  decodeDetails,
+  findBestRound,
+  findNewestResults,
+  getSummary,
+} from '#federation/coordinator/summary/finished-rounds.ts'
+import type { CampaignState, EvaluationSummary, RoundState } from '#federation/wire/generated/tributary.ts'
+import { listOutliers } from './round-outliers.ts'
+
+export function buildCampaignResults(
+  campaign: Campaign,
+): Pick<CampaignState, 'initial' | 'best' | 'outliers' | 'statistics'> {
+  const { initial, statistics } = findNewestResults(campaign) ?? {}
+  const best = findBestRound(campaign)
+  return {
+    initial: initial && toEvaluationSummary(0, initial),
+    best: best && toEvaluationSummary(best.round, best.summary),
+    outliers: listOutliers(campaign),
+    statistics,
+  }
+}
+
+export function buildRoundResults(
+  { rounds }: Campaign,
+  round: Round,
+): Pick<RoundState, 'metrics' | 'evaluations' | 'details' | 'noMetrics'> {
+  const summary = getSummary(round)
+  const isSuperseded = [...rounds.values()].some(
+    ({ number, closed }) => number > round.number && closed?.results?.summary.details !== undefined,
+  )
+  return {
+    metrics: summary.metrics,
+    evaluations: summary.evaluations,
+    details: isSuperseded ? undefined : decodeDetails(summary),
+    noMetrics: round.closed?.results?.noMetrics,
+  }
+}
+
+function toEvaluationSummary(round: number, summary: SummaryRecord): EvaluationSummary {
+  const { evaluations, metrics } = summary
+  return { round, evaluations, metrics, details: decodeDetails(summary) }
+}

@@ -1,0 +1,114 @@
+// Computes a round's results, once, when it closes. The nodes' statistics are read from disk a few at a time and added
+// in order of node name, so memory does not grow with their size and a repeat after a crash gives the same bits.
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
+import type { EvaluationRecord } from '#federation/coordinator/store/records.ts'
+import type { ResultsRecord, SummaryRecord } from '#federation/coordinator/store/results.ts'
+import type { NodeStatistics } from '#federation/coordinator/store/statistics-files.ts'
+import {
+  encodeDetails,
+  findBestRound,
+  findNewestResults,
+} from '#federation/coordinator/summary/finished-rounds.ts'
+import { readEvaluationSettings } from '#federation/metrics/settings.ts'
+import { EvaluationAggregator } from '#federation/metrics/summarize.ts'
+import { StatisticsAggregator } from '#federation/statistics/summarize.ts'
+import { explainMissingMetrics } from './no-metrics.ts'
+import { addRoundOutliers } from './round-outliers.ts'
+
+const CONCURRENT_READS = 16
+
+interface StoredEvaluation {
+  readonly round: Round
+  readonly record: EvaluationRecord
+}
+
+/** The caller must hold the campaign's lock. */
+export async function summarizeRound(campaign: Campaign, round: Round): Promise<ResultsRecord> {
+  const outliers = addRoundOutliers(campaign, round)
+  const request = getStatisticsRequest(campaign.plan)
+  if (request !== undefined) {
+    const summary = { evaluations: round.evaluations.size, metrics: {} }
+    return { summary, outliers, statistics: await summarizeColumns(round, request) }
+  }
+  const earlier = findNewestResults(campaign)
+  const summary = await summarize(campaign, listEvaluations(round), (record, { statistics }) => ({
+    ...record,
+    statistics,
+  }))
+  return {
+    summary,
+    outliers,
+    noMetrics: Object.keys(summary.metrics).length === 0 ? explainMissingMetrics(round) : undefined,
+    initial: (await summarizeInitial(campaign, round)) ?? earlier?.initial,
+    earlierBest: findBestRound(campaign) ?? earlier?.earlierBest,
+  }
+}
+
+/** Deletes the statistics of a closed round, unless a later round may need to add to their initial evaluations. */
+export async function dropStatistics(round: Round): Promise<void> {
+  if (!hasInitial(round)) await round.statistics.removeAll()
+}
+
+/** A slow node sends its initial evaluation in a later round. It is included as long as round 1 is retained. */
+async function summarizeInitial(campaign: Campaign, round: Round): Promise<SummaryRecord | undefined> {
+  if (!campaign.rounds.has(1) || !hasInitial(round)) return undefined
+  const newestFirst = [...campaign.rounds.values()].sort((a, b) => b.number - a.number)
+  const all = newestFirst.flatMap(listEvaluations).filter(({ record }) => record.stored?.initial)
+  const firstByNode = new Map(all.map((evaluation) => [evaluation.record.participant, evaluation]))
+  return summarize(campaign, [...firstByNode.values()], ({ participant }, { initial }) => ({
+    participant,
+    samples: 0,
+    metrics: {},
+    ...initial,
+  }))
+}
+
+async function summarize(
+  { plan }: Campaign,
+  evaluations: readonly StoredEvaluation[],
+  select: (record: EvaluationRecord, stored: NodeStatistics) => Parameters<EvaluationAggregator['add']>[0],
+): Promise<SummaryRecord> {
+  if (evaluations.length === 0) return { evaluations: 0, metrics: {} }
+  const total = new EvaluationAggregator(readEvaluationSettings(plan.training.local.evaluation))
+  await forEachStored(evaluations, (record, stored) => total.add(select(record, stored)))
+  const { metrics, details } = total.summarize()
+  // JSON cannot store other numbers.
+  const finite = Object.entries(metrics).filter(([, value]) => Number.isFinite(value))
+  return {
+    evaluations: evaluations.length,
+    metrics: Object.fromEntries(finite),
+    details: encodeDetails(details),
+  }
+}
+
+async function summarizeColumns(round: Round, request: string): Promise<string> {
+  const total = new StatisticsAggregator(parseStatisticsRequest(request))
+  await forEachStored(listEvaluations(round), ({ zone }, { statistics }) => {
+    if (statistics) total.add({ zone, statistics })
+  })
+  return JSON.stringify(total.summarize())
+}
+
+async function forEachStored(
+  evaluations: readonly StoredEvaluation[],
+  visit: (record: EvaluationRecord, stored: NodeStatistics) => void,
+): Promise<void> {
+  const sorted = evaluations.toSorted((a, b) => (a.record.participant < b.record.participant ? -1 : 1))
+  for (let start = 0; start < sorted.length; start += CONCURRENT_READS) {
+    const reads = sorted.slice(start, start + CONCURRENT_READS).map(async ({ round, record }) => ({
+      record,
+      stored: record.stored ? await round.statistics.read(record.participant) : {},
+    }))
+    for (const { record, stored } of await Promise.all(reads)) visit(record, stored)
+  }
+}
+
+function listEvaluations(round: Round): StoredEvaluation[] {
+  return [...round.evaluations.values()].map((record) => ({ round, record }))
+}
+
+function hasInitial({ evaluations }: Round): boolean {
+  return [...evaluations.values()].some(({ stored }) => stored?.initial)
+}
