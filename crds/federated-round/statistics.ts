@@ -9,7 +9,7 @@ const SET = { 'x-kubernetes-list-type': 'set' }
 
 const ColumnName = z.string().min(1).max(256)
 const categories = (max: number) => z.array(z.string().min(1).max(64)).min(2).max(max)
-const BinEdges = z.array(z.number().min(-1e30).max(1e30)).min(2).max(129)
+const BinEdges = z.array(z.number().min(-1e18).max(1e18)).min(2).max(129)
 const count = (description: string) => z.int().min(0).describe(description)
 
 const Column = z

@@ -123,8 +123,8 @@ spec:
                                 type: array
                                 items:
                                   type: number
-                                  minimum: -1e+30
-                                  maximum: 1e+30
+                                  minimum: -1000000000000000000
+                                  maximum: 1000000000000000000
                                 x-kubernetes-list-type: set
                               categories:
                                 description: Values to count, written as in the column. All other values are counted together.
@@ -2393,7 +2393,7 @@ spec:
                       updates:
                         type: integer
                         minimum: 0
-                        description: Number of merged updates.
+                        description: Number of merged updates, or of results if the task does not train.
                       wanted:
                         type: integer
                         minimum: 0
@@ -2412,6 +2412,9 @@ spec:
                           type: number
                         maxProperties: 32
                         description: Metrics of the merged model over the held-out samples.
+                      trainingLoss:
+                        description: Mean of the nodes' loss while training, weighted by samples.
+                        type: number
                       late:
                         description: Late updates. Omitted if there are none.
                         type: object
@@ -2739,8 +2742,8 @@ spec:
                             type: array
                             items:
                               type: number
-                              minimum: -1e+30
-                              maximum: 1e+30
+                              minimum: -1000000000000000000
+                              maximum: 1000000000000000000
                           categories:
                             description: The categories, in the order of the histogram.
                             minItems: 2
@@ -3135,6 +3138,19 @@ spec:
                           - deviation
                           - missing
                       description: The first columns of the input.
+                    label:
+                      description: The label values, if their scale is Standard.
+                      type: object
+                      properties:
+                        mean:
+                          type: number
+                          description: Mean of all values.
+                        deviation:
+                          type: number
+                          description: Standard deviation of all values.
+                      required:
+                        - mean
+                        - deviation
                     classes:
                       description: The first classes that the EdgeModel declares.
                       maxItems: 100

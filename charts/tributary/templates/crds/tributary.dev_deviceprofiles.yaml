@@ -877,34 +877,48 @@ spec:
                         type: object
                         properties:
                           atLeast:
+                            description: "Threshold: a class index (from 0), the value of a single-output model, or a forecast's first step."
                             type: number
                             minimum: -1000000000000000
                             maximum: 1000000000000000
-                            description: "Threshold: a class index (from 0), or the value of a single-output model."
+                          class:
+                            description: "Instead of atLeast: one of the EdgeModel's classes, or normal or anomaly for a model with reconstruct."
+                            type: string
+                            minLength: 1
+                            maxLength: 256
                           payload:
                             type: string
                             maxLength: 4096
                             description: Payload to send.
                         required:
-                          - atLeast
                           - payload
-                        description: Sent when the prediction reaches the threshold.
+                        x-kubernetes-validations:
+                          - rule: has(self.atLeast) != has(self.class)
+                            message: set exactly one of atLeast and class
+                        description: Sent when the prediction reaches the threshold or is the class.
                       switchOff:
                         type: object
                         properties:
                           below:
+                            description: Threshold, as in switchOn.
                             type: number
                             minimum: -1000000000000000
                             maximum: 1000000000000000
-                            description: Threshold, as in switchOn.
+                          class:
+                            description: "Instead of below: another class, as in switchOn."
+                            type: string
+                            minLength: 1
+                            maxLength: 256
                           payload:
                             type: string
                             maxLength: 4096
                             description: Payload to send.
                         required:
-                          - below
                           - payload
-                        description: Sent when the prediction falls below the threshold. Between the thresholds the state is kept.
+                        x-kubernetes-validations:
+                          - rule: has(self.below) != has(self.class)
+                            message: set exactly one of below and class
+                        description: Sent when the prediction falls below the threshold or is the class. Between the thresholds, and for other classes, the state is kept.
                       setPoint:
                         type: object
                         properties:
@@ -960,8 +974,11 @@ spec:
                         message: switchOn and switchOff must be set together; omit both to send every prediction
                       - rule: "!has(self.switchOn) || has(self.failSafe)"
                         message: switchOn and switchOff require failSafe, which is sent when predictions stop
-                      - rule: "!has(self.switchOn) || !has(self.switchOff) || self.switchOff.below <= self.switchOn.atLeast"
+                      - rule: "!(has(self.switchOn) && has(self.switchOff)) || !has(self.switchOff.below) || !has(self.switchOn.atLeast) || self.switchOff.below <= self.switchOn.atLeast"
                         message: below must not be greater than switchOn.atLeast
+                        fieldPath: .switchOff
+                      - rule: "!(has(self.switchOn) && has(self.switchOff)) || (has(self.switchOn.class) ? has(self.switchOff.class) && self.switchOff.class != self.switchOn.class : !has(self.switchOff.class))"
+                        message: switchOn and switchOff must have either thresholds or two different classes
                         fieldPath: .switchOff
                       - rule: "!has(self.holdSeconds) || has(self.switchOn)"
                         message: requires switchOn and switchOff

@@ -1020,6 +1020,53 @@ spec:
                       - version
                       - reason
                       - message
+                personalization:
+                  type: object
+                  properties:
+                    personalized:
+                      type: integer
+                      minimum: 0
+                      description: Serving nodes whose loaded version has their own parameters.
+                    global:
+                      type: integer
+                      minimum: 0
+                      description: Serving nodes whose loaded version is the global model.
+                    rejected:
+                      description: Nodes counted in global that trained their own parameters but cannot use them.
+                      type: integer
+                      minimum: 0
+                    rejections:
+                      description: The first of those nodes.
+                      maxItems: 10
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          node:
+                            type: string
+                            maxLength: 253
+                            description: Name of the node.
+                          version:
+                            type: integer
+                            minimum: 0
+                            description: Version that the agent has loaded; 0 for none.
+                          reason:
+                            type: string
+                            maxLength: 64
+                            description: Why the node serves the global model; docs/guides/personalization.md lists the reasons.
+                          message:
+                            type: string
+                            maxLength: 512
+                            description: Human-readable details.
+                        required:
+                          - node
+                          - version
+                          - reason
+                          - message
+                  required:
+                    - personalized
+                    - global
+                  description: "The models that nodes serve, as last reported. Present if a campaign has personalization.serve: Personalized."
                 history:
                   type: object
                   properties:
