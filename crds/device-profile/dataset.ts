@@ -71,7 +71,7 @@ export const Dataset = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. If unset, the EdgeModel's outputs name the label.",
+        "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. An array's name stands for all its elements. If unset, the EdgeModel's outputs name the label.",
       ),
     csv: CsvSettings.optional(),
     sqlite: SqliteSettings.optional(),
@@ -97,6 +97,14 @@ export const Dataset = z
       .optional()
       .describe(
         'Never: a pod reads the data once, when it first trains. EachRound: it rereads the data before each round. Default: Never.',
+      ),
+    minCellCount: z
+      .int()
+      .min(1)
+      .max(1_000_000)
+      .optional()
+      .describe(
+        'Statistics tasks suppress bins, categories and groups with fewer rows on a node. A campaign can raise this floor but not lower it. Default: 10.',
       ),
   })
   .meta(

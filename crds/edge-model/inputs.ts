@@ -5,7 +5,7 @@ import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { Categories, categoriesRules } from './categories.ts'
 import { rule, validations } from '../common/rules.ts'
 
-const Scale = z
+export const Scale = z
   .object({
     type: z
       .enum(['None', 'Standard', 'Fixed'])
@@ -44,7 +44,19 @@ const Missing = z
 
 const Column = z
   .object({
-    name: z.string().min(1).max(256).describe('Name of the column in the data.'),
+    name: z
+      .string()
+      .min(1)
+      .max(256)
+      .describe("Name of the column in the data. An array's name stands for all its elements."),
+    size: z
+      .int()
+      .min(1)
+      .max(1_048_576)
+      .optional()
+      .describe(
+        'Number of elements, if the column is an array. They share one scale. Required if there are several columns and any has scale, missing or categories.',
+      ),
     categories: Categories.optional(),
     scale: Scale.optional(),
     missing: Missing.optional(),

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
 import { rule, seconds, validations } from '../common/rules.ts'
+import { Scale } from './inputs.ts'
 
 const Later = z
   .object({
@@ -22,6 +23,30 @@ const Later = z
   })
   .describe('Takes delayed labels from another data set. Samples without a label yet are not trained on.')
 
+const RECONSTRUCTS = '(has(self.reconstruct) && self.reconstruct)'
+const LABEL_FIELDS = ['column', 'ahead', 'steps', 'classes', 'below', 'later', 'scale', 'ignore']
+
+const labelRules = [
+  rule('!has(self.steps) || has(self.ahead)', 'requires ahead, the row of the first step: set ahead to 1', {
+    fieldPath: '.steps',
+  }),
+  rule(
+    "!has(self.scale) || !has(self.scale.type) || self.scale.type == 'None' || !(has(self.classes) || has(self.below))",
+    'classes cannot be scaled: remove scale, or classes and below',
+    { fieldPath: '.scale', value: 'self.scale.type' },
+  ),
+  ...LABEL_FIELDS.map((field) =>
+    rule(
+      `!${RECONSTRUCTS} || !has(self.${field})`,
+      'cannot be used with reconstruct, whose target is the scaled input: remove one of them',
+      { fieldPath: `.${field}` },
+    ),
+  ),
+  rule(`!has(self.anomalyQuantile) || ${RECONSTRUCTS}`, 'requires reconstruct: true', {
+    fieldPath: '.anomalyQuantile',
+  }),
+]
+
 const Output = z
   .object({
     column: z
@@ -29,7 +54,9 @@ const Output = z
       .min(1)
       .max(256)
       .optional()
-      .describe('Label column, instead of labelColumns of the data set. It may also be an input.'),
+      .describe(
+        "Label column, instead of labelColumns of the data set. It may also be an input. An array's name stands for all its elements.",
+      ),
     ahead: z
       .int()
       .min(1)
@@ -38,6 +65,12 @@ const Output = z
       .describe(
         'Forecast horizon: the label is taken this many rows after the last input row. If unset, from that row itself.',
       ),
+    steps: z
+      .int()
+      .min(1)
+      .max(10_000)
+      .optional()
+      .describe('Number of consecutive rows to forecast, starting at ahead. Default: 1.'),
     classes: z
       .array(z.string().min(1).max(256))
       .min(2)
@@ -57,6 +90,32 @@ const Output = z
         'Thresholds that bin a number into classes. With [0.67, 0.4], values from 0.67 are class 0, from 0.4 class 1, and the rest class 2.',
       ),
     later: Later.optional(),
+    scale: Scale.optional().describe(
+      'Scaling of numeric labels; all values of a label share it. The model learns in scaled units and predicts in raw units.',
+    ),
+    ignore: z
+      .array(z.number().min(-1e15).max(1e15))
+      .min(1)
+      .max(64)
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .optional()
+      .describe(
+        'Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels.',
+      ),
+    reconstruct: z
+      .boolean()
+      .optional()
+      .describe(
+        'Trains an autoencoder: the scaled input is the target, and no label column is read. The model gains the output anomaly_score.',
+      ),
+    anomalyQuantile: z
+      .number()
+      .gt(0)
+      .lt(1)
+      .optional()
+      .describe(
+        'With reconstruct: the quantile of the held-out scores of all nodes above which a sample is an anomaly. Default: 0.99.',
+      ),
   })
   .meta(
     validations(
@@ -70,6 +129,7 @@ const Output = z
         'must have one more entry than below',
         { fieldPath: '.classes' },
       ),
+      ...labelRules,
     ),
   )
   .describe('Meaning of the model output.')

@@ -50,6 +50,21 @@ it.each([
     spec: { outputs: [{ classes: ['free', 'jammed'] }] },
     data: '{"classes":["free","jammed"]}',
   },
+  {
+    what: 'a scaled forecast',
+    spec: { outputs: [{ column: 'a', ahead: 1, steps: 24, scale: { type: 'Standard' } }] },
+    data: '{"steps":24,"labelScale":{"learnt":true}}',
+  },
+  {
+    what: 'a fixed label scale and ignored values',
+    spec: { outputs: [{ scale: { type: 'Fixed', fixed: { width: 5 } }, ignore: [255, -100] }] },
+    data: '{"labelScale":{"center":0,"width":5},"ignore":[-100,255]}',
+  },
+  {
+    what: 'an autoencoder of an array',
+    spec: { inputs: [{ columns: [{ name: 'a', size: 8 }] }], outputs: [{ reconstruct: true }] },
+    data: '{"columns":[{"name":"a","size":8}],"reconstruct":true}',
+  },
 ])('serializes a spec to stable JSON (declared: $what)', ({ spec, data }) => {
   expect(serializeDataSpec(EdgeModelSpec.parse({ source, ...spec }))).toBe(data)
 })

@@ -5,6 +5,7 @@ import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { PlannedData } from '#training/data/data.ts'
 
 type Input = NonNullable<EdgeModelSpec['inputs']>[number]
+type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
 /** Returns an empty string if the spec has no inputs or outputs; the hub then stores the model file unchanged. */
 export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): string {
@@ -13,24 +14,43 @@ export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inpu
   const [output] = outputs ?? []
   const data: PlannedData = {
     ...(input && toPlannedInput(input)),
-    ...(output?.classes && { classes: output.classes }),
+    ...(output && toPlannedOutput(output)),
   }
   return JSON.stringify(data)
 }
 
+function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct }: Output): PlannedData {
+  return {
+    ...(classes && { classes }),
+    ...(steps > 1 && { steps }),
+    ...(scale?.fixed && { labelScale: scale.fixed }),
+    ...(needsSurvey({ scale }) && { labelScale: { learnt: true } }),
+    // A set: an update may reorder it.
+    ...(ignore && { ignore: ignore.toSorted((one, other) => one - other) }),
+    ...(reconstruct && { reconstruct }),
+  }
+}
+
 function toPlannedInput({ columns, window }: Input): PlannedData {
   return {
-    columns: columns.map(({ name, categories, scale, missing }) => ({
+    columns: columns.map(({ name, size, categories, scale, missing }) => ({
       name,
+      ...(size && { size }),
       ...(categories && { categories }),
       ...scale?.fixed,
-      ...(missing && missing.type !== 'Refuse' && { optional: true }),
-      ...(missing?.fixed && { substitute: missing.fixed.value }),
-      ...(missing?.type === 'Mean' && { substitute: 0 }),
+      ...(missing && toSubstitute(missing)),
       ...(needsSurvey({ scale, missing }) && {
         learnt: { scale: scale?.type === 'Standard', substitute: missing?.type === 'Mean' },
       }),
     })),
     ...(window && { window: { rows: window.rows, order: window.order } }),
+  }
+}
+
+function toSubstitute({ type, fixed }: NonNullable<Input['columns'][number]['missing']>) {
+  return {
+    ...(type !== 'Refuse' && { optional: true }),
+    ...(fixed && { substitute: fixed.value }),
+    ...(type === 'Mean' && { substitute: 0 }),
   }
 }

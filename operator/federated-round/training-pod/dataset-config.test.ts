@@ -2,7 +2,12 @@ import { expect, it } from 'vitest'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
-import { buildNodeDataset, getModelDataConfig } from './dataset-config.ts'
+import {
+  buildNodeDataset,
+  getModelDataConfig,
+  getSurveyShape,
+  withCampaignSettings,
+} from './dataset-config.ts'
 
 const source = { storageUri: 'configmap://model/model.onnx' }
 const toConfig = (spec: object) => getModelDataConfig(EdgeModelSpec.parse({ source, ...spec }))
@@ -64,4 +69,39 @@ it('points nodes to the delayed-label file and marks sensor data as collected', 
     labelColumns: ['fault'],
     labelsFrom: { file: 'inspections.sqlite', withinSeconds: 28_800, otherwise: '0' },
   })
+})
+
+it.each([
+  { output: { ahead: 1, steps: 3 }, want: { ahead: 1, steps: 3 } },
+  {
+    output: { scale: { type: 'Standard' }, ignore: [-1] },
+    want: { scaledLabels: true, ignoredLabels: [-1] },
+  },
+  { output: { reconstruct: true }, want: { unlabeled: true } },
+  { output: { ahead: 1, steps: 1, scale: {}, reconstruct: false }, want: { ahead: 1 } },
+])('sends only the keys that $output needs, because older pods reject others', ({ output, want }) => {
+  expect(toConfig({ outputs: [output] })).toStrictEqual(want)
+})
+
+it.each([
+  { spec: { training: { loss: { type: 'Huber' } }, evaluation: { split: 'Tail' } }, want: {} },
+  { spec: { training: { loss: { type: 'Model' } } }, want: { optionalLabels: true } },
+  { spec: { training: { loss: { type: 'Model', labels: ['y'] } } }, want: {} },
+  { spec: { evaluation: { split: 'Stratified' } }, want: { stratified: true } },
+])('adds $want for the campaign $spec, always as the same object', ({ spec, want }) => {
+  const config = {}
+  expect(withCampaignSettings(config, spec)).toStrictEqual(want)
+  expect(withCampaignSettings(config, spec)).toBe(withCampaignSettings(config, spec))
+})
+
+it('surveys labels only if their scale is Standard', () => {
+  const toShape = (scale: object) => getSurveyShape(EdgeModelSpec.parse({ source, outputs: [{ scale }] }))
+  expect(toShape({ type: 'Standard' })).toStrictEqual({ columns: 0, classes: 0, labels: 1 })
+  expect(toShape({ type: 'Fixed', fixed: { width: 2 } })).toStrictEqual({ columns: 0, classes: 0 })
+})
+
+it('sends minCellCount only to Statistics pods', () => {
+  const floored = { ...dataset, minCellCount: 25 }
+  expect(buildNodeDataset(floored, {})).not.toHaveProperty('minCellCount')
+  expect(buildNodeDataset(floored, { otherCategory: true })).toHaveProperty('minCellCount', 25)
 })

@@ -15,6 +15,10 @@ export interface ModelDataConfig {
   optionalColumns?: readonly string[]
   /** Category names of each categorical column; the model receives a category's index. */
   featureCategories?: Readonly<Record<string, readonly string[]>>
+  /** For Statistics tasks: an undeclared category is counted instead of rejected. */
+  otherCategory?: true
+  /** Declared number of elements of array columns. */
+  featureSizes?: Readonly<Record<string, number>>
   /** Overrides the label columns of the data set. */
   labelColumns?: string[]
   /** Class names in the label columns, class 0 first. If absent, labels are numeric. */
@@ -23,6 +27,18 @@ export interface ModelDataConfig {
   labelLimits?: readonly number[]
   /** Forecast horizon: the label comes from this many rows after the last input row. */
   ahead?: number
+  /** Number of consecutive rows in a forecast's label. */
+  steps?: number
+  /** Label values that do not count. */
+  ignoredLabels?: readonly number[]
+  /** The model scales its labels. Nodes still feed raw values. */
+  scaledLabels?: true
+  /** The model takes no labels. */
+  unlabeled?: true
+  /** Only the compiled model can tell whether it takes labels. */
+  optionalLabels?: true
+  /** Makes older pods fail, which would treat a stratified split as Tail. */
+  stratified?: true
   /** The label arrives later, in another data set for the same device. */
   later?: NonNullable<Output['later']>
   /** Combines several rows into a sample. If absent, each row is a sample. */
@@ -37,15 +53,48 @@ export const getModelDataConfig = memoize(
     const [output] = outputs ?? []
     const categorical =
       columns?.flatMap(({ name, categories }) => (categories ? [[name, categories] as const] : [])) ?? []
+    const sizes = columns?.flatMap(({ name, size }) => (size ? [[name, size] as const] : [])) ?? []
     return {
       ...(columns && { featureColumns: columns.map(({ name }) => name) }),
       ...(optional.length > 0 && { optionalColumns: optional.map(({ name }) => name) }),
       ...(categorical.length > 0 && { featureCategories: Object.fromEntries(categorical) }),
+      ...(sizes.length > 0 && { featureSizes: Object.fromEntries(sizes) }),
       ...(window && { window }),
       ...(output && toLabelConfig(output)),
     }
   },
 )
+
+interface CampaignSettings {
+  readonly training?:
+    | {
+        readonly loss?: { readonly type: string; readonly labels?: readonly string[] | undefined } | undefined
+      }
+    | undefined
+  readonly evaluation?: { readonly split?: string } | undefined
+}
+
+/** Adds the campaign's needs to the model's. Returns the same object for the same needs, so that it can be a cache key. */
+export function withCampaignSettings(config: ModelDataConfig, spec: CampaignSettings): ModelDataConfig {
+  const loss = spec.training?.loss
+  const labeled = loss?.type === 'Model' ? withLabelInputs(config, loss.labels) : config
+  return spec.evaluation?.split === 'Stratified' ? withStratified(labeled) : labeled
+}
+
+function withLabelInputs(config: ModelDataConfig, inputs: readonly string[] | undefined): ModelDataConfig {
+  if (!inputs) return withOptionalLabels(config)
+  return inputs.length === 0 ? withoutLabels(config) : config
+}
+
+const withOptionalLabels = memoize((config: ModelDataConfig): ModelDataConfig => ({
+  ...config,
+  optionalLabels: true,
+}))
+const withoutLabels = memoize((config: ModelDataConfig): ModelDataConfig => ({ ...config, unlabeled: true }))
+const withStratified = memoize((config: ModelDataConfig): ModelDataConfig => ({
+  ...config,
+  stratified: true,
+}))
 
 /** The data set configuration sent to a node: the DeviceProfile's description merged with the model's needs. */
 export type NodeDataset = Omit<FileDataset, 'name' | 'labelColumns'> &
@@ -58,15 +107,17 @@ interface LabelsFrom {
   otherwise?: string | undefined
 }
 
-/** If neither the profile nor the model names a label column, the node reports the error. */
+/** If the model needs labels and neither it nor the profile names their column, the node reports the error. */
 export function buildNodeDataset(
-  { name: _name, labelColumns = [], ...described }: FileDataset,
+  { name: _name, labelColumns = [], minCellCount, ...described }: FileDataset,
   { later, ...model }: ModelDataConfig,
   datasets: readonly FileDataset[] = [],
 ): NodeDataset {
   return {
     // Keep the key order: see serializeDataset in profile-config.ts.
     ...{ ...described, labelColumns, ...model },
+    // Only Statistics pods get the floor, so editing it replaces no training pod.
+    ...(model.otherCategory && minCellCount !== undefined && { minCellCount }),
     ...(later && resolveLabelFile(later, datasets)),
   }
 }
@@ -79,25 +130,37 @@ function resolveLabelFile(
   return found ? { labelsFrom: { file: basename(found.hostPath), ...others } } : {}
 }
 
-function toLabelConfig({ column, ahead, classes, below, later }: Output): ModelDataConfig {
+function toLabelConfig(output: Output): ModelDataConfig {
+  const { column, ahead, classes, below, later } = output
   return {
     ...(column !== undefined && { labelColumns: [column] }),
     ...(ahead !== undefined && { ahead }),
     ...(later && { later }),
     // With thresholds, class names are just names for numeric ranges. They do not appear in the data.
     ...(below ? { labelLimits: below } : classes && { labelClasses: classes }),
+    ...toTargetConfig(output),
   }
 }
 
-/** Counts the classes and columns to survey. Columns are surveyed only if the model needs their statistics. */
+function toTargetConfig({ steps = 1, ignore, scale, reconstruct }: Output): ModelDataConfig {
+  return {
+    ...(steps > 1 && { steps }),
+    ...(ignore && { ignoredLabels: ignore }),
+    ...(scale && scale.type !== 'None' && { scaledLabels: true }),
+    ...(reconstruct && { unlabeled: true }),
+  }
+}
+
+/** Counts the classes and columns to survey. Columns and labels are surveyed only if the model needs their scale. */
 export function getSurveyShape({
   inputs = [],
   outputs = [],
-}: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): Pick<SurveyPlan, 'columns' | 'classes'> {
+}: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): Pick<SurveyPlan, 'columns' | 'classes' | 'labels'> {
   const columns = inputs.flatMap((input) => input.columns)
-  const [{ classes, below } = {}] = outputs
+  const [{ classes, below, scale } = {}] = outputs
   return {
     columns: columns.some(needsSurvey) ? columns.length : 0,
     classes: below ? below.length + 1 : (classes?.length ?? 0),
+    ...(needsSurvey({ scale }) && { labels: 1 }),
   }
 }
