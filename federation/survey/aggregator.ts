@@ -2,7 +2,7 @@
 import type { ColumnStatistics } from '#training/data/learned-scales.ts'
 
 import { toFixedPoint, ratio, SCALE_BITS } from './fixed-point.ts'
-import type { Summary } from './summary.ts'
+import type { ColumnSummary, Summary } from './summary.ts'
 
 export interface Statistics {
   /** Number of nodes that reported any samples. */
@@ -10,6 +10,8 @@ export interface Statistics {
   readonly samples: number
   readonly columns: ColumnStatistics[]
   readonly classes: number[]
+  /** Present only if the survey asks for labels. */
+  readonly labels?: { readonly columns: ColumnStatistics[] } | undefined
 }
 
 /** Exact fixed-point sums of the values and of their squares. */
@@ -24,50 +26,38 @@ const MAX_FLOAT32 = 3.5e38
 
 export class SurveyAggregator {
   readonly #columns: Sums[]
+  readonly #labels: Sums[]
   #classes: readonly number[]
   #nodes = 0
   #samples = 0
 
-  constructor(columns: number, classes: number) {
-    this.#columns = Array.from({ length: columns }, () => ({
-      count: 0n,
-      values: 0n,
-      squares: 0n,
-      missing: 0,
-    }))
+  constructor(columns: number, classes: number, labels = 0) {
+    this.#columns = createSums(columns)
+    this.#labels = createSums(labels)
     this.#classes = new Array<number>(classes).fill(0)
   }
 
   /** Returns an error message if the summary is invalid. */
-  validate({ samples, columns, classes }: Summary): string | undefined {
+  validate({ samples, columns, classes, labels }: Summary): string | undefined {
     if (samples === 0) return undefined
     if (columns.length !== this.#columns.length)
       return `it reports ${columns.length} columns; the model has ${this.#columns.length}`
     if (classes.length !== this.#classes.length)
       return `it reports ${classes.length} classes; the model has ${this.#classes.length}`
-    const isValid = ({ count, mean, squares, missing }: Summary['columns'][number]) =>
-      count >= 0 &&
-      missing >= 0 &&
-      Math.abs(mean) <= MAX_FLOAT32 &&
-      squares >= 0 &&
-      squares <= MAX_FLOAT32 ** 2 * count
+    const labelColumns = labels?.columns ?? []
+    if (labelColumns.length !== this.#labels.length)
+      return `it reports statistics of ${labelColumns.length} labels; the model needs ${this.#labels.length}: upgrade the training pod's image`
+    if (!labelColumns.every(isValid)) return 'it reports invalid statistics for the label'
     const invalidIndex = columns.findIndex((column) => !isValid(column))
     return invalidIndex < 0 ? undefined : `it reports invalid statistics for column ${invalidIndex + 1}`
   }
 
-  add({ samples, columns, classes }: Summary): void {
+  add({ samples, columns, classes, labels }: Summary): void {
     if (samples === 0) return
     this.#nodes += 1
     this.#samples += samples
-    for (const [index, { count, mean, squares, missing }] of columns.entries()) {
-      const sums = this.#columns[index]
-      if (!sums) continue
-      const [number, fixedMean] = [BigInt(count), toFixedPoint(mean)]
-      sums.count += number
-      sums.missing += missing
-      sums.values += number * fixedMean
-      sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * fixedMean * fixedMean
-    }
+    addColumns(this.#columns, columns)
+    addColumns(this.#labels, labels?.columns ?? [])
     this.#classes = this.#classes.map((sum, index) => sum + (classes[index] ?? 0))
   }
 
@@ -77,7 +67,34 @@ export class SurveyAggregator {
       samples: this.#samples,
       columns: this.#columns.map(toStatistics),
       classes: [...this.#classes],
+      ...(this.#labels.length > 0 && { labels: { columns: this.#labels.map(toStatistics) } }),
     }
+  }
+}
+
+function createSums(length: number): Sums[] {
+  return Array.from({ length }, () => ({ count: 0n, values: 0n, squares: 0n, missing: 0 }))
+}
+
+function isValid({ count, mean, squares, missing }: ColumnSummary): boolean {
+  return (
+    count >= 0 &&
+    missing >= 0 &&
+    Math.abs(mean) <= MAX_FLOAT32 &&
+    squares >= 0 &&
+    squares <= MAX_FLOAT32 ** 2 * count
+  )
+}
+
+function addColumns(totals: readonly Sums[], columns: readonly ColumnSummary[]): void {
+  for (const [index, { count, mean, squares, missing }] of columns.entries()) {
+    const sums = totals[index]
+    if (!sums) continue
+    const [number, fixedMean] = [BigInt(count), toFixedPoint(mean)]
+    sums.count += number
+    sums.missing += missing
+    sums.values += number * fixedMean
+    sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * fixedMean * fixedMean
   }
 }
 

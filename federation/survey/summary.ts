@@ -16,6 +16,8 @@ export interface Summary {
   readonly columns: ColumnSummary[]
   /** Number of samples per declared class. */
   readonly classes: number[]
+  /** One entry for all label values. Present only if the survey asks for labels. */
+  readonly labels?: { readonly columns: ColumnSummary[] } | undefined
 }
 
 export interface SurveySamples {
@@ -33,6 +35,10 @@ export interface SurveyOptions {
   readonly columnOf: (value: number) => number
   /** Number of declared classes, or 0. */
   readonly classes: number
+  /** Whether a column needs values in `minimum` samples, because a single array can hold `minimum` values. */
+  readonly countsSamples?: boolean
+  /** 1 to summarize the label values, which share one scale. */
+  readonly labels?: number | undefined
 }
 
 const EMPTY_COLUMN: ColumnSummary = { count: 0, mean: 0, squares: 0, missing: 0 }
@@ -41,17 +47,44 @@ interface Sums {
   /** Number of values, including missing ones. */
   all: number
   count: number
+  /** Number of samples with a value. One array or window can hold many values. */
+  samples: number
+  lastSample: number
   sum: number
   squares: number
 }
 
 export function summarize({ x, y, count }: SurveySamples, options: SurveyOptions): Summary {
-  const { minimum, columns, columnOf, classes } = options
+  const { minimum, classes, labels = 0 } = options
   if (count < minimum) return { samples: 0, columns: [], classes: [] }
-  const sums = Array.from({ length: columns }, (): Sums => ({ all: 0, count: 0, sum: 0, squares: 0 }))
+  const labelOptions = { minimum, columns: 1, columnOf: () => 0, countsSamples: true }
+  return {
+    samples: count,
+    columns: summarizeColumns(x, count, options),
+    classes: classes === 0 ? [] : countClasses(y, classes),
+    ...(labels > 0 && { labels: { columns: summarizeColumns(y, count, labelOptions) } }),
+  }
+}
+
+function summarizeColumns(
+  x: SurveySamples['y'],
+  count: number,
+  { minimum, columns, columnOf, countsSamples }: Omit<SurveyOptions, 'classes'>,
+): ColumnSummary[] {
+  if (columns === 0) return []
+  const sums = Array.from({ length: columns }, (): Sums => ({
+    all: 0,
+    count: 0,
+    samples: 0,
+    lastSample: -1,
+    sum: 0,
+    squares: 0,
+  }))
   const places = Array.from({ length: x.length / count }, (_, value) => sums[columnOf(value)])
   for (const column of places) if (column) column.all += count
-  forEachValue(x, places, (column, value) => {
+  forEachValue(x, places, (column, value, sample) => {
+    if (column.lastSample !== sample) column.samples += 1
+    column.lastSample = sample
     column.count += 1
     column.sum += value
   })
@@ -59,11 +92,9 @@ export function summarize({ x, y, count }: SurveySamples, options: SurveyOptions
   forEachValue(x, places, (column, value) => {
     column.squares += (value - column.sum / column.count) ** 2
   })
-  return {
-    samples: count,
-    columns: sums.map((column) => (column.count < minimum ? EMPTY_COLUMN : toColumnSummary(column))),
-    classes: classes === 0 ? [] : countClasses(y, classes),
-  }
+  return sums.map((column) =>
+    (countsSamples ? column.samples : column.count) < minimum ? EMPTY_COLUMN : toColumnSummary(column),
+  )
 }
 
 function toColumnSummary({ all, count, sum, squares }: Sums): ColumnSummary {
@@ -77,14 +108,14 @@ function countClasses(labels: SurveySamples['y'], classes: number): number[] {
 }
 
 function forEachValue(
-  x: Float32Array,
+  x: SurveySamples['y'],
   places: readonly (Sums | undefined)[],
-  visit: (column: Sums, value: number) => void,
+  visit: (column: Sums, value: number, sample: number) => void,
 ): void {
   for (let start = 0; start < x.length; start += places.length) {
     for (const [place, column] of places.entries()) {
       const value = x[start + place] ?? NaN
-      if (column && !Number.isNaN(value)) visit(column, value)
+      if (column && !Number.isNaN(value)) visit(column, value, start / places.length)
     }
   }
 }

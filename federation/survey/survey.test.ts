@@ -113,3 +113,39 @@ function aggregate(summaries: readonly Summary[]) {
   for (const summary of summaries) total.add(summary)
   return total.statistics()
 }
+
+describe('label survey', () => {
+  const summarizeLabels = (labels: number[], count: number): Summary =>
+    summarize(
+      { x: new Float32Array(count), y: Float32Array.from(labels), count },
+      { ...PLAIN, columns: 0, classes: 0, labels: 1 },
+    )
+
+  it('pools all label values of all nodes in any order, without the ignored ones', () => {
+    const summaries = [
+      summarizeLabels([4e6, NaN, 4e6 + 2, 4e6 + 4], 2),
+      summarizeLabels([4e6 + 6, 4e6 + 8], 2),
+    ]
+    for (const ordered of [summaries, summaries.toReversed()]) {
+      const total = new SurveyAggregator(0, 0, 1)
+      for (const summary of ordered) total.add(summary)
+      const pooled = { count: 5, mean: 4e6 + 4, deviation: Math.sqrt(8), missing: 1 }
+      expect(total.statistics().labels).toEqual({ columns: [pooled] })
+    }
+  })
+
+  it('withholds labels that come from too few samples, however many values they have', () => {
+    expect(summarizeLabels([1, 2, 3, NaN, NaN, NaN], 2).labels?.columns).toMatchObject([
+      { count: 0, mean: 0 },
+    ])
+  })
+
+  it.each([
+    { labels: undefined, says: "upgrade the training pod's image" },
+    { labels: { columns: [{ count: 2, mean: NaN, squares: 0, missing: 0 }] }, says: 'invalid statistics' },
+  ])('rejects a summary: $says', ({ labels, says }) => {
+    expect(
+      new SurveyAggregator(0, 0, 1).validate({ samples: 2, columns: [], classes: [], labels }),
+    ).toContain(says)
+  })
+})

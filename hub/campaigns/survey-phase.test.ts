@@ -185,3 +185,36 @@ describe('survey phase', () => {
     expect(state().failureMessage).toContain('no node has 5 values of column "a"')
   })
 })
+
+describe('label survey', () => {
+  const LABEL_DATA = '{"labelScale":{"learnt":true}}'
+
+  async function survey(count: number): Promise<void> {
+    await hub.campaigns.stop()
+    await rm(directory, { recursive: true, force: true })
+    directory = await mkdtemp(join(tmpdir(), 'tributary-survey-'))
+    unlearnt = LABEL_DATA
+    hub = await open()
+    const shape = { ...training.survey, columns: 0, labels: 1 }
+    await hub.campaigns.apply(validateCampaignPlan({ ...planned, training: { ...training, survey: shape } }))
+    await hub.settle()
+    expect(computeAssignment(campaign(), 'a').kind?.value).toMatchObject({ labels: 1 })
+    for (const [node, mean] of Object.entries({ a: 2, b: 4 })) {
+      const labels = { columns: [{ count, mean, squares: 0, missing: 0 }] }
+      await recordSummary(campaign(), node, { ...summary(0), columns: [], labels })
+    }
+    await hub.settle()
+  }
+
+  it('compiles with the pooled labels and reports them', async () => {
+    await survey(10)
+    const pooled = [{ count: 20, mean: 3, deviation: 1, missing: 0 }]
+    expect(compilations.map((settings) => settings.survey?.labels)).toEqual([pooled])
+    expect(state().survey?.labels).toEqual({ columns: pooled })
+  })
+
+  it('fails the campaign if no node has enough labels', async () => {
+    await survey(0)
+    expect(campaign().failure?.message).toMatch(/no node has 5 labeled samples.*spec.outputs/)
+  })
+})

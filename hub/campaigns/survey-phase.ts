@@ -1,7 +1,7 @@
 // Decides when the survey starts and ends. In the survey, nodes report data statistics before training.
 import type { Statistics } from '#federation/survey/aggregator.ts'
 import { balancedWeights } from '#training/compiler/class-weights.ts'
-import { listSurveyedColumns } from '#training/data/learned-scales.ts'
+import { listSurveyedColumns, needsLabelSurvey } from '#training/data/learned-scales.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { CampaignFailureRecord } from '#federation/coordinator/store/records.ts'
@@ -23,11 +23,11 @@ export function awaitsSurvey(
 ): boolean {
   const { plan, current } = campaign
   if (!plan.training.survey || (unlearnt === undefined && !usesBalancedWeights(campaign))) return false
-  // If the scales are already set, do not request column statistics.
-  const columns = unlearnt === undefined ? 0 : plan.training.survey.columns
+  // If the scales are already set, do not request their statistics.
+  const known = unlearnt === undefined && { columns: 0, labels: undefined }
   const survey =
     campaign.survey ??
-    campaign.startSurvey(new Survey({ ...plan.training.survey, columns }, { digest, size }))
+    campaign.startSurvey(new Survey({ ...plan.training.survey, ...known }, { digest, size }))
   if (!current?.isCollecting() || current.attempt.pausedMs !== undefined) return true
   return !survey.isOver(current, campaign.getDeadline(current), clock.now())
 }
@@ -45,22 +45,35 @@ export function resolveConfiguration({ plan }: Campaign, survey: Statistics | un
 
 export function validateSurvey(
   campaign: Campaign,
-  { samples, columns, classes }: Statistics,
+  statistics: Statistics,
   { unlearnt = '' }: BaseVersion,
 ): CampaignFailureRecord | undefined {
-  if (usesBalancedWeights(campaign) && classes.length === 0) {
+  if (usesBalancedWeights(campaign) && statistics.classes.length === 0) {
     const message =
       "training.classWeights: Balanced needs the classes that the EdgeModel's spec.outputs declare"
     return { reason: 'ClassesUndeclared', message }
   }
-  const empty = listSurveyedColumns(unlearnt).find(({ place }) => columns[place]?.count === 0)
-  if (samples > 0 && !empty) return undefined
+  const lack = findLack(statistics, unlearnt)
+  if (!lack) return undefined
   const minimum = campaign.plan.training.survey?.minimumSamples ?? 0
-  const what = samples > 0 && empty ? `values of column ${JSON.stringify(empty.name)}` : 'samples'
   const message =
-    `no node has ${minimum} ${what}, the minimum for reporting mean and standard deviation: lower the ` +
-    `FederatedRound's spec.survey.minSamples, or declare fixed scales in the EdgeModel's spec.inputs`
+    `no node has ${minimum} ${lack.what}, the minimum for reporting mean and standard deviation: lower the ` +
+    `FederatedRound's spec.survey.minSamples, or declare fixed scales in the EdgeModel's spec.${lack.field}`
   return { reason: 'TooFewSamples', message }
+}
+
+/** Returns what no node has enough of, and the EdgeModel's field that needs it. */
+function findLack(
+  { samples, columns, labels }: Statistics,
+  unlearnt: string,
+): { readonly what: string; readonly field: 'inputs' | 'outputs' } | undefined {
+  const surveyed = listSurveyedColumns(unlearnt)
+  const hasLabels = needsLabelSurvey(unlearnt)
+  if (samples === 0)
+    return { what: 'samples', field: hasLabels && surveyed.length === 0 ? 'outputs' : 'inputs' }
+  const empty = surveyed.find(({ place }) => columns[place]?.count === 0)
+  if (empty) return { what: `values of column ${JSON.stringify(empty.name)}`, field: 'inputs' }
+  return hasLabels && !labels?.columns[0]?.count ? { what: 'labeled samples', field: 'outputs' } : undefined
 }
 
 /** Switches the first round from surveying to collecting and restarts its deadline. Idempotent. */

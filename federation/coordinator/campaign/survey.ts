@@ -15,7 +15,7 @@ export class Survey {
   constructor(plan: SurveyPlan, model: BlobReference) {
     this.plan = plan
     this.model = model
-    this.#total = new SurveyAggregator(plan.columns, plan.classes)
+    this.#total = new SurveyAggregator(plan.columns, plan.classes, plan.labels)
   }
 
   get responseCount(): number {

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { aHubState, aParticipant, aRoundState, anObservation } from '#operator/testing/builders.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { decide } from '../decide.ts'
+import { buildSurveyStatus } from './survey.ts'
 
 const model = {
   ...{ uid: 'uid-model', admitted: 'Yes' as const, message: '', agents: [] },
@@ -47,4 +48,10 @@ it('reports ColumnsDiffer for a node with different columns, even if its update 
   const hub = aHubState({ current: aRoundState(), participants })
   const { status } = decide(anObservation({ hub }))
   expect(status?.participants?.map(({ node, reason }) => [node, reason])).toEqual([['b', 'ColumnsDiffer']])
+})
+
+it("reports the labels' mean and deviation", () => {
+  const labels = { columns: [{ count: 300, mean: 4_012_345, deviation: 2.000_01, missing: 0 }] }
+  const survey = { nodes: 3, samples: 300, classes: [], columns: [], labels }
+  expect(buildSurveyStatus(survey).survey?.label).toEqual({ mean: 4_012_000, deviation: 2 })
 })

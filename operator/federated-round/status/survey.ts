@@ -13,8 +13,7 @@ export function buildSurveyStatus(
   const named = columns
     .map((column, index) => ({
       name: featureColumns[index] ?? '',
-      mean: roundForDisplay(column.mean),
-      deviation: roundForDisplay(column.deviation),
+      ...roundMoments(column),
       missing: formatMissingShare(column),
     }))
     // The mean of a categorical column is meaningless.
@@ -24,13 +23,22 @@ export function buildSurveyStatus(
     name: labelClasses[index] ?? String(index),
     samples: count,
   }))
+  const [label] = survey.labels?.columns ?? []
   return {
-    survey: { nodes, samples, columns: named, ...(classCounts.length > 0 && { classes: classCounts }) },
+    survey: {
+      ...{ nodes, samples, columns: named },
+      ...(label && { label: roundMoments(label) }),
+      ...(classCounts.length > 0 && { classes: classCounts }),
+    },
   }
 }
 
 function formatMissingShare({ count, missing }: SurveyedColumn): string {
   return `${((100 * missing) / Math.max(1, count + missing)).toFixed(1)} %`
+}
+
+function roundMoments({ mean, deviation }: SurveyedColumn): Pick<SurveyedColumn, 'mean' | 'deviation'> {
+  return { mean: roundForDisplay(mean), deviation: roundForDisplay(deviation) }
 }
 
 function roundForDisplay(value: number): number {
