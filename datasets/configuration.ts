@@ -17,25 +17,40 @@ const CsvConfiguration = z.strictObject({
   header: z.array(ColumnName).min(2).max(4096).optional(),
 })
 
-export const DatasetConfiguration = z.strictObject({
+const Fields = z.strictObject({
   /** Path inside the pod. The file name may be a glob pattern, such as counts-*.csv. */
   path: z.string().regex(/^\/.*[^/]$/, 'expected the absolute path of a file'),
-  labelColumns: z
-    .array(ColumnName)
-    .min(1, 'no label column is set; name it in the EdgeModel outputs or the DeviceProfile labelColumns')
-    .max(1024),
+  labelColumns: z.array(ColumnName).max(1024),
+  /** The model takes no labels. `labelColumns` are then neither read nor used as default features. */
+  unlabeled: z.literal(true).optional(),
+  /** The model computes its own loss and may take no labels, so `labelColumns` may be empty. */
+  optionalLabels: z.literal(true).optional(),
   /** The columns in model input order. The default is every non-label column, in file order. */
   featureColumns: z.array(ColumnName).min(1).max(4096).optional(),
   /** Feature columns whose missing values the model imputes. */
   optionalColumns: z.array(ColumnName).max(4096).optional(),
   /** Category names of each categorical feature. The model receives a category's index, not its name. */
   featureCategories: z.record(ColumnName, z.array(z.string().max(256)).min(2).max(1024)).optional(),
+  /** Reads a value that is not among its column's categories as the index after the last category. */
+  otherCategory: z.literal(true).optional(),
+  /** For Statistics tasks: cells with fewer rows are suppressed. */
+  minCellCount: z.int().min(1).optional(),
+  /** Declared number of elements of array features. */
+  featureSizes: z.record(ColumnName, z.int().min(1)).optional(),
   /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   labelClasses: z.array(ColumnName).min(2).max(1024).optional(),
   /** Thresholds that turn numeric labels into classes. A value at or above the first threshold gets class 0. */
   labelLimits: z.array(z.number()).min(1).max(64).optional(),
   /** Forecast horizon: the label is taken this many rows after the last input row. */
   ahead: z.int().min(1).max(100_000).optional(),
+  /** Number of consecutive rows in a forecast's label, starting at `ahead`. */
+  steps: z.int().min(1).max(10_000).optional(),
+  /** Label values that count in neither loss nor metrics. */
+  ignoredLabels: z.array(z.number()).min(1).max(64).optional(),
+  /** The model scales its labels, so their magnitude needs no warning. */
+  scaledLabels: z.literal(true).optional(),
+  /** Set for a stratified split, so that older pods reject the configuration. The assignment selects the split. */
+  stratified: z.literal(true).optional(),
   /** Builds each sample from several rows. Default: one row per sample. */
   window: z
     .strictObject({
@@ -94,6 +109,14 @@ export const DatasetConfiguration = z.strictObject({
     .default(4 * 1024 ** 3),
   maximumRows: z.int().min(1).default(50_000_000),
 })
+
+export const NO_LABEL_COLUMN =
+  'no label column is set; name it in the EdgeModel outputs or the DeviceProfile labelColumns'
+
+export const DatasetConfiguration = Fields.refine(
+  ({ labelColumns, unlabeled, optionalLabels }) => unlabeled ?? optionalLabels ?? labelColumns.length > 0,
+  { error: NO_LABEL_COLUMN, path: ['labelColumns'] },
+)
 export type DatasetConfiguration = z.infer<typeof DatasetConfiguration>
 
 /** Parses the value of TRIBUTARY_DATASET. The data path must be inside `dataDir`. */

@@ -1,12 +1,20 @@
 // Reads the node's data set and validates it against the compiled model.
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
-import { sumSkipped } from '#federation/wire/reports/skipped.ts'
-import type { Samples, TrainingManifest } from '#training/index.ts'
+import type { TrainingManifest } from '#training/index.ts'
 
 import { type LastRows, type Table, type TableOptions, readTable } from './read.ts'
-import type { DatasetConfiguration } from './configuration.ts'
+import { type DatasetConfiguration, NO_LABEL_COLUMN } from './configuration.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { noteLabelScale } from './labels/notes.ts'
+import { listIndices, selectSamples } from './select.ts'
+import { findShapeProblems, formatShape } from './shapes.ts'
+import type { LabeledSamples } from './split.ts'
+import { inferArrayShape } from './table/arrays.ts'
+import { IGNORED_CLASS } from './table/classes.ts'
+import { withReport } from './table/report.ts'
 import { dropPandasIndex } from './table/pandas-index.ts'
+
+type IntegerRanges = TrainingManifest['input']['integers']
 
 /** Identifies a data set and how far it was read, so that the same rows can be read again. */
 export interface Extent {
@@ -20,6 +28,8 @@ export interface Dataset extends Table {
   readonly extent?: Extent
   /** Whether the rows are sensor readings stored by a collector. */
   readonly collected?: boolean | undefined
+  /** The DeviceProfile's floor for the cells of a Statistics task. */
+  readonly minCellCount?: number
 }
 
 /** @param previous the extent of an earlier read; rows appended after that read are ignored */
@@ -27,19 +37,38 @@ export async function readDataset(
   configuration: DatasetConfiguration & Pick<TableOptions, 'onRows'>,
   previous?: Extent,
 ): Promise<Dataset> {
-  const { reread, path, labelColumns, ...options } = configuration
+  const { reread, path, labelColumns, minCellCount, ...options } = configuration
   const grows = reread === 'EachRound'
   const source = JSON.stringify([path, options.time])
   const known = previous?.source === source ? previous.ends : undefined
   const { ends, ...table } = await readTable(path, labelColumns, { ...options, grows, ends: known })
-  return { ...table, grows, collected: options.collected, extent: { source, ends: grows ? ends : undefined } }
+  return {
+    ...table,
+    ...(minCellCount && { minCellCount }),
+    grows,
+    collected: options.collected,
+    extent: { source, ends: grows ? ends : undefined },
+  }
 }
 
-/** Drops an unexpected pandas index column. Also drops sensor samples whose labels are invalid. */
+/** Drops an unexpected pandas index column. Also drops sensor samples whose labels are invalid, and adds notes. */
 export function fitToModel(data: Dataset, manifest: TrainingManifest): Dataset {
-  return dropInvalidLabels(
-    { ...data, ...dropPandasIndex(data, getSampleSize(manifest.input.shape)) },
-    manifest,
+  const { input, label } = manifest
+  const fitted = dropInvalidLabels(dropUnusedValues(data, manifest), manifest)
+  const shapes = findShapeProblems(fitted, input.shape, label.shape).filter(({ isFatal }) => !isFatal)
+  return withReport(fitted, {
+    notes: [...shapes.map(({ message }) => message), ...noteLabelScale(fitted, manifest)],
+  })
+}
+
+/** Drops a pandas index, and the labels of a model that takes none. */
+function dropUnusedValues<Data extends Table>(data: Data, { input, label }: TrainingManifest): Data {
+  const table = dropPandasIndex(data, getSampleSize(input.shape))
+  if (getSampleSize(label.shape) > 0 || table.labelColumns.length === 0) return table
+  const none = { labels: new Float32Array(), labelColumns: [], labelShape: undefined, lastKnown: undefined }
+  return withReport(
+    { ...table, ...none },
+    { notes: ['the model takes no labels, so the label columns are not used'] },
   )
 }
 
@@ -49,54 +78,75 @@ export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: Table
 
 /** Drops sensor samples with invalid labels, which users cannot fix. If all labels are invalid, drops nothing. */
 export function dropInvalidLabels(data: Dataset, manifest: TrainingManifest): Dataset {
-  const { collected, rows, labels, features, spans } = data
+  const { collected, rows, labels } = data
   if (!collected) return data
   const width = labels.length / rows
-  const isKnown = (sample: number): boolean =>
-    labels.subarray(sample * width, (sample + 1) * width).every((label) => isLabel(label, manifest))
-  const kept = new Uint8Array(rows).map((_, sample) => Number(isKnown(sample)))
-  const count = kept.reduce((sum, one) => sum + one, 0)
-  if (count === rows || count === 0) return data
-  const isKept = (_value: number, index: number, all: ArrayLike<number>): boolean =>
-    kept[Math.floor(index / (all.length / rows))] === 1
-  return {
-    ...data,
-    rows: count,
-    skipped: sumSkipped([data.skipped, { unknownLabel: rows - count }]),
-    features: features.filter(isKept),
-    labels: labels.filter(isKept),
-    ...(spans && { spans: spans.filter(isKept) }),
-  }
+  const kept = listIndices(rows, (sample) =>
+    labels.subarray(sample * width, (sample + 1) * width).every((label) => isLabel(label, manifest)),
+  )
+  if (kept.length === rows || kept.length === 0) return data
+  return withReport(selectSamples(data, kept), { skipped: { unknownLabel: rows - kept.length } })
 }
 
 /** Throws if the table's shape or labels do not match the model. */
-export function toSamples(read: Table, manifest: TrainingManifest): Samples {
-  const table = dropPandasIndex(read, getSampleSize(manifest.input.shape))
+export function toSamples(read: Table, manifest: TrainingManifest): LabeledSamples {
+  const table = dropUnusedValues(read, manifest)
+  if (table.labelColumns.length === 0 && getSampleSize(manifest.label.shape) > 0)
+    throw mismatchError(table, NO_LABEL_COLUMN)
   checkOrder(table, manifest.input.shape)
-  checkWidth(table, 'feature', table.featureColumns, manifest.input.shape)
-  checkWidth(table, 'label', table.labelColumns, manifest.label.shape)
+  checkWidth(table, 'feature', manifest.input.shape)
+  checkWidth(table, 'label', manifest.label.shape, suggestLabelRemedy(table, manifest))
+  const problem = findShapeProblems(table, manifest.input.shape, manifest.label.shape).find(
+    ({ isFatal }) => isFatal,
+  )
+  if (problem) throw mismatchError(table, problem.message)
   if (table.rows === 0) throw mismatchError(table, 'it has no rows; expected at least one')
-  const { labels } = table
-  const wrong = labels.findIndex((label) => !isLabel(label, manifest))
-  if (wrong >= 0) {
-    const row = `${getRowNoun(table)} ${Math.floor(wrong / table.labelColumns.length) + 1}`
-    const column = JSON.stringify(table.labelColumns[wrong % table.labelColumns.length])
-    const where = `${row}, label column ${column}`
-    throw mismatchError(table, `${where} is not ${describeValidLabel(manifest)}`)
-  }
-  checkIntegers(table, manifest)
-  const y = manifest.label.type === 'int32' ? Int32Array.from(labels) : labels
-  return { x: table.features, y, count: table.rows }
+  checkLabels(table, manifest)
+  checkIntegers(table, 'feature', manifest.input.integers)
+  checkIntegers(table, 'label', manifest.label.integers, manifest.label.ignores)
+  const { labels, lastKnown } = table
+  const y = manifest.label.type === 'int32' ? toClassIndices(labels) : labels
+  return { x: table.features, y, count: table.rows, ...(lastKnown && { lastKnown }) }
 }
 
-function checkWidth(table: Table, kind: string, columns: readonly string[], shape: readonly number[]): void {
+function toClassIndices(labels: Float32Array): Int32Array {
+  const indices = new Int32Array(labels)
+  for (let at = 0; at < labels.length; at++) if (Number.isNaN(labels[at])) indices[at] = IGNORED_CLASS
+  return indices
+}
+
+function checkLabels(table: Table, manifest: TrainingManifest): void {
+  const { labels, labelColumns } = table
+  const wrong = labels.findIndex((label) => !isLabel(label, manifest))
+  if (wrong < 0) return
+  const row = `${getRowNoun(table)} ${Math.floor(wrong / labelColumns.length) + 1}`
+  const where = `${row}, label column ${JSON.stringify(labelColumns[wrong % labelColumns.length])}`
+  const isPadded = labelColumns.length > 1 && manifest.label.type === 'int32'
+  const remedy = isPadded ? "; if it marks padding, add it to ignore in the EdgeModel's outputs" : ''
+  throw mismatchError(table, `${where} is not ${describeValidLabel(manifest)}${remedy}`)
+}
+
+function checkWidth(table: Table, kind: 'feature' | 'label', shape: readonly number[], remedy = ''): void {
+  const columns = kind === 'feature' ? table.featureColumns : table.labelColumns
   const expected = getSampleSize(shape)
   if (columns.length === expected) return
-  const shown = `[${['batch', ...shape.slice(1)].join(', ')}]`
+  const found = inferArrayShape(columns)
+  const array = found && found.length > 1 ? ` of shape ${formatShape(found)}` : ''
   throw mismatchError(
     table,
-    `it has ${columns.length} ${kind} columns; the model's ${kind} shape ${shown} needs ${expected}`,
+    `it has ${columns.length} ${kind} columns${array}; the model's ${kind} shape ${formatShape(shape.slice(1))} needs ${expected}${remedy}`,
   )
+}
+
+function suggestLabelRemedy(table: Table, { label }: TrainingManifest): string {
+  const { labelColumns, featureColumns, lastKnown } = table
+  const expected = getSampleSize(label.shape)
+  if (label.type === 'int32' && labelColumns.length === expected * (label.classes ?? 0))
+    return '; save class numbers instead of one-hot labels'
+  if (expected === 1 || labelColumns.length === expected) return ''
+  if (lastKnown) return "; steps in the EdgeModel's outputs sets the number of rows to forecast"
+  const isAutoencoder = label.type === 'float32' && expected === featureColumns.length
+  return isAutoencoder ? "; for an autoencoder, set reconstruct: true in the EdgeModel's outputs" : ''
 }
 
 /** Detects transposed windows. The width check misses them, because they have the right number of values. */
@@ -107,11 +157,10 @@ function checkOrder(table: Table, shape: readonly number[]): void {
   const [first, second] = window.order === 'RowsFirst' ? sizes : sizes.toReversed()
   const sample = shape.slice(1).filter((size) => size > 1)
   if (first === second || sample.length !== 2 || sample[0] !== second || sample[1] !== first) return
-  const shown = (sizes: readonly unknown[]): string => `[${['batch', ...sizes].join(', ')}]`
   const remedy = "set window.order in the EdgeModel's inputs to the other one"
   throw mismatchError(
     table,
-    `its windows are ${shown([first, second])}, the model takes ${shown(sample)}: ${remedy}`,
+    `its windows are ${formatShape(sample.toReversed())}, the model takes ${formatShape(sample)}: ${remedy}`,
   )
 }
 
@@ -120,7 +169,8 @@ function getSampleSize(shape: readonly number[]): number {
   return shape.slice(1).reduce((product, size) => product * size, 1)
 }
 
-function isLabel(label: number, { loss, label: { type, classes } }: TrainingManifest): boolean {
+function isLabel(label: number, { loss, label: { type, classes, ignores } }: TrainingManifest): boolean {
+  if (ignores && Number.isNaN(label)) return true
   if (type === 'int32') return Number.isInteger(label) && label >= 0 && label < (classes ?? 2 ** 24)
   return loss.type !== 'BinaryCrossEntropy' || (label >= 0 && label <= 1)
 }
@@ -129,17 +179,23 @@ function describeValidLabel({ label: { type, classes } }: TrainingManifest): str
   return type === 'int32' ? `an integer class from 0 to ${(classes ?? 2 ** 24) - 1}` : 'a number from 0 to 1'
 }
 
-/** Validates features that the model treats as integers, such as tokens. */
-function checkIntegers(table: Table, { input }: TrainingManifest): void {
-  const { features, rows } = table
-  const width = features.length / rows
-  for (const { first, count, minimum, maximum } of input.integers ?? []) {
-    const isWrong = (value: number) => !Number.isInteger(value) || value < minimum || value > maximum
-    for (let row = 0; row < rows; row++) {
+/** Validates values that the model treats as integers, such as tokens. */
+function checkIntegers(
+  table: Table,
+  kind: 'feature' | 'label',
+  ranges: IntegerRanges = [],
+  ignores = false,
+): void {
+  const values = kind === 'feature' ? table.features : table.labels
+  const width = values.length / table.rows
+  for (const { first, count, minimum, maximum } of ranges) {
+    const isWrong = (value: number) =>
+      Number.isInteger(value) ? value < minimum || value > maximum : !(ignores && Number.isNaN(value))
+    for (let row = 0; row < table.rows; row++) {
       const start = row * width + first
-      const wrong = features.subarray(start, start + count).findIndex(isWrong)
+      const wrong = values.subarray(start, start + count).findIndex(isWrong)
       if (wrong < 0) continue
-      const where = `${getRowNoun(table)} ${row + 1}, feature ${first + wrong + 1}`
+      const where = `${getRowNoun(table)} ${row + 1}, ${kind} ${first + wrong + 1}`
       throw mismatchError(table, `${where} is not an integer from ${minimum} to ${maximum}`)
     }
   }

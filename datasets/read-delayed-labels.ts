@@ -58,8 +58,8 @@ export async function readDelayedLabels(
   return { labels, lastRow: rows.lastRow, report: { skipped: rows.skipped, detected: rows.detected, notes } }
 }
 
-function parseLabel(text: string, { labelClasses }: TableSettings): number {
-  const role = { column: 0, title: '', classes: labelClasses && new Classes(labelClasses) }
+function parseLabel(text: string, { labelClasses, ignoredLabels }: TableSettings): number {
+  const role = { column: 0, title: '', classes: labelClasses && new Classes(labelClasses, ignoredLabels) }
   const label = readCell(text, role, { decimal: '.', missing: new DeclaredMissing() })
   if (label) return label.value
   const expected = labelClasses ? `one of its ${labelClasses.length} classes` : 'a number'

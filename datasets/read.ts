@@ -4,8 +4,10 @@
 // number. They quote only names from the manifests, never file contents.
 import { redactError } from '#lib/redact-errors.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { expandArrays, inferArrayShape } from './table/arrays.ts'
+import { quote } from './table/diagnosis.ts'
 import type { Rows } from './table/table.ts'
-import type { Limits, TableSettings } from './table/settings.ts'
+import type { Limits } from './table/settings.ts'
 import { type LabelsFrom, readDelayedLabels } from './read-delayed-labels.ts'
 import { MismatchError, UnreadableError } from './table/errors.ts'
 import { withReport } from './table/report.ts'
@@ -26,6 +28,12 @@ export interface TableOptions
     Omit<SourceSettings, 'labelColumns' | 'lastRow'>,
     Omit<SampleSettings, 'maximumBytes' | 'mayLackValues'>,
     Limits {
+  /** The model takes no labels. The label columns are then neither read nor used as default features. */
+  readonly unlabeled?: boolean | undefined
+  /** The model scales its labels. */
+  readonly scaledLabels?: boolean | undefined
+  /** Declared number of elements of named features. */
+  readonly featureSizes?: Readonly<Record<string, number>> | undefined
   /** The file that contains the label columns, if the labels are stored separately. */
   readonly labelsFrom?: LabelsFrom | undefined
   /** To reproduce an earlier read, pass its `ends`. Rows appended since then are ignored. */
@@ -39,13 +47,29 @@ export interface Table extends SampleRows {
   /** Number of rows that were read, before conversion to samples. */
   readonly rowsRead: number
   readonly path: string
+  /** One name per label value, so arrays and steps are expanded. Empty if the model takes no labels. */
   readonly labelColumns: readonly string[]
+  /** Shape of a sample's label, if it has several steps. */
+  readonly labelShape?: readonly number[]
+  readonly scaledLabels?: boolean
+  /** Number of values per row in each named feature. Absent unless one of them is an array. */
+  readonly featureSizes?: readonly number[]
   /** Number of declared classes; 0 for numeric labels. */
   readonly classes: number
 }
 
 /** @param path a file, or a directory with a glob pattern, such as /data/counts-*.csv */
 export async function readTable(
+  path: string,
+  labelColumns: readonly string[],
+  options: TableOptions,
+): Promise<Table> {
+  if (!options.unlabeled) return await readSamples(path, labelColumns, options)
+  const noLabels = { labelsFrom: undefined, ahead: undefined, steps: undefined }
+  return await readSamples(path, [], { ...options, ...noLabels, unusedColumns: labelColumns })
+}
+
+async function readSamples(
   path: string,
   labelColumns: readonly string[],
   { maximumBytes, maximumRows, labelsFrom, ends, onRows, ...model }: TableOptions,
@@ -73,7 +97,9 @@ export async function readTable(
     onRows?.(rows)
     const forSamples = { ...settings, mayLackValues: isPivoted || model.collected }
     return {
-      ...{ path, labelColumns, classes: countClasses(model), rowsRead: rows.rows },
+      ...{ path, classes: countClasses(model), rowsRead: rows.rows },
+      ...describeLabels(expandArrays(labelColumns, rows.arrays), model),
+      ...measureFeatures(rows, model),
       ends: { rows: rows.lastRow ?? rows.rows, ...(delayed && { labels: delayed.lastRow }) },
       ...buildSamples(delayed ? withReport(rows, delayed.report) : rows, forSamples, delayed?.labels),
     }
@@ -83,10 +109,33 @@ export async function readTable(
   }
 }
 
-function countClasses({
-  labelClasses,
-  labelLimits,
-}: SampleSettings & Pick<TableSettings, 'labelClasses'>): number {
+function describeLabels(
+  columns: readonly string[],
+  { ahead = 0, steps = 1, scaledLabels }: Pick<TableOptions, 'ahead' | 'steps' | 'scaledLabels'>,
+): Pick<Table, 'labelColumns' | 'labelShape' | 'scaledLabels'> {
+  const scaled = scaledLabels && { scaledLabels }
+  if (steps === 1) return { labelColumns: columns, ...scaled }
+  const named = Array.from({ length: steps }, (_, step) => columns.map((name) => `${name}[+${ahead + step}]`))
+  const labelShape = [steps, ...(inferArrayShape(columns) ?? [columns.length])]
+  return { labelColumns: named.flat(), labelShape, ...scaled }
+}
+
+/** Throws if a feature's size differs from the declared one, because scales would then apply to the wrong values. */
+function measureFeatures(
+  { arrays }: Rows,
+  { featureColumns = [], featureSizes = {} }: Pick<TableOptions, 'featureColumns' | 'featureSizes'>,
+): Pick<Table, 'featureSizes'> {
+  const getSize = (name: string): number => arrays?.get(name)?.length ?? 1
+  for (const [name, size] of Object.entries(featureSizes)) {
+    if (getSize(name) === size) continue
+    throw new MismatchError(
+      `column ${quote(name)} has ${getSize(name)} values in each row, but its size in the EdgeModel's inputs is ${size}`,
+    )
+  }
+  return featureColumns.some((name) => arrays?.has(name)) ? { featureSizes: featureColumns.map(getSize) } : {}
+}
+
+function countClasses({ labelClasses, labelLimits }: SampleSettings): number {
   return labelLimits ? labelLimits.length + 1 : (labelClasses?.length ?? 0)
 }
 

@@ -4,6 +4,8 @@ import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { GroupNumbers, type RowKeys } from '../table/row-keys.ts'
 import { FileFailures } from './file-failures.ts'
 import { type DataFile, type DataFiles, listFiles } from './list-files.ts'
+import { inferArrayShape } from '../table/arrays.ts'
+import { quote } from '../table/diagnosis.ts'
 import { isMissing } from '../table/missing.ts'
 import { toNotesField } from '../table/notes.ts'
 import { renameColumns } from '../table/match-columns.ts'
@@ -34,7 +36,10 @@ export async function readFiles(
       const table = await read(file.path, fileSettings, { maximumBytes, maximumRows })
       maximumRows -= table.rows
       maximumBytes -= table.features.byteLength + table.labels.byteLength
-      if (!failures.areFatal) parts.push({ file, table: alignColumns(parts[0]?.table ?? table, table) })
+      if (failures.areFatal) continue
+      const first = parts[0]?.table ?? table
+      checkArrays(first, table)
+      parts.push({ file, table: alignColumns(first, table) })
     } catch (error) {
       failures.add(file, error)
     }
@@ -109,6 +114,18 @@ function limitRows(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
     ...{ rows, lastRow: rows, features: part(features), labels: part(labels) },
     ...(times && { times: times.subarray(0, rows) }),
     ...(groups && { groups: groups.subarray(0, rows) }),
+  }
+}
+
+function checkArrays(first: Rows, { arrays }: Rows): void {
+  for (const name of new Set([...(first.arrays?.keys() ?? []), ...(arrays?.keys() ?? [])])) {
+    const [expected = [name], found = [name]] = [first.arrays?.get(name), arrays?.get(name)]
+    if (found.length === expected.length && found.every((element, at) => element === expected[at])) continue
+    const describe = (names: readonly string[]) =>
+      `[${(inferArrayShape(names) ?? [names.length]).join(', ')}]`
+    throw new MismatchError(
+      `its array ${quote(name)} has the shape ${describe(found)}, but ${describe(expected)} in the first file; write arrays of one shape`,
+    )
   }
 }
 

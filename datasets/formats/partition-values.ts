@@ -2,6 +2,7 @@
 // overrides a file column of the same name. RowKeyReader fills in times and groups. Errors never quote a value.
 import { type SkipReason, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
+import { expandArrays } from '../table/arrays.ts'
 import { CellReader } from '../table/cell-reader.ts'
 import { type ColumnRole, readCell, assignRoles } from '../table/columns.ts'
 import { isMissing } from '../table/missing.ts'
@@ -27,7 +28,10 @@ export async function readWithPartitionValues(
     featureColumns: featureColumns && inFile(featureColumns),
     partitionColumns: [...values.keys()],
   })
-  const named = { ...table, featureColumns: featureColumns ?? table.featureColumns }
+  const named = {
+    ...table,
+    featureColumns: featureColumns ? expandArrays(featureColumns, table.arrays) : table.featureColumns,
+  }
   if (skipReason) return skipAllRows(named, skipReason)
   const fill = (
     fileValues: Float32Array,
@@ -44,7 +48,7 @@ export async function readWithPartitionValues(
   return {
     ...named,
     features: fill(table.features, named.featureColumns, numbers.features),
-    labels: fill(table.labels, labelColumns, numbers.labels),
+    labels: fill(table.labels, expandArrays(labelColumns, table.arrays), numbers.labels),
   }
 }
 

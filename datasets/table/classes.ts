@@ -1,15 +1,22 @@
 // Maps a cell to its class index, accepting equivalent spellings: True for true, 1.0 for 1.
 import { parseNumber } from './parse-cell.ts'
 
+/** The index of a value that is valid, but not a class. */
+export const IGNORED_CLASS = -1
+
 export class Classes extends Map<string, number> {
   /** Keyed by normalized name. The value is undefined if several classes normalize to that name. */
   readonly #byNormalizedName = new Map<string, number | undefined>()
 
-  constructor(names: readonly string[]) {
+  constructor(names: readonly string[], ignored: readonly number[] = []) {
     super(names.map((name, number) => [name, number]))
     for (const [number, name] of names.entries()) {
       const text = normalize(name)
       this.#byNormalizedName.set(text, this.#byNormalizedName.has(text) ? undefined : number)
+    }
+    for (const text of ignored.map(String)) {
+      this.set(text, IGNORED_CLASS)
+      this.#byNormalizedName.set(normalize(text), IGNORED_CLASS)
     }
   }
 

@@ -1,6 +1,7 @@
 // Assigns each file column its role: feature, label or key.
 import { type ParsedCell, parseNumber } from './parse-cell.ts'
 import type { KeyColumn, RowKeySettings } from './row-keys.ts'
+import { type FoundArray, locateNames } from './arrays.ts'
 import { Classes } from './classes.ts'
 import type { DecimalMark } from './decimal-marks.ts'
 import { type DeclaredMissing, isMissing } from './missing.ts'
@@ -17,6 +18,14 @@ export interface ModelColumns extends RowKeySettings {
   readonly featureCategories?: Readonly<Record<string, readonly string[]>> | undefined
   /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   readonly labelClasses?: readonly string[] | undefined
+  /** Label values that are valid even if they are not among `labelClasses`. */
+  readonly ignoredLabels?: readonly number[] | undefined
+  /** Reads a value that is not among its column's categories as the index after the last category. */
+  readonly otherCategory?: boolean | undefined
+  /** Columns or arrays that are not default features. The file need not have them. */
+  readonly unusedColumns?: readonly string[] | undefined
+  /** Maps column names in the file to names in the manifests. */
+  readonly rename?: Readonly<Record<string, string>> | undefined
   /** Partition keys. A file column that has a key's name is a feature only if the model names that column. */
   readonly partitionColumns?: readonly string[] | undefined
 }
@@ -35,6 +44,8 @@ export interface ColumnRole {
   readonly classes: ReadonlyMap<string, number> | undefined
   readonly isOptional?: boolean
   readonly isLabel?: boolean
+  /** The index for values that `classes` lacks. If absent, they are invalid. */
+  readonly other?: number | undefined
   readonly key?: KeyColumn
 }
 
@@ -61,10 +72,9 @@ export function readCell(
   if (listed) return listed
   const isDeclaredMissing = missing.has(cell)
   if (isOptional && (isDeclaredMissing || isMissing(cell))) return { value: NaN, use: 0 }
-  return classes || isDeclaredMissing ? undefined : parseNumber(cell, decimal)
+  if (isDeclaredMissing) return undefined
+  return classes ? withoutMark(role.other) : parseNumber(cell, decimal)
 }
-
-const toClasses = (texts: readonly string[] | undefined): ColumnRole['classes'] => texts && new Classes(texts)
 
 function withoutMark(value: number | undefined): ParsedCell | undefined {
   return value === undefined ? undefined : { value, use: 0 }
@@ -84,35 +94,56 @@ class UnnamedFeature implements ColumnRole {
   }
 }
 
+interface Places {
+  readonly places: ReadonlyMap<string, number>
+  readonly keyColumns: readonly KeyColumn[]
+  /** The names that stand for all elements of an array. */
+  readonly arrays?: ReadonlyMap<string, FoundArray>
+}
+
 export function assignRoles(
   columns: readonly string[],
-  { places, keyColumns }: { places: ReadonlyMap<string, number>; keyColumns: readonly KeyColumn[] },
-  { labelColumns, featureColumns, ...model }: ModelColumns,
+  { places, keyColumns, arrays }: Places,
+  model: ModelColumns,
 ): Roles {
-  const named = (names: readonly string[], classes?: ColumnRole['classes']): ColumnRole[] =>
-    names.map((name) => ({ column: places.get(name) ?? -1, title: `column ${quote(name)}`, classes }))
-  const labels = named(labelColumns, toClasses(model.labelClasses)).map((role) => ({
-    ...role,
-    isLabel: true,
-  }))
-  const keys = keyColumns.flatMap((key) => named([key.name]).map((role) => ({ ...role, key })))
-  if (featureColumns) {
-    const optional = new Set(model.optionalColumns)
-    const features = featureColumns.flatMap((name) =>
-      named([name], toClasses(model.featureCategories?.[name])).map((role) => ({
-        ...role,
-        isOptional: optional.has(name),
-      })),
-    )
-    return { labels, keys, features }
+  const named = (name: string, traits: Omit<ColumnRole, 'column' | 'title'>): ColumnRole[] => {
+    const title = `${arrays?.has(name) ? 'array' : 'column'} ${quote(name)}`
+    const positions = arrays?.get(name)?.positions ?? [places.get(name) ?? -1]
+    return positions.map((column) => ({ column, title, ...traits }))
   }
-  const unused = new Set(model.partitionColumns)
-  const taken = new Set([...labels, ...keys].map(({ column }) => column))
+  const { labelColumns, labelClasses, featureColumns } = model
+  const classes = labelClasses && new Classes(labelClasses, model.ignoredLabels)
+  const labels = labelColumns.flatMap((name) => named(name, { classes, isLabel: true }))
+  const keys = keyColumns.flatMap((key) =>
+    named(key.name, { classes: undefined }).map((role) => ({ ...role, key })),
+  )
+  if (!featureColumns)
+    return { labels, keys, features: listOtherColumns(columns, [...labels, ...keys], model) }
+  const optional = new Set(model.optionalColumns)
+  const features = featureColumns.flatMap((name) => {
+    const categories = model.featureCategories?.[name]
+    return named(name, {
+      classes: categories && new Classes(categories),
+      isOptional: optional.has(name),
+      ...(model.otherCategory && { other: categories?.length }),
+    })
+  })
+  return { labels, keys, features }
+}
+
+function listOtherColumns(
+  columns: readonly string[],
+  roles: readonly ColumnRole[],
+  { partitionColumns, unusedColumns = [], rename }: ModelColumns,
+): ColumnRole[] {
+  const partitions = new Set(partitionColumns)
+  const unused = locateNames(unusedColumns, columns, rename).positions
+  const taken = new Set([...roles.map(({ column }) => column), ...unused])
   const features: ColumnRole[] = []
   for (let column = 0; column < columns.length; column++)
-    if (!taken.has(column) && (unused.size === 0 || !unused.has(columns[column]?.trim() ?? '')))
+    if (!taken.has(column) && (partitions.size === 0 || !partitions.has(columns[column]?.trim() ?? '')))
       features.push(new UnnamedFeature(column))
-  return { labels, keys, features }
+  return features
 }
 
 export function checkUniqueNames(columns: readonly string[]): void {

@@ -53,9 +53,18 @@ export const TEXT_LABEL: Diagnosis = {
 
 export function diagnoseUnknownClass(classes: ReadonlyMap<string, number>): Diagnosis {
   return {
-    what: `is not one of the ${classes.size} values that the EdgeModel declares for it`,
+    what: `is not one of the ${countClasses(classes)} values that the EdgeModel declares for it`,
     remedies: ["add it to the EdgeModel's classes or categories, or to the data set's missing"],
   }
+}
+
+const counts = new WeakMap<ReadonlyMap<string, number>, number>()
+
+/** Excludes ignored values. Cached, because every row may be invalid. */
+function countClasses(classes: ReadonlyMap<string, number>): number {
+  const count = counts.get(classes) ?? [...classes.values()].filter((index) => index >= 0).length
+  counts.set(classes, count)
+  return count
 }
 
 /** Use only for names from a manifest. */

@@ -31,8 +31,6 @@ export interface TableSettings extends ModelColumns {
   readonly lastRow?: number | undefined
   /** Called with a typed file's column names, which must not leave the node. */
   readonly onColumns?: ((names: readonly string[]) => void) | undefined
-  /** Maps column names in the file to names in the manifests. */
-  readonly rename?: Readonly<Record<string, string>> | undefined
 }
 
 export interface Limits {

@@ -1,5 +1,6 @@
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
 
+import type { Arrays } from './arrays.ts'
 import type { RowKeys } from './row-keys.ts'
 import type { DetectedFormat } from './detected-format.ts'
 import type { Parts } from './matrix.ts'
@@ -8,7 +9,10 @@ import type { Limits, TableSettings } from './settings.ts'
 /** The result of every format's reader: float32 matrices, row keys and a report of what was skipped. */
 export interface Rows extends Parts, RowKeys {
   readonly rows: number
+  /** One name per value, so arrays are expanded. */
   readonly featureColumns: readonly string[]
+  /** Absent unless a manifest names a whole array. */
+  readonly arrays?: Arrays
   readonly skipped?: Skipped
   /** Locations and reasons of the first skipped rows. Contains file names, so it must stay on the node. */
   readonly skippedAt?: readonly string[]

@@ -174,9 +174,10 @@ export class LongCells {
   }
 }
 
-function checkNumber(value: number, { classes, isOptional }: ColumnRole): number | undefined {
+function checkNumber(value: number, { classes, isOptional, other }: ColumnRole): number | undefined {
   if (Number.isNaN(value)) return isOptional ? NaN : undefined
-  return classes || value === NOT_A_NUMBER ? undefined : value
+  if (classes) return other
+  return value === NOT_A_NUMBER ? undefined : value
 }
 
 function assignTagRoles(
@@ -188,15 +189,16 @@ function assignTagRoles(
     new Set(labelColumns),
     new Set(optionalColumns),
   ]
-  const classes = labelClasses && new Classes(labelClasses)
+  const classes = labelClasses && new Classes(labelClasses, settings.ignoredLabels)
   const categories = new Map(
     Object.entries(featureCategories).map(([name, texts]) => [name, new Classes(texts)]),
   )
   return listTags(settings).map((name, column) => {
     const tag = { column, title: `tag ${quote(name)}` }
+    const other = settings.otherCategory ? featureCategories[name]?.length : undefined
     return {
       input: inputs.has(name)
-        ? { ...tag, classes: categories.get(name), isOptional: optional.has(name) }
+        ? { ...tag, classes: categories.get(name), isOptional: optional.has(name), other }
         : undefined,
       // Unlabeled samples are counted later.
       label: labels.has(name) ? { ...tag, classes, isOptional: true } : undefined,

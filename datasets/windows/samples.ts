@@ -1,6 +1,8 @@
 // Builds labeled samples (windows or single rows) from a table, oldest first. Unused values are not copied.
 import { type WindowShape, formatValueName, listWindowValues } from '#training/data/windows.ts'
 
+import { pickRows } from '../select.ts'
+import { type LabelEncoding, dropIgnored, encodeLabels } from '../labels/encode.ts'
 import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
 import { type Breaks, type WindowSet, type WindowSpec, cutWindows, createBreaks } from './windows.ts'
@@ -17,13 +19,13 @@ interface Window extends WindowShape {
   readonly maximumGapSeconds?: number | undefined
 }
 
-export interface SampleSettings {
+export interface SampleSettings extends LabelEncoding {
   /** Default: each row is one sample. */
   readonly window?: Window | undefined
   /** Forecast horizon: the label is taken this many rows after the last input row. */
   readonly ahead?: number | undefined
-  /** Thresholds for numeric labels. Labels at or above the first threshold get class 0, then class 1, and so on. */
-  readonly labelLimits?: readonly number[] | undefined
+  /** Number of consecutive rows in the label, starting at `ahead`. Default: 1. */
+  readonly steps?: number | undefined
   /** True for sensor readings and pivoted rows, which may have NaN in required columns. */
   readonly mayLackValues?: boolean | undefined
   /** See size-limit.ts. */
@@ -37,6 +39,8 @@ export interface SampleSettings {
 export interface SampleRows extends Omit<Rows, 'times' | 'groups' | 'lastRow' | 'clockChanges'> {
   /** Start and end time of each sample in milliseconds. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array
+  /** For forecasts: the label columns at each sample's last input row. NaN if missing or ignored. */
+  readonly lastKnown?: Float32Array
   /** Absent if samples are single rows. */
   readonly window?: WindowShape
 }
@@ -48,10 +52,20 @@ export function buildSamples(
   settings: SampleSettings,
   delayedLabels?: DelayedLabels,
 ): SampleRows {
+  const { lastKnown, ...samples } = gatherSamples(table, settings, delayedLabels)
+  const encoded = {
+    ...samples,
+    labels: encodeLabels(samples.labels, settings),
+    ...(lastKnown && { lastKnown: encodeLabels(lastKnown, settings) }),
+  }
+  return settings.ignoredLabels ? dropIgnored(encoded) : encoded
+}
+
+function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: DelayedLabels): SampleRows {
   const { times, groups, lastRow: _lastRow, ...content } = table
-  const { window, ahead = 0, labelLimits } = settings
+  const { window, ahead = 0 } = settings
   const isOrdered = times ?? groups ?? window ?? ahead > 0
-  if (!isOrdered || table.rows === 0) return { ...content, labels: binLabels(table.labels, labelLimits) }
+  if (!isOrdered || table.rows === 0) return content
   const breaks = createBreaks()
   const all = cutTable(sortRows(table.rows, table), toWindowSpec(settings), breaks)
   const whole = settings.mayLackValues ? dropIncomplete(all, table, settings.optionalColumns) : all
@@ -66,7 +80,8 @@ export function buildSamples(
     ...withReport(content, { skipped, notes: noteShortGroups(all) }),
     ...(window ? gatherWindows(table, cut, window) : gatherRows(table, cut)),
     rows: cut.begins.length,
-    labels: binLabels(labels, labelLimits),
+    labels,
+    ...gatherLastKnown(table, cut),
     spans: computeSpans(cut),
   }
 }
@@ -95,20 +110,15 @@ function checkWindows(
   )
 }
 
-function toWindowSpec({ window, ahead = 0, stepSeconds }: SampleSettings): WindowSpec {
+function toWindowSpec({ window, ahead = 0, steps = 1, stepSeconds }: SampleSettings): WindowSpec {
   // A time step that has no row is a gap. No sample spans a gap.
   const { rows = 1, everySeconds, maximumGapSeconds = stepSeconds } = window ?? {}
   return {
     rows,
-    ahead,
+    ahead: ahead + steps - 1,
     every: everySeconds && everySeconds * SECOND_MS,
     maximumGap: maximumGapSeconds && maximumGapSeconds * SECOND_MS,
   }
-}
-
-function binLabels(labels: Float32Array, limits?: readonly number[]): Float32Array {
-  if (!limits) return labels
-  return labels.map((label) => limits.filter((limit) => label < Math.fround(limit)).length)
 }
 
 function cutTable(order: RowOrder, form: WindowSpec, breaks: Breaks): WindowSet {
@@ -185,9 +195,15 @@ function gatherLabels(
   cut: WindowSet,
   table: Rows,
   delayedLabels: DelayedLabels | undefined,
-  { stepSeconds = 0 }: SampleSettings,
+  { stepSeconds = 0, steps = 1, maximumBytes = Infinity }: SampleSettings,
 ): Float32Array {
-  if (!delayedLabels) return selectRows(table.labels, table.rows, labelRows(cut))
+  if (!delayedLabels) {
+    const describe = (size: string): string =>
+      `its ${cut.begins.length} labels of ${steps} steps need ${size}; set or raise window.everySeconds in the EdgeModel's inputs`
+    if (steps > 1)
+      checkSize((cut.begins.length * steps * table.labels.length) / table.rows, maximumBytes, describe)
+    return selectRows(table.labels, table.rows, listLabelRows(cut, steps))
+  }
   const { order, begins, form } = cut
   const groups = begins.map((begin) => table.groups?.[order.rows[begin] as number] ?? 0)
   const ends = Float64Array.from(
@@ -197,11 +213,24 @@ function gatherLabels(
   return delayedLabels.match(groups, ends, findLatest(order.times))
 }
 
-function labelRows({ order, begins, form: { rows, ahead } }: WindowSet): Uint32Array {
-  return begins.map((begin) => order.rows[begin + rows + ahead - 1] as number)
+/** Returns `steps` rows per sample, oldest first. */
+function listLabelRows({ order, begins, form: { rows, ahead } }: WindowSet, steps: number): Uint32Array {
+  return new Uint32Array(begins.length * steps).map((_, at) => {
+    const begin = begins[Math.floor(at / steps)] as number
+    return order.rows[begin + rows + ahead - steps + (at % steps)] as number
+  })
 }
 
-/** Returns each sample's time range, from its first input row to its label row. */
+function gatherLastKnown(
+  { labels, rows }: Rows,
+  { order, begins, form }: WindowSet,
+): Pick<SampleRows, 'lastKnown'> {
+  if (form.ahead === 0 || labels.length === 0) return {}
+  const lastInputs = begins.map((begin) => order.rows[begin + form.rows - 1] as number)
+  return { lastKnown: pickRows(labels, rows, lastInputs) }
+}
+
+/** Returns each sample's time range, from its first input row to its last label row. */
 function computeSpans({ order: { times }, begins, form: { rows, ahead } }: WindowSet): Float64Array {
   const spans = new Float64Array(begins.length * 2)
   for (const [sample, begin] of begins.entries()) {
@@ -214,9 +243,5 @@ function computeSpans({ order: { times }, begins, form: { rows, ahead } }: Windo
 /** Returns `values` without copying if all rows are selected in order. */
 function selectRows(values: Float32Array, count: number, rows: Uint32Array): Float32Array {
   if (rows.length === count && rows.every((row, index) => row === index)) return values
-  const width = values.length / count
-  const picked = new Float32Array(rows.length * width)
-  for (const [index, row] of rows.entries())
-    picked.set(values.subarray(row * width, (row + 1) * width), index * width)
-  return picked
+  return pickRows(values, count, rows)
 }

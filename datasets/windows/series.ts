@@ -24,6 +24,8 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
   checkLongForm(settings)
   const hasWindows = (settings.window?.rows ?? 1) + (settings.ahead ?? 0) > 1
   const raw = await readWithGuesses(source, settings, hasWindows)
+  if (raw.settings.longForm && raw.table.arrays)
+    throw new MismatchError('it is in long form, where the label cannot be an array; name its elements')
   const { longForm, groupNumbers, groupBy = [] } = raw.settings
   const needsOrder = hasWindows || longForm !== undefined
   // Do not merge groups if delayed labels refer to the same group numbers.

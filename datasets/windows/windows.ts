@@ -5,7 +5,7 @@ import type { RowOrder } from './row-order.ts'
 export interface WindowSpec {
   /** Number of input rows. */
   readonly rows: number
-  /** The label is this many rows after the last input row. */
+  /** The last label is this many rows after the last input row. */
   readonly ahead: number
   /** Time between window starts. Default: a window starts at every row. */
   readonly every?: number | undefined

@@ -58,9 +58,10 @@ export async function readColumnar(
   const createFill = (columnIndex: number): Fill => {
     const { path, list } = columns[columnIndex] as Column
     const select = createSelector(path.slice(1), file.timeTypeAt(path), units.get(columnIndex))
+    // Allow longer lists if the model names single elements, because it may use only the first ones.
+    const isWhole = !settings.featureColumns || table.isInArray(columnIndex)
     return (part) => {
-      // Allow longer lists if the model names its inputs, because the model may use only the first elements.
-      if (list && !settings.featureColumns) checkLengths(part, list, columnIndex)
+      if (list && isWhole) checkLengths(part, list, columnIndex)
       table.fill(columnIndex, part.first, select(part.cells))
     }
   }

@@ -41,6 +41,11 @@ export class TypedColumns {
     return this.#layout.columns
   }
 
+  /** Whether the column belongs to an array that a manifest names as a whole. */
+  isInArray(column: number): boolean {
+    return this.#layout.arrayColumns.has(column)
+  }
+
   uses(column: number): boolean {
     return this.#features.uses(column) || this.decidesSkipping(column)
   }

@@ -1,4 +1,5 @@
 // Maps the named columns of a typed file to features, labels and keys, and enforces the column limits.
+import { type Arrays, expandArrays, findArrays } from '../../table/arrays.ts'
 import { type Roles, assignRoles } from '../../table/columns.ts'
 import type { Parts } from '../../table/matrix.ts'
 import { toNotesField } from '../../table/notes.ts'
@@ -6,8 +7,7 @@ import { describeMissing, listNamedColumns, matchColumns, renameColumns } from '
 import type { Rows } from '../../table/table.ts'
 import type { Limits, TableSettings } from '../../table/settings.ts'
 import { MismatchError, UnreadableError } from '../../table/errors.ts'
-import { quote } from '../../table/diagnosis.ts'
-import { RowKeyReader } from '../../table/row-keys.ts'
+import { type KeyColumn, RowKeyReader } from '../../table/row-keys.ts'
 
 /** This limit is large enough for an RGB image of 512 × 512 pixels. */
 export const MAX_COLUMNS = 2 ** 20
@@ -26,6 +26,9 @@ export function checkNameCharacters(count: number): void {
 
 export class TypedLayout {
   readonly roles: Roles
+  /** The file columns of the arrays that are named as a whole. */
+  readonly arrayColumns: ReadonlySet<number>
+  readonly #arrays: Arrays | undefined
   readonly #featureColumns: readonly string[]
   readonly #keys: RowKeyReader
   readonly maximumRows: number
@@ -38,19 +41,20 @@ export class TypedLayout {
     const columns = settings.rename ? renameColumns(names, settings.rename) : names
     this.#keys = new RowKeyReader(settings)
     const keyColumns = this.#keys.columns
-    const { positions, missing, notes } = matchColumns(listNamedColumns(settings), columns)
-    if (missing.length > 0)
-      throw new MismatchError(
-        `${describeMissing(missing, settings)} not in the file, which has ${columns.length} columns${hintAtList(missing[0] ?? '', columns)}`,
-      )
+    const { positions, arrays, notes } = findNamedColumns(columns, settings, keyColumns)
     this.#notes = notes
-    this.roles = assignRoles(columns, { places: positions, keyColumns }, settings)
+    this.#arrays =
+      arrays.size > 0 ? new Map([...arrays].map(([name, { names }]) => [name, names])) : undefined
+    this.arrayColumns = new Set([...arrays.values()].flatMap((array) => array.positions))
+    this.roles = assignRoles(columns, { places: positions, keyColumns, arrays }, settings)
     const { features, labels } = this.roles
     if (features.length === 0 && !settings.featureColumns)
       throw new UnreadableError('every column is a label; expected features too')
     const rowBytes = (features.length + labels.length) * Float32Array.BYTES_PER_ELEMENT
     this.maximumRows = Math.min(maximumRows, Math.floor(maximumBytes / rowBytes))
-    this.#featureColumns = settings.featureColumns ?? features.map(({ column }) => columns[column] ?? '')
+    this.#featureColumns = settings.featureColumns
+      ? expandArrays(settings.featureColumns, this.#arrays)
+      : features.map(({ column }) => columns[column] ?? '')
   }
 
   /** The file columns to read. Labels and keys come first because they determine which rows are skipped. */
@@ -61,13 +65,26 @@ export class TypedLayout {
 
   toRows(rows: number, parts: Parts, checked: Pick<Rows, 'notes' | 'skipped'>): Rows {
     const table = { rows, featureColumns: this.#featureColumns, ...this.#keys.keys(rows), ...parts }
-    return { ...table, ...checked, ...toNotesField([...this.#notes, ...(checked.notes ?? [])]) }
+    return {
+      ...table,
+      ...(this.#arrays && { arrays: this.#arrays }),
+      ...checked,
+      ...toNotesField([...this.#notes, ...(checked.notes ?? [])]),
+    }
   }
 }
 
-function hintAtList(name: string, columns: readonly string[]): string {
-  if (!columns.includes(`${name}.0`)) return ''
-  return `; ${quote(name)} has several values in each row: name each, as in ${quote(`${name}.0`)}, or save class numbers instead of one-hot labels`
+/** Throws if a name is neither a column nor an array. A time or group cannot be an array. */
+function findNamedColumns(columns: readonly string[], settings: TableSettings, keys: readonly KeyColumn[]) {
+  const { positions, missing, notes } = matchColumns(listNamedColumns(settings), columns)
+  const values = missing.filter((name) => !keys.some((key) => key.name === name))
+  const found = findArrays(values, columns, settings.rename)
+  const absent = missing.filter((name) => !found.arrays.has(name))
+  if (absent.length > 0)
+    throw new MismatchError(
+      `${describeMissing(absent, settings)} not in the file, which has ${columns.length} columns`,
+    )
+  return { positions, arrays: found.arrays, notes: [...notes, ...found.notes] }
 }
 
 export function tooManyRows({ maximumRows }: TypedLayout): UnreadableError {

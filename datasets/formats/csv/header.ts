@@ -173,8 +173,11 @@ export class HeaderSearch {
     return { line, delimiter, cells, columns, ...matchColumns(this.#names, columns) }
   }
 
-  #hasAllNames({ columns, missing }: Candidate): boolean {
-    const { featureColumns, labelColumns } = this.#settings
+  #hasAllNames(candidate: Candidate): boolean {
+    const { columns, missing } = candidate
+    const { featureColumns, labelColumns, csv } = this.#settings
+    // With no name to look for, only the number and kind of cells reveal the header and its delimiter.
+    if (this.#names.length === 0 && !csv?.header) return columns.length > 1 && !isData(candidate)
     return missing.length === 0 && (featureColumns !== undefined || columns.length > labelColumns.length)
   }
 
@@ -192,6 +195,10 @@ export class HeaderSearch {
     if (!best)
       return new (this.#count === 0 ? NoRowsError : UnreadableError)(
         'it is empty; expected a header line and rows of numbers',
+      )
+    if (this.#names.length === 0)
+      return new MismatchError(
+        `it has no header with several column names; name the columns in ${HEADER_SETTING}`,
       )
     if (!this.#hasAllNames(best))
       return mismatchError(best.missing, this.#settings, `in the header: ${describe(best)}`)

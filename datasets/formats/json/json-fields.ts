@@ -11,10 +11,14 @@ export class JsonFields {
   readonly fields: readonly Field[]
   readonly #byName = new Map<string, Field>()
   readonly #root: Node = { isField: false }
+  /** The fields whose first value was null. */
+  readonly #nulls = new Map<string, Node>()
   #characters = 0
 
   constructor(objects: readonly object[]) {
     for (const object of objects) if (!this.covers(object)) this.#add(object, this.#root, [])
+    // A null stands for a missing list, not for another column.
+    for (const [name, { children }] of this.#nulls) if (children?.has('0')) this.#byName.delete(name)
     this.fields = [...this.#byName.values()]
   }
 
@@ -39,6 +43,7 @@ export class JsonFields {
     } else if (!node.isField) {
       node.isField = true
       const name = path.join('.')
+      if (value === null) this.#nulls.set(name, node)
       this.#characters += name.length
       checkNameCharacters(this.#characters)
       checkColumnCount(this.#byName.set(name, { name, path }).size)

@@ -2,6 +2,7 @@
 // lines may add fields only if the model names its features. Every non-blank line is read or counted as skipped.
 import { type SkipReason, type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
+import { locateNames } from '../../table/arrays.ts'
 import { toNotesField } from '../../table/notes.ts'
 import { matchColumns, renameColumns } from '../../table/match-columns.ts'
 import { getBadRowLimit } from '../../table/problems.ts'
@@ -224,12 +225,13 @@ export class JsonLinesReader {
 function findColumns(objects: readonly object[], settings: TableSettings): JsonFields {
   const all = new JsonFields(objects)
   if (settings.featureColumns || settings.labelColumns.length === 0) return all
-  const { positions, missing } = matchColumns(
+  const { positions, missing } = locateNames(
     settings.labelColumns,
     renameColumns(all.names, settings.rename),
+    settings.rename,
   )
   if (missing.length > 0) return all
-  const paths = [...positions.values()].map((place) => all.fields[place]?.path ?? [])
+  const paths = positions.map((place) => all.fields[place]?.path ?? [])
   const labeled = objects.filter((object) => paths.some((path) => getAtPath(object, path) !== undefined))
   return labeled.length === objects.length ? all : new JsonFields(labeled)
 }

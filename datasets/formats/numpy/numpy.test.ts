@@ -181,9 +181,7 @@ it('reads aligned records with Latin-1 names', async () => {
   expect([featureColumns, [...features], [...labels]]).toEqual([['°C'], [1, 3], [2, 4]])
 })
 
-it.each([
-  { y: npy("'|u1'", '(1, 2)', Buffer.alloc(2)), want: '"y" has several values in each row' },
-  { y: npy("'|u1'", '(1, 2, 2)', Buffer.alloc(4), true), want: 'in Fortran order' },
-])('explains an unsupported label array: $want', async ({ y, want }) => {
-  await expect(read(zip({ 'x.npy': createLabels(1), 'y.npy': y }), 'y')).rejects.toThrow(want)
+it('explains that a label array in Fortran order is unsupported', async () => {
+  const y = npy("'|u1'", '(1, 2, 2)', Buffer.alloc(4), true)
+  await expect(read(zip({ 'x.npy': createLabels(1), 'y.npy': y }), 'y')).rejects.toThrow('in Fortran order')
 })

@@ -3,7 +3,8 @@ import { type FileHandle, open as openFile } from 'node:fs/promises'
 
 import { type Entry, type ZipFile, openPromise } from 'yauzl'
 
-import { listNamedColumns, matchColumns, renameColumns } from '../../table/match-columns.ts'
+import { locateNames } from '../../table/arrays.ts'
+import { listNamedColumns, renameColumns } from '../../table/match-columns.ts'
 import type { Rows } from '../../table/table.ts'
 import type { Limits, TableSettings } from '../../table/settings.ts'
 import { UnreadableError } from '../../table/errors.ts'
@@ -110,11 +111,12 @@ async function readHeader(open: NamedArray['open']): Promise<NpyHeader> {
 /** Selects the arrays whose row count equals that of the named columns. This excludes arrays of test data. */
 function selectArrays(arrays: readonly NamedArray[], settings: TableSettings): readonly NamedArray[] {
   if (new Set(arrays.map(({ header }) => header.rows)).size === 1) return arrays
-  const { positions, missing } = matchColumns(
+  const { positions, missing } = locateNames(
     listNamedColumns(settings),
     renameColumns(nameAllColumns(arrays), settings.rename),
+    settings.rename,
   )
-  const named = new Set(positions.values())
+  const named = new Set(positions)
   const lengths = new Set(
     locateArrays(arrays, (column) => named.has(column)).map(({ header }) => header.rows),
   )

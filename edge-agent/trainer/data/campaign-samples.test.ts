@@ -1,6 +1,6 @@
 // Tests the split into training and held-out samples while rows and labels arrive late, old rows expire and the pod
 // restarts.
-import { copyFile, mkdtemp, readFile, readdir, rm } from 'node:fs/promises'
+import { copyFile, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 
@@ -14,6 +14,7 @@ import { Readings } from '#datasets/formats/testing/readings.ts'
 import { CampaignSamples, type DividedSamples } from './campaign-samples.ts'
 import { readDataset } from '#datasets/dataset.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
+import { aManifest } from '#datasets/testing/models.ts'
 import type { GraphJob } from '../jobs.ts'
 
 const WINDOW = 2
@@ -193,5 +194,35 @@ describe('CampaignSamples', () => {
       { numRuns: 15, seed: 25 },
     )
     expect(evaluated).toBeGreaterThan(50)
+  })
+})
+
+describe('a file that is sorted by label', () => {
+  const classifier = aManifest({ input: [1], label: [], classes: 2 })
+
+  async function load(
+    holdoutSplit: HoldoutSplit,
+    settings = {},
+    model = classifier,
+  ): Promise<DividedSamples> {
+    const path = join(folder, 'rows.csv')
+    const rows = Array.from({ length: 100 }, (_, row) => `${row},${Number(row >= 70)}\n`)
+    await writeFile(path, `x,y\n${rows.join('')}`)
+    const configuration = DatasetConfiguration.parse({ path, labelColumns: ['y'], ...settings })
+    const samples = new CampaignSamples(async () => await readDataset(configuration))
+    return await samples.load({ ...evaluation, holdoutSplit }, model)
+  }
+
+  it('gets a note with a Tail split, and none with a stratified split', async () => {
+    expect((await load(HoldoutSplit.TAIL)).report.notes).toEqual([expect.stringContaining('sorted by label')])
+    const { report, heldOut } = await load(HoldoutSplit.STRATIFIED)
+    expect([report.notes, heldOut.count, [...heldOut.y].filter(Boolean).length]).toEqual([[], 30, 9])
+  })
+
+  it.each([
+    { settings: { reread: 'EachRound' }, model: classifier, says: 'it is reread every round' },
+    { settings: {}, model: aManifest({ input: [1], label: [1] }), says: 'needs exactly one class label' },
+  ])('rejects a stratified split: $says', async ({ settings, model, says }) => {
+    await expect(load(HoldoutSplit.STRATIFIED, settings, model)).rejects.toThrow(says)
   })
 })

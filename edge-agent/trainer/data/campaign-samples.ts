@@ -1,18 +1,21 @@
 // Loads a node's samples and splits them into training and held-out sets. Reads static data once, and growing data once
 // per round. A restarted round sees the same samples. A sample that was trained on is never held out.
-import { type Summary, summarize } from '#federation/survey/summary.ts'
+import type { Summary } from '#federation/survey/summary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { TrainingManifest } from '#training/index.ts'
-import { getColumnIndex } from '#training/data/windows.ts'
 
 import type { Table } from '#datasets/read.ts'
 import { type Dataset, fitToModel, toDataReport, toSamples } from '#datasets/dataset.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
 import { type Extent, SampleRecords } from './sample-record.ts'
-import { type SplitSamples, splitSamples } from '#datasets/split.ts'
+import { hasClassLabels, noteUnevenSplit } from '#datasets/labels/notes.ts'
+import { type SplitSamples, isShuffled, notClassesError, splitSamples } from '#datasets/split.ts'
+import { summarizeTable } from '#datasets/survey.ts'
+import { withReport } from '#datasets/table/report.ts'
+import { areWindows } from '#datasets/windows/time-split.ts'
 
 export interface DividedSamples extends SplitSamples {
   /** Digest of the names of the feature columns. */
@@ -59,11 +62,9 @@ export class CampaignSamples {
     // Release the old samples before loading new ones, to limit peak memory.
     this.#cached = undefined
     const data = fitToModel(await this.#read(device, isSameRound ? record.extent : undefined), manifest)
-    const report = toDataReport(data)
-    this.#onRead?.(report)
     const { grows = false, extent } = data
     const border = record.extent?.source === extent?.source ? record.border : undefined
-    const samples = divideSamples(data, manifest, { ...split, border })
+    const { report, ...samples } = this.#divide(data, manifest, { ...split, border })
     await this.#records.save(device, {
       ...{ extent, border: samples.border ?? border },
       round: grows ? round : undefined,
@@ -73,16 +74,31 @@ export class CampaignSamples {
   }
 
   async survey(job: SurveyJob): Promise<Summary> {
-    const { device, minimumSamples: minimum, columns } = job
+    const { device, minimumSamples: minimum, columns, labels } = job
     const data = await this.#readData(device)
     // Cache the table for the first training round.
     this.#surveyed = { device, data }
-    const { features: x, labels: y, rows: count, classes, window, spans, path } = data
+    const { features: x, labels: y, rows: count, spans, path } = data
     const whole = { x, y, count }
     const samples =
       count < minimum ? whole : splitSamples(whole, { ...getSplitOptions(job), spans }, path).training
-    const toColumn = (value: number): number => getColumnIndex(value, columns, window)
-    return summarize(samples, { minimum, columns, columnOf: toColumn, classes })
+    return summarizeTable(data, samples, { minimum, columns, labels })
+  }
+
+  /** Reports the read even if the data does not fit, because the skip counts may explain why. */
+  #divide(
+    data: Dataset,
+    manifest: TrainingManifest,
+    split: SplitOptions,
+  ): SplitSamples & { report: DataReport } {
+    let report = toDataReport(data)
+    try {
+      const { notes, ...samples } = divideSamples(data, manifest, split)
+      report = toDataReport(withReport(data, { notes }))
+      return { ...samples, report }
+    } finally {
+      this.#onRead?.(report)
+    }
   }
 
   async #read(device: string | undefined, extentToRead: Extent | undefined): Promise<Dataset> {
@@ -93,14 +109,26 @@ export class CampaignSamples {
   }
 }
 
+type SplitOptions = Omit<Parameters<typeof splitSamples>[1], 'spans'>
+
 /** Throws a TrainingFailure if the data does not fit the model or the split. */
 export function divideSamples(
   data: Dataset,
   manifest: TrainingManifest,
-  split: Omit<Parameters<typeof splitSamples>[1], 'spans'>,
-): SplitSamples {
-  if (data.grows && split.kind === HoldoutSplit.RANDOM) throw randomSplitError(data)
-  return splitSamples(toSamples(data, manifest), { ...split, spans: data.spans }, data.path)
+  split: SplitOptions,
+): SplitSamples & { readonly notes: readonly string[] } {
+  const { grows, spans, path } = data
+  if (split.fraction < 1) checkSplit(data, manifest, split.kind)
+  const samples = splitSamples(toSamples(data, manifest), { ...split, spans }, path)
+  const couldStratify = !grows && !(spans && areWindows(spans)) && hasClassLabels(manifest)
+  return { ...samples, notes: couldStratify && !isShuffled(split.kind) ? noteUnevenSplit(samples) : [] }
+}
+
+function checkSplit(data: Dataset, manifest: TrainingManifest, kind: HoldoutSplit): void {
+  if (data.grows && isShuffled(kind)) throw randomSplitError(data)
+  // Only the values can tell whether the labels of a model's own loss are classes.
+  const mayBeClasses = hasClassLabels(manifest) || manifest.loss.type === 'Model'
+  if (kind === HoldoutSplit.STRATIFIED && !mayBeClasses) throw notClassesError(data.path)
 }
 
 function getSplitOptions({ holdoutFraction: fraction, holdoutSplit: kind, campaignSeed: seed }: DataJob) {

@@ -10,6 +10,9 @@ export const MAX_NOTE_LENGTH = 512
 /** Dropping more than this share of the data triggers a warning. */
 const WARNING_SHARE = 0.01
 
+/** The start of the note about a Tail split whose held-out classes differ from the trained ones. */
+export const UNEVEN_SPLIT = 'the held-out rows have classes that are much rarer in the training rows'
+
 /** Capped so that fleet-wide sums remain safe integers. */
 const Count = z.int().min(0).max(1e11)
 
@@ -64,10 +67,11 @@ export function describeData(report: DataReport): string[] {
   return [...(counts ? [`${samples} samples; skipped: ${counts}`] : []), ...(loss ? [loss] : []), ...notes]
 }
 
-/** Excludes the `gap` reason. A window is never built across a gap, so no data is lost. */
+/** Excludes `gap` and `ignoredLabel`. The manifests ask for those, so no data is lost. */
 function filterLosses(skipped: SkipCounts, unit: 'row' | 'sample'): SkipCounts {
   const isLoss = (reason: string): boolean =>
     reason !== 'gap' &&
+    reason !== 'ignoredLabel' &&
     Object.hasOwn(SKIP_REASONS, reason) &&
     SKIP_REASONS[reason as SkipReason].unit === unit
   return Object.fromEntries(Object.entries(skipped).filter(([reason]) => isLoss(reason)))

@@ -28,6 +28,7 @@ export const SKIP_REASONS = {
   gap: { unit: 'sample', meaning: 'the window would span a gap' },
   missingValue: { unit: 'sample', meaning: 'an input is missing' },
   noLabel: { unit: 'sample', meaning: 'has no label, or none yet' },
+  ignoredLabel: { unit: 'sample', meaning: 'all its labels are listed in `ignore`' },
   unknownLabel: { unit: 'sample', meaning: 'the label is not a class of the model' },
   emptyFile: { unit: 'file', meaning: 'the file is empty' },
   auxiliaryFile: {

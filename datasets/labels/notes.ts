@@ -1,0 +1,55 @@
+// Warns about labels that train or evaluate badly. Notes leave the node, so they state no label value and no class, and
+// need a minimum number of samples.
+import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
+import type { TrainingManifest } from '#training/index.ts'
+
+import type { Table } from '../read.ts'
+import type { SplitSamples } from '../split.ts'
+import { countByClass, isOneClassEach } from './stratified.ts'
+
+const MIN_SAMPLES = 20
+const MIN_HELD_OUT = 10
+/** Default learning rates and initializations suit labels whose root mean square is within this factor of 1. */
+const SCALE_FACTOR = 100
+/** The total variation distance between the held-out and training classes that triggers a note, beyond sampling noise. */
+const MAX_DISTANCE = 0.25
+
+export function hasClassLabels({ loss, label }: TrainingManifest): boolean {
+  return label.type === 'int32' || loss.type === 'BinaryCrossEntropy'
+}
+
+export function noteLabelScale({ labels, rows, scaledLabels }: Table, manifest: TrainingManifest): string[] {
+  if (scaledLabels || rows < MIN_SAMPLES || hasClassLabels(manifest) || manifest.loss.type === 'Model')
+    return []
+  let [squares, count] = [0, 0]
+  for (const label of labels) {
+    if (Number.isNaN(label)) continue
+    squares += label * label
+    count += 1
+  }
+  const size = Math.sqrt(squares / count)
+  const isLarge = size > SCALE_FACTOR
+  if (!isLarge && !(size > 0 && size < 1 / SCALE_FACTOR)) return []
+  return [
+    `the labels are far ${isLarge ? 'above' : 'below'} unit scale, so the model may learn badly; ` +
+      "unless it scales its own output, set scale: { type: Standard } in the EdgeModel's outputs",
+  ]
+}
+
+/** Detects a Tail split of a file that is sorted by class. */
+export function noteUnevenSplit({ training, heldOut }: SplitSamples): string[] {
+  if (training.count < MIN_SAMPLES || heldOut.count < MIN_HELD_OUT || !isOneClassEach(heldOut)) return []
+  const [trained, held] = [countByClass(training.y), countByClass(heldOut.y)]
+  let [distance, noise] = [0, 0]
+  for (const [label, count] of held) {
+    const share = (trained.get(label) ?? 0) / training.count
+    distance += Math.max(0, count / heldOut.count - share)
+    const pooled = (count + (trained.get(label) ?? 0)) / (training.count + heldOut.count)
+    noise += Math.sqrt(pooled * (1 - pooled) * (1 / training.count + 1 / heldOut.count))
+  }
+  if (distance <= MAX_DISTANCE + noise) return []
+  return [
+    `${UNEVEN_SPLIT}, as in a file that is sorted by label, so the metrics mislead; ` +
+      'set evaluation.split of the FederatedRound to Stratified',
+  ]
+}
