@@ -17,6 +17,7 @@ export function formatInspection(inspection: Inspection): string {
     format: truncateList(formatFiles(inspection.files), MAX_LINES),
     time: formatTimes(inspection),
     columns: formatColumns(columns),
+    label: inspection.label,
     samples: formatSamples(inspection),
     skipped: formatSkipped(inspection),
     warning: loss === undefined ? [] : [loss],
@@ -76,8 +77,9 @@ function formatColumns(columns: readonly Column[]): string[] {
   const shown = [...input.slice(0, MAX_LINES), ...label.slice(0, MAX_LINES)]
   const rows = [
     ['NAME', 'ROLE', 'MINIMUM', 'MAXIMUM', 'MISSING'],
-    ...shown.map(({ name, role, minimum, maximum, missingShare }) => [
-      ...[escapeControlChars(name) || '""', role, String(minimum ?? '-'), String(maximum ?? '-')],
+    ...shown.map(({ name, shape, role, minimum, maximum, missingShare }) => [
+      (escapeControlChars(name) || '""') + (shape ? ` [${shape.join(', ')}]` : ''),
+      ...[role, String(minimum ?? '-'), String(maximum ?? '-')],
       formatShare(missingShare),
     ]),
   ]
@@ -114,13 +116,14 @@ function formatSkipped({ skipped, skippedAt, error }: Inspection): string[] {
 }
 
 function formatExample({ inputs, labels, times }: Example): string {
-  const format = (values: Example['inputs']): string =>
+  const format = (values: Example['inputs'], absent: string): string =>
     truncateList(
-      values.map((value) => String(value ?? 'missing')),
+      values.map((value) => String(value ?? absent)),
       MAX_VALUES,
     ).join(' ')
   const span = times ? `  (${[...new Set(times)].join(' to ')})` : ''
-  return `${format(inputs)} -> ${format(labels)}${span}`
+  const label = labels.length > 0 ? ` -> ${format(labels, 'ignored')}` : ''
+  return `${format(inputs, 'missing')}${label}${span}`
 }
 
 function truncateList(texts: readonly string[], limit: number): readonly string[] {

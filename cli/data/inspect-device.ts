@@ -1,5 +1,6 @@
 // Reads one device's data as a training pod would. The result contains cell values and must stay on this machine.
 import { resolve } from 'node:path'
+import { getSeed } from '#crds/federated-round/spec-access.ts'
 import { divideSamples } from '#edge-agent/trainer/data/campaign-samples.ts'
 import { type Dataset, fitToModel, readDataset } from '#datasets/dataset.ts'
 import { type DatasetConfiguration, readDatasetConfiguration } from '#datasets/configuration.ts'
@@ -17,6 +18,7 @@ import {
   type Example,
   countClasses,
   describeColumns,
+  explainLabel,
   findTimeRange,
   takeExamples,
 } from './summary.ts'
@@ -34,6 +36,8 @@ export interface Inspection {
   /** Row count, excluding skipped rows. For long-format data, the number of timestamps that have a value. */
   readonly rows: number
   readonly columns: readonly Column[]
+  /** How the label is derived from the label columns. */
+  readonly label: readonly string[]
   readonly samples: number
   /** Number of held-out samples. Null unless the folder has both a FederatedRound and a model. */
   readonly heldOut: number | null
@@ -52,6 +56,7 @@ export interface Inspection {
 const EMPTY_INSPECTION = {
   ...{ files: [], timeFormat: null, rows: 0, columns: [], samples: 0, heldOut: null, classes: null },
   ...{
+    label: [],
     timeZone: null,
     timeRange: null,
     skipped: {},
@@ -87,11 +92,13 @@ export async function inspectDevice(target: Target, examples: number): Promise<I
       columns: inspection.columns.slice(
         Number(inspection.columns[0]?.name === '' && !data.window && data.featureColumns[0] !== ''),
       ),
+      label: explainLabel(data, target),
       samples: data.rows,
       classes: countClasses(data, target),
       examples: takeExamples(data, examples, target.dataset),
     }
-    return { ...inspection, heldOut: countHeldOut(data, target) }
+    const { heldOut, notes } = splitData(data, target)
+    return { ...inspection, heldOut, notes: [...notes, ...inspection.notes] }
   } catch (error) {
     if (!(error instanceof TrainingFailure)) throw error
     const errorAt = configuration ? await resolveErrorLocations(error.message, configuration) : []
@@ -123,14 +130,15 @@ function describeReading(
   return { files, timeFormat, skipped, skippedAt, notes }
 }
 
-function countHeldOut(data: Dataset, { training }: Target): number | null {
+function splitData(data: Dataset, { training }: Target): Pick<Inspection, 'heldOut' | 'notes'> {
   if (!training) {
-    if (data.rows > 0) return null
+    if (data.rows > 0) return { heldOut: null, notes: [] }
     throw new TrainingFailure(
       'DatasetMismatch',
       `data set ${data.path}: it has no rows; expected at least one`,
     )
   }
   const { spec, manifest, holdout } = training
-  return divideSamples(data, manifest, { ...holdout, seed: spec.training.seed }).heldOut.count
+  const { heldOut, notes } = divideSamples(data, manifest, { ...holdout, seed: getSeed(spec) })
+  return { heldOut: heldOut.count, notes }
 }

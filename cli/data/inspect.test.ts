@@ -194,3 +194,29 @@ it('exits with 2 if no label column is configured', async () => {
   const { status, stderr } = await inspect()
   expect([status, stderr]).toEqual([2, expect.stringContaining('name it in labelColumns')])
 })
+
+it.each([
+  {
+    what: 'arrays and ignored values',
+    rows: '{"x":[[1,2],[3,4]],"y":[0,-100]}\n',
+    model: { inputs: [{ columns: [{ name: 'x' }] }], outputs: [{ column: 'y', ignore: [-100] }] },
+    shows: [/x \[2, 2\] +input +1 +4/, /y \[2\] +label/, /1 of 2 values are ignored/, /1 2 3 4 -> 0 ignored/],
+  },
+  {
+    what: 'steps and scale',
+    rows: 'x,y\n1,10\n2,20\n3,30\n',
+    model: { outputs: [{ column: 'y', ahead: 1, steps: 2, scale: { type: 'Standard' } }] },
+    shows: [/2 steps, from 1 to 2 rows after/, /scale Standard/, /1 -> 20 30/],
+  },
+  {
+    what: 'an autoencoder',
+    rows: 'a,b\n1,2\n',
+    model: { outputs: [{ reconstruct: true }] },
+    shows: [/label +none: the model reconstructs/, /examples +1 2\n/],
+  },
+])('shows the label of a model with $what', async ({ rows, model, shows }) => {
+  writeFolder({ a: rows }, {}, model)
+  const { status, stdout } = await inspect()
+  for (const text of shows) expect(stdout).toMatch(text)
+  expect(status).toBe(0)
+})

@@ -1,6 +1,7 @@
 // Compiles a folder's model as the hub would. Samples are then validated against its shapes and classes.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import { loadModelBytes } from '#simulation/model-bytes.ts'
@@ -22,7 +23,8 @@ export async function compileForInspection(
   try {
     const bytes = await loadModelBytes(await readModelSources([model], others, [place, path]), model)
     const { manifest } = await compileCampaign(spec, bytes)
-    return { spec, manifest, holdout: getHoldout(spec) }
+    const all = getTaskType(spec) === 'Evaluation' && { fraction: 1 }
+    return { spec, manifest, holdout: { ...getHoldout(spec), ...all } }
   } catch (error) {
     return { problem: getErrorMessage(error) }
   }

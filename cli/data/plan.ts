@@ -2,6 +2,7 @@
 // are none, each device reads the data sets of its DeviceProfiles.
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import {
   type FolderManifests,
   type Manifest,
@@ -9,7 +10,7 @@ import {
   listDataDirs,
   readFolderManifests,
 } from '#local/folder/campaign-folder.ts'
-import { getCampaignModel } from '#local/folder/campaign-model.ts'
+import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { buildNodes } from '#local/folder/nodes.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
@@ -63,7 +64,7 @@ export async function planInspection(path: string, device?: string): Promise<Pla
     .filter(({ metadata }) => !reading.has(metadata.name))
     .map(({ metadata }) => `skipped device ${metadata.name}: no profile or campaign selects its Node`)
   if (targets.length === 0) throw new InvalidFolderError(idle)
-  if (targets.every(({ dataset }) => dataset.labelColumns.length === 0))
+  if (targets.every(lacksLabelColumn))
     throw new InvalidFolderError([
       `${path}: no label column is configured; name it in labelColumns of the DeviceProfile's data set or in outputs of an EdgeModel`,
     ])
@@ -71,6 +72,10 @@ export async function planInspection(path: string, device?: string): Promise<Pla
     targets: targets.toSorted((a, b) => a.device.localeCompare(b.device, 'en')),
     notes: [...notes, ...idle],
   }
+}
+
+function lacksLabelColumn({ dataset }: Target): boolean {
+  return dataset.labelColumns.length === 0 && !dataset.unlabeled && !dataset.optionalLabels
 }
 
 function findNodes(path: string, { found, others }: FolderManifests, device?: string): Node[] {
@@ -94,26 +99,27 @@ async function planRounds(folder: Folder): Promise<Plan> {
   const notes = new Set<string>()
   for (const round of found.rounds) {
     const { spec } = round
-    const model = getCampaignModel(found, round)
-    const { compileForInspection } = await import('./model-manifest.ts')
-    const compiled = await compileForInspection(folder, model, spec)
-    if ('problem' in compiled) notes.add(`${UNCHECKED}: ${compiled.problem}`)
-    const training = 'manifest' in compiled && { training: compiled }
+    const model = findCampaignModel(found, round)
+    // A Statistics task has no model.
+    const compiled =
+      model && (await (await import('./model-manifest.ts')).compileForInspection(folder, model, spec))
+    if (compiled && 'problem' in compiled) notes.add(`${UNCHECKED}: ${compiled.problem}`)
+    const training = compiled && 'manifest' in compiled && { training: compiled }
     for (const [device, { dataset }] of getCandidates({ ...found, nodes }, round)) {
       // Deduplicate campaigns that differ only in training settings, because such campaigns read the same data.
-      const key = JSON.stringify([
-        device,
-        spec.dataset,
-        model.metadata,
-        dataset,
-        spec.evaluation,
-        spec.training.loss,
-      ])
+      const key = JSON.stringify([device, dataset, ...listDataSettings(spec, model)])
       const place = { device, folder: join(path, 'data', device) }
       targets.set(key, { ...place, datasetName: spec.dataset, dataset, model, ...training })
     }
   }
   return { targets: [...targets.values()], notes: [...notes] }
+}
+
+function listDataSettings(
+  { dataset, evaluation, task, training }: FederatedRoundSpec,
+  model: Target['model'],
+): unknown[] {
+  return [dataset, model?.metadata, evaluation, task?.type, training?.loss]
 }
 
 function planProfiles({ found, nodes, path }: Folder): Plan {

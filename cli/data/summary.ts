@@ -1,13 +1,20 @@
 // Summarizes a table: column ranges, class counts and example rows. Pure.
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { hasClassLabels } from '#datasets/labels/notes.ts'
 import type { Table } from '#datasets/read.ts'
+import { type Arrays, expandArrays, inferArrayShape } from '#datasets/table/arrays.ts'
 import type { Rows } from '#datasets/table/table.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
-import { getLossActivation } from '#training/configuration.ts'
+import type { TrainingManifest } from '#training/index.ts'
 import type { Target } from './plan.ts'
+
+type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
 export interface Column {
   readonly name: string
   readonly role: 'input' | 'label'
+  /** Set for an array that a manifest names as a whole. The other fields then cover all its elements. */
+  readonly shape?: readonly number[]
   /** Null if all values are missing. Categories and classes are numbered from 0. */
   readonly minimum: number | null
   readonly maximum: number | null
@@ -16,12 +23,14 @@ export interface Column {
 
 export interface ClassCount {
   readonly name: string
+  /** Counts label values if a sample has several. */
   readonly samples: number
 }
 
 export interface Example {
   /** Flattened and unscaled; null marks a missing value. */
   readonly inputs: readonly (number | null)[]
+  /** Null marks an ignored value. */
   readonly labels: readonly (number | null)[]
   /** Timestamps of the sample's first and last rows. Absent unless the data set has a `time` column with dates. */
   readonly times?: readonly [string, string]
@@ -31,13 +40,65 @@ export interface Example {
 const MAX_GUESSED_CLASSES = 32
 const MAX_TIME_MS = 8.64e15
 
-export function describeColumns(table: Rows, { labelColumns }: Pick<NodeDataset, 'labelColumns'>): Column[] {
+export function describeColumns(
+  table: Rows,
+  { labelColumns, unlabeled }: Pick<NodeDataset, 'labelColumns' | 'unlabeled'>,
+): Column[] {
+  const { arrays } = table
   // Delayed labels come from another data set and are not in this table.
-  const labels = table.labels.length === 0 && table.rows > 0 ? [] : labelColumns
+  const labels = unlabeled || (table.labels.length === 0 && table.rows > 0) ? [] : labelColumns
   return [
-    ...describeMatrix(table.features, table.featureColumns, 'input'),
-    ...describeMatrix(table.labels, labels, 'label'),
+    ...mergeArrays(describeMatrix(table.features, table.featureColumns, 'input'), arrays),
+    ...mergeArrays(describeMatrix(table.labels, expandArrays(labels, arrays), 'label'), arrays),
   ]
+}
+
+function mergeArrays(columns: readonly Column[], arrays: Arrays = new Map()): Column[] {
+  const owners = new Map([...arrays].flatMap(([array, names]) => names.map((name) => [name, array] as const)))
+  const groups = Map.groupBy(columns, (column) => owners.get(column.name) ?? column)
+  return [...groups].map(([owner, elements]) =>
+    typeof owner === 'string' ? mergeElements(owner, elements) : owner,
+  )
+}
+
+function mergeElements(name: string, elements: readonly Column[]): Column {
+  const limits = elements
+    .flatMap(({ minimum, maximum }) => [minimum, maximum])
+    .filter((value) => value !== null)
+  const pick = (choose: (one: number, other: number) => number): number | null =>
+    limits.length === 0 ? null : limits.reduce((one, other) => choose(one, other))
+  return {
+    name,
+    role: elements[0]?.role ?? 'input',
+    shape: inferArrayShape(elements.map((element) => element.name)) ?? [elements.length],
+    minimum: pick(Math.min),
+    maximum: pick(Math.max),
+    missingShare: elements.reduce((sum, { missingShare }) => sum + missingShare, 0) / elements.length,
+  }
+}
+
+/** Explains how the label is derived from the label columns. Empty if they are used as they are. */
+export function explainLabel({ labels, labelColumns }: Table, { model }: Pick<Target, 'model'>): string[] {
+  const [output = {}] = model?.spec.outputs ?? []
+  if (output.reconstruct) return ['none: the model reconstructs its scaled input']
+  if (labelColumns.length === 0) return ['none']
+  const { ignore } = output
+  const ignored = labels.reduce((count, label) => count + Number(Number.isNaN(label)), 0)
+  return [
+    ...explainForecast(output),
+    ...explainScale(output),
+    ...(ignore ? [`${ignored} of ${labels.length} values are ignored (${ignore.join(', ')})`] : []),
+  ]
+}
+
+function explainForecast({ ahead, steps = 1 }: Output): string[] {
+  if (ahead === undefined || steps === 1) return []
+  return [`${steps} steps, from ${ahead} to ${ahead + steps - 1} rows after the last input row`]
+}
+
+function explainScale({ scale }: Output): string[] {
+  if (!scale || scale.type === 'None') return []
+  return [`scale ${scale.type}: the model learns in scaled units; the values here are raw`]
 }
 
 function describeMatrix(values: Float32Array, names: readonly string[], role: Column['role']): Column[] {
@@ -67,11 +128,10 @@ export function countClasses(
   { labels, labelColumns, classes }: Table,
   { model, training }: Pick<Target, 'model' | 'training'>,
 ): ClassCount[] | null {
-  const isRegression = training !== undefined && !getLossActivation(training.spec.training.loss)
-  if (labelColumns.length !== 1 || (classes === 0 && isRegression)) return null
+  if (!mayHaveClasses({ labelColumns, classes }, training?.manifest)) return null
   const counts = new Map(Array.from({ length: classes }, (_, label) => [label, 0]))
   const limit = classes > 0 || training ? Infinity : MAX_GUESSED_CLASSES
-  for (const label of labels) {
+  for (const label of labels.filter((value) => !Number.isNaN(value))) {
     counts.set(label, (counts.get(label) ?? 0) + 1)
     if (!Number.isInteger(label) || label < 0 || counts.size > limit) return null
   }
@@ -79,6 +139,16 @@ export function countClasses(
   return [...counts]
     .sort(([one], [other]) => one - other)
     .map(([label, samples]) => ({ name: names?.[label] ?? String(label), samples }))
+}
+
+/** Several labels per sample are counted only if they are known to be class indices, as in a mask. */
+function mayHaveClasses(
+  { labelColumns, classes }: Pick<Table, 'labelColumns' | 'classes'>,
+  manifest: TrainingManifest | undefined,
+): boolean {
+  if (labelColumns.length === 0) return false
+  if (classes > 0 || manifest?.label.type === 'int32') return true
+  return labelColumns.length === 1 && (!manifest || hasClassLabels(manifest))
 }
 
 export function takeExamples(table: Table, count: number, { time }: Pick<NodeDataset, 'time'>): Example[] {
