@@ -7,6 +7,7 @@ import type { Kernels } from '#kernels/kernels.ts'
 import { SumOverflowError, sumUpdates } from '#federation/aggregation/partial-sum.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { updatesToMerge } from '#federation/coordinator/merging/merging.ts'
+import { describeLargestUpdate } from '#federation/coordinator/summary/largest-update.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { dropCommittedBytes } from '#federation/coordinator/merging/cleanup.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
@@ -179,7 +180,8 @@ export class Delivery {
     const { outgoing } = batch
     const offer = (await outgoing.readOffer()) ?? (await this.#offer(batch))
     if (!offer || 'outcome' in offer) return offer
-    const sum = (await outgoing.readSum()) ?? (await this.#sum(batch, offer).catch(handleDivergence))
+    const onError = (error: unknown): DeliveryResult => handleDivergence(error, batch)
+    const sum = (await outgoing.readSum()) ?? (await this.#sum(batch, offer).catch(onError))
     if ('outcome' in sum) return sum
     const outcome = await this.#upload(batch, {
       offer,
@@ -272,9 +274,9 @@ function toProblem(newest: Delivered | undefined): Problem | undefined {
 }
 
 /** Divergence is final: summing the same updates again would give the same values. */
-function handleDivergence(error: unknown): DeliveryResult {
-  if (error instanceof SumOverflowError) return { outcome: 'diverged', detail: error.message }
-  throw error
+function handleDivergence(error: unknown, { commit }: Batch): DeliveryResult {
+  if (!(error instanceof SumOverflowError)) throw error
+  return { outcome: 'diverged', detail: error.message + describeLargestUpdate(commit.updates) }
 }
 
 /** A sum that was rejected as late is offered again if the round has a new attempt. */

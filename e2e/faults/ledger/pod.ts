@@ -107,7 +107,7 @@ async function handleAssignment(
     if (reason !== undefined) throw new TrainingFailure('DatasetUnreadable', reason)
     return undefined
   }
-  if (work.kind === 'survey') throw new Error('unreachable: the model has no scales to learn')
+  if (work.kind !== 'evaluate') throw new Error(`unreachable: this campaign has no ${work.kind} step`)
   await evaluate?.(signal)
   const { round, parameters } = work.value
   const value = { round, parametersDigest: parameters?.digest ?? '', samples: 1, metrics: { loss: 0.5 } }

@@ -6,17 +6,16 @@ import type { z } from 'zod'
 import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
 import {
   AttemptRecord,
-  ClosedRecord,
   CommitRecord,
   ConflictRecord,
   DroppedRecord,
-  EvaluationRecord,
   FailureRecord,
   SumRecord,
   ResultRecord,
   ShortRecord,
   UpdateRecord,
 } from '../store/records.ts'
+import { ClosedRecord, EvaluationRecord } from '../store/results.ts'
 import type { SpareFiles } from '../store/spare-files.ts'
 import { StatisticsFiles } from '../store/statistics-files.ts'
 import { sumKey, toMemberUpdates } from './sum-members.ts'

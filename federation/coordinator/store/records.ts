@@ -24,9 +24,6 @@
 //
 // A round's phase is derived solely from which of these files exist.
 import { z } from 'zod'
-import { DataReport } from '#federation/wire/reports/data-report.ts'
-import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
-import { ResultsRecord } from './results.ts'
 
 const BlobRecord = z.object({ digest: z.string(), size: z.number() })
 const ServerState = z.record(z.string(), BlobRecord)
@@ -233,25 +230,6 @@ export const ResultRecord = z.object({
   evaluators: z.array(z.string()),
 })
 export type ResultRecord = z.infer<typeof ResultRecord>
-
-export const EvaluationRecord = z.object({
-  participant: z.string(),
-  samples: z.number(),
-  metrics: Metrics,
-  /** Digest of the node's feature column names. */
-  columns: z.string().optional(),
-  device: AcceleratorUse.optional(),
-  data: DataReport.optional(),
-  /** Set if the node has a statistics file; says whether that includes an initial evaluation. */
-  stored: z.object({ initial: z.boolean() }).optional(),
-  /** The node's zone in a Statistics task. */
-  zone: z.string().optional(),
-})
-export type EvaluationRecord = z.infer<typeof EvaluationRecord>
-
-/** Only the hub writes `results`. */
-export const ClosedRecord = z.object({ closedMs: z.number(), results: ResultsRecord.optional() })
-export type ClosedRecord = z.infer<typeof ClosedRecord>
 
 /** A published version of a model. */
 export const VersionRecord = z.object({

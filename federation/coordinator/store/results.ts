@@ -1,12 +1,31 @@
-// The results that the hub stores in a round's closed.json. Each round carries the campaign-wide results forward, so
-// one write updates all of them and old rounds can be deleted.
+// The nodes' evaluations, and the results that the hub stores in a round's closed.json. Each round carries the
+// campaign-wide results forward, so one write updates all of them and old rounds can be deleted.
 import { z } from 'zod'
+import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
+import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
+
+const Metrics = z.record(z.string(), z.number())
+
+export const EvaluationRecord = z.object({
+  participant: z.string(),
+  samples: z.number(),
+  metrics: Metrics,
+  /** Digest of the node's feature column names. */
+  columns: z.string().optional(),
+  device: AcceleratorUse.optional(),
+  data: DataReport.optional(),
+  /** Set if the node has a statistics file; says whether that includes an initial evaluation. */
+  stored: z.object({ initial: z.boolean() }).optional(),
+  /** The node's zone in a Statistics task. */
+  zone: z.string().optional(),
+})
+export type EvaluationRecord = z.infer<typeof EvaluationRecord>
 
 /** The combined evaluations of one set of parameters. */
 const SummaryRecord = z.object({
   evaluations: z.number(),
-  metrics: z.record(z.string(), z.number()),
+  metrics: Metrics,
   /** An encoded EvaluationDetails message. */
   details: z.base64().optional(),
 })
@@ -29,7 +48,7 @@ const OutliersRecord = z.object({
 })
 export type OutliersRecord = z.infer<typeof OutliersRecord>
 
-export const ResultsRecord = z.object({
+const ResultsRecord = z.object({
   formatVersion,
   summary: SummaryRecord,
   /** Why the summary has no metrics. */
@@ -43,3 +62,7 @@ export const ResultsRecord = z.object({
   outliers: OutliersRecord,
 })
 export type ResultsRecord = z.infer<typeof ResultsRecord>
+
+/** Only the hub writes `results`. */
+export const ClosedRecord = z.object({ closedMs: z.number(), results: ResultsRecord.optional() })
+export type ClosedRecord = z.infer<typeof ClosedRecord>

@@ -3,8 +3,14 @@ import { isBetter } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { EvaluationDetails } from '#federation/wire/generated/tributary.ts'
 import { memoizeLast } from '#lib/memoize.ts'
-import type { ClosedRecord, CommitRecord, EvaluationRecord, ResultRecord } from '../store/records.ts'
-import type { FinishedRound, ResultsRecord, SummaryRecord } from '../store/results.ts'
+import type { CommitRecord, ResultRecord } from '../store/records.ts'
+import type {
+  ClosedRecord,
+  EvaluationRecord,
+  FinishedRound,
+  ResultsRecord,
+  SummaryRecord,
+} from '../store/results.ts'
 
 interface RoundRecords {
   readonly number: number

@@ -3,6 +3,7 @@
 //  - the typical value of every earlier round, because nodes with easy data converge long before the others.
 // Findings accumulate. Once a bad update is merged, all nodes have a high loss and the cause no longer stands out.
 import type { OutliersRecord } from '#federation/coordinator/store/results.ts'
+import { formatValue } from '#federation/coordinator/summary/largest-update.ts'
 
 export interface RoundValues {
   readonly round: number
@@ -110,18 +111,4 @@ function describeDiverged({ diverged, updates }: RoundValues): Finding[] {
   return diverged
     .toSorted()
     .map((node) => ({ node, message: `its training diverged, but not that of ${others}` }))
-}
-
-/** Names the largest update, as a suffix for the message of a diverged merge. */
-export function describeLargestUpdate(updates: readonly UpdateValues[]): string {
-  const [{ participant, norm } = { participant: '', norm: undefined }] = updates.toSorted(
-    (a, b) => (b.norm ?? 0) - (a.norm ?? 0),
-  )
-  if (norm === undefined) return ''
-  return `; the largest update is from ${participant}, with a norm of ${formatValue(norm)}`
-}
-
-function formatValue(value: number): string {
-  const rounded = Number(value.toPrecision(3))
-  return rounded >= 1e6 ? rounded.toExponential() : String(rounded)
 }

@@ -26,7 +26,9 @@ describe('validateOffer', () => {
     { members: [member('a', { samples: 1e9 + 1 })], says: 'samples is 1000000001' },
     { members: [member('a', { steps: 0 })], says: 'steps is 0' },
     { members: [member('a', { loss: Number.NaN })], says: 'loss is NaN' },
-    { members: [member('a', { loss: 1e13 })], says: 'loss is 10000000000000' },
+    { members: [member('a', { loss: 1e81 })], says: 'loss is 1e+81' },
+    { members: [member('a', { norm: Number.NaN })], says: 'norm is NaN' },
+    { members: [member('a', { norm: -1 })], says: 'norm is -1' },
   ])('rejects an invalid offer (error: $says)', ({ members, says }) => {
     expect(() => validateOffer(offer(members))).toThrow(says)
   })
