@@ -1,0 +1,178 @@
+// Turns a node's predictions into statistics, batch by batch. Only the statistics of the chosen metrics are collected.
+import type { Statistics } from '../wire/generated/tributary.ts'
+import type { StatisticName, Target } from './metric.ts'
+import { type EvaluationSettings, selectMetrics } from './settings.ts'
+import { AnomalyHistogram } from './statistics/anomaly-scores.ts'
+import { encodeTarget, NO_CHANGE, STATISTICS } from './statistics/index.ts'
+import { type Collector, type Observations, toDense, type Vectors } from './statistics/statistic.ts'
+
+type Numbers = Float32Array | Float64Array | Int32Array
+
+export interface PredictedBatch {
+  readonly rows: number
+  /** Row-major. Ignored values are NaN, or -1 in an Int32Array. */
+  readonly labels: Numbers
+  /** Numbers, or logits: one per label value for yes/no labels, else one per class with the class axis last. */
+  readonly predictions: Numbers
+  /** One anomaly score per row. */
+  readonly scores?: Numbers | undefined
+  /** For a forecast: each row's last known value of each label column. NaN if there is none. */
+  readonly lastKnown?: Numbers | undefined
+}
+
+export function withhold(reason: 'TooFewSamples' | 'NoPredictions' | 'NotFinite'): Statistics {
+  return { values: {}, withheld: reason }
+}
+
+export class StatisticsAccumulator {
+  readonly #target: Target
+  readonly #settings: EvaluationSettings
+  readonly #model: Collector[]
+  #noChange: Collector[] | undefined
+  #anomalies: AnomalyHistogram | undefined
+  #rows = 0
+  /** Rows with a label value that is not ignored. */
+  #labeledRows = 0
+  #forecastRows = 0
+  #weight = 0
+  #isFinite = true
+
+  constructor(target: Target, settings: EvaluationSettings) {
+    this.#target = target
+    this.#settings = settings
+    this.#model = this.#createCollectors()
+  }
+
+  add(batch: PredictedBatch): void {
+    this.#rows += batch.rows
+    if (batch.scores) this.#addScores(batch.scores)
+    if (this.#target.kind === 'None') return
+    const observed = observe(batch, this.#target)
+    if (!observed) {
+      this.#isFinite = false
+      return
+    }
+    const counted = observed.labels.reduce((count, label) => count + Number(!Number.isNaN(label)), 0)
+    this.#weight += (counted * batch.rows) / observed.labels.length
+    this.#labeledRows += countLabeledRows(observed.labels, batch.rows)
+    for (const collector of this.#model) collector.add(observed)
+    if (batch.lastKnown)
+      this.#addNoChange(repeatLastKnown(observed, batch.lastKnown, batch.rows, this.#target), batch.rows)
+  }
+
+  /** @param weight the denominator of the means that the node reports, if labels are ignored */
+  finish(weight = this.#weight): Statistics {
+    if (this.#rows === 0) return withhold('NoPredictions')
+    if (!this.#isFinite) return withhold('NotFinite')
+    const minimum = Math.max(1, this.#settings.minimumSamples)
+    const rows = this.#target.kind === 'None' ? this.#rows : this.#labeledRows
+    if (rows < minimum) return withhold('TooFewSamples')
+    const values = {
+      target: encodeTarget(this.#target),
+      ...(this.#target.ignores && { weight: toDense([weight]) }),
+      ...finishAll(this.#model, ''),
+      ...(this.#forecastRows >= minimum && finishAll(this.#noChange ?? [], NO_CHANGE)),
+      ...(this.#anomalies && { anomalyScores: this.#anomalies.finish() }),
+    }
+    return { values, withheld: '' }
+  }
+
+  #addScores(scores: Numbers): void {
+    if (this.#settings.anomalyQuantile === undefined) return
+    this.#anomalies ??= new AnomalyHistogram()
+    if (scores.every(Number.isFinite)) this.#anomalies.add(scores)
+    else this.#isFinite = false
+  }
+
+  #addNoChange(observed: Observations, rows: number): void {
+    // The baseline has no scores; the hub derives its ranking from the class counts.
+    this.#noChange ??= this.#createCollectors('scores')
+    this.#forecastRows += countLabeledRows(observed.labels, rows)
+    for (const collector of this.#noChange) collector.add(observed)
+  }
+
+  #createCollectors(except?: StatisticName): Collector[] {
+    const needed = selectMetrics(this.#settings, this.#target).flatMap(({ needs }) => needs ?? [])
+    // Baselines need the class counts, and the hub compares the outputs' counts with that of the errors.
+    if (needed.includes('scores')) needed.push('classes')
+    if (needed.includes('outputs')) needed.push('errors')
+    const { minimumSamples } = this.#settings
+    const names = [...new Set(needed)].filter((name) => name !== except)
+    return names.flatMap((name) => STATISTICS[name].collect(this.#target, minimumSamples) ?? [])
+  }
+}
+
+function finishAll(collectors: readonly Collector[], prefix: string): Vectors {
+  const entries = collectors.flatMap((collector) => Object.entries(collector.finish()))
+  const sent = entries.filter(([name]) => prefix === '' || name !== 'confusion')
+  return Object.fromEntries(sent.map(([name, vector]) => [prefix + name, vector]))
+}
+
+/** Returns undefined if a prediction is not a number. */
+function observe({ labels, predictions }: PredictedBatch, target: Target): Observations | undefined {
+  const width = predictions.length / labels.length
+  if (width !== 1 && (target.kind !== 'Classes' || width !== target.size)) {
+    throw new RangeError(`${predictions.length} predictions do not fit ${labels.length} label values`)
+  }
+  const isInteger = labels instanceof Int32Array
+  const known = new Float64Array(labels).map((label) => (isInteger && label < 0 ? NaN : label))
+  // The logits are not copied: with a large vocabulary, they take most of the pod's memory.
+  const predicted = known.map((_, at) =>
+    width === 1 ? (predictions[at] as number) : findLargest(predictions, at * width, width),
+  )
+  const isInvalid = target.kind === 'Numbers' ? (value: number) => !Number.isFinite(value) : Number.isNaN
+  if (predicted.some((value, at) => isInvalid(value) && !Number.isNaN(known[at]))) return undefined
+  if (width > 1 || target.kind === 'Numbers') return { labels: known, predicted, logits: predictions }
+  return {
+    labels: known.map(toYesNo),
+    predicted: predicted.map((logit) => Number(logit > 0)),
+    logits: predictions,
+  }
+}
+
+function toYesNo(label: number): number {
+  return Number.isNaN(label) ? NaN : Number(label > 0.5)
+}
+
+/** The first of equal logits wins, as in ONNX's ArgMax. Returns NaN if a logit is NaN. */
+function findLargest(logits: Numbers, first: number, width: number): number {
+  let [best, largest] = [0, -Infinity]
+  for (let index = 0; index < width; index++) {
+    const logit = logits[first + index] as number
+    if (logit <= largest) continue
+    if (Number.isNaN(logit)) return NaN
+    best = index
+    largest = logit
+  }
+  return best
+}
+
+function repeatLastKnown(
+  { labels }: Observations,
+  lastKnown: Numbers,
+  rows: number,
+  target: Target,
+): Observations {
+  const [perRow, columns] = [labels.length / rows, lastKnown.length / rows]
+  const predicted = labels.map((_, at) => {
+    const value = lastKnown[Math.floor(at / perRow) * columns + (at % columns)] ?? NaN
+    if (target.kind === 'Numbers') return value
+    if (value < 0) return NaN
+    if (target.kind === 'Labels' || target.size === 2) return toYesNo(value)
+    return Number.isInteger(value) && value < target.size ? value : NaN
+  })
+  return {
+    labels: labels.map((label, at) => (Number.isFinite(predicted[at]) ? label : NaN)),
+    predicted,
+    logits: [],
+  }
+}
+
+function countLabeledRows(labels: Float64Array, rows: number): number {
+  const perRow = labels.length / rows
+  let count = 0
+  for (let first = 0; first < labels.length; first += perRow) {
+    count += Number(labels.subarray(first, first + perRow).some((label) => !Number.isNaN(label)))
+  }
+  return count
+}

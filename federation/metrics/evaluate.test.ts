@@ -1,0 +1,31 @@
+import { describe, expect, it } from 'vitest'
+
+import type { Scoring } from '#training/manifest.ts'
+
+import { describeTarget } from './evaluate.ts'
+
+const softmax = (...shape: number[]): Scoring => ({
+  loss: { type: 'SoftmaxCrossEntropy' },
+  label: { shape, type: 'int32', classes: 5 },
+})
+const floats = (type: 'BinaryCrossEntropy' | 'MeanSquaredError', ...shape: number[]): Scoring => ({
+  loss: { type },
+  label: { shape, type: 'float32' },
+})
+
+describe('describeTarget', () => {
+  it.each<[string, Scoring | undefined, boolean, [string, number, boolean]]>([
+    ['no labels', undefined, false, ['None', 0, false]],
+    ['a softmax', softmax(8), false, ['Classes', 5, false]],
+    ['a softmax per pixel', softmax(8, 4, 4), false, ['Classes', 5, true]],
+    ['a forecast of classes', softmax(8, 4), true, ['Classes', 5, false]],
+    ['one sigmoid', floats('BinaryCrossEntropy', 8, 1), false, ['Classes', 2, false]],
+    ['several sigmoids', floats('BinaryCrossEntropy', 8, 3), false, ['Labels', 3, false]],
+    ['a sigmoid per pixel', floats('BinaryCrossEntropy', 8, 1, 4, 4), false, ['Classes', 2, true]],
+    ['a sigmoid per forecast step', floats('BinaryCrossEntropy', 8, 3), true, ['Classes', 2, false]],
+    ['a regression', floats('MeanSquaredError', 8, 2, 3), false, ['Numbers', 6, false]],
+  ])('describes %s', (_name, scoring, isForecast, expected) => {
+    const { kind, size, isMask } = describeTarget(scoring, { isForecast })
+    expect([kind, size, isMask]).toEqual(expected)
+  })
+})

@@ -1,0 +1,62 @@
+// Says why a metric is missing, or covers less than all nodes.
+import type { Group } from './group.ts'
+import { type Metric, type Pooled, sum, type Target } from './metric.ts'
+import { isApplicable } from './settings.ts'
+import { STATISTICS } from './statistics/index.ts'
+
+const TARGETS = {
+  Classes: 'predicts classes',
+  Labels: 'predicts yes/no labels',
+  Numbers: 'predicts numbers',
+  None: 'has no prediction that is compared with labels',
+}
+
+export function explainInapplicable(requested: readonly Metric[], target: Target): string[] {
+  const misfits = requested.filter((metric) => !isApplicable(metric, target))
+  return misfits.map(({ name }) => `${name}: does not apply to a model that ${TARGETS[target.kind]}`)
+}
+
+export function explainNoStatistics(
+  requested: readonly Metric[],
+  withheld: Readonly<Record<string, number>>,
+  minimumSamples: number,
+): string {
+  const explanations: Record<string, string | undefined> = {
+    TooFewSamples: `fewer than ${minimumSamples} held-out samples (raise evaluation.holdoutFraction)`,
+    NotSupported: 'a training pod or edge controller of an older release',
+    NoPredictions: 'graphs that an older hub compiled (start a new campaign)',
+    NotFinite: 'predictions that are not finite',
+  }
+  const causes = Object.entries(withheld).map(
+    ([reason, nodes]) => `${nodes} with ${explanations[reason] ?? reason}`,
+  )
+  const names = requested.length === 0 ? 'further metrics' : requested.map(({ name }) => name).join(', ')
+  return `${names}: no node sent statistics: ${causes.join('; ')}`
+}
+
+export function explainMissingSenders({ name, needs }: Metric, { nodes, model }: Group): string[] {
+  if (!needs) return []
+  const missing = nodes - (model.senders.get(needs) ?? 0)
+  if (missing === 0) return []
+  const effect = missing === nodes ? 'left out' : `leaves out ${missing} of ${nodes} nodes`
+  const causes = [STATISTICS[needs].limit ?? [], 'the metric was chosen after a node evaluated'].flat()
+  return [`${name}: ${effect}, because ${causes.join(', or ')}`]
+}
+
+/** @param others nodes that have held-out samples but sent no statistics */
+export function explainIgnored({ target, errors, outputs }: Pooled, others: number): string[] {
+  if (!target.ignores) return []
+  const notes: string[] = []
+  if (others > 0) {
+    notes.push(
+      `all metrics: leave out ${others} nodes without statistics, whose share of ignored labels is unknown`,
+    )
+  }
+  const suppressed = errors && outputs ? errors.count - sum(outputs, ({ count }) => count) : 0
+  if (suppressed > 0) {
+    notes.push(
+      `rootMeanSquaredError, r2: leave out ${suppressed} label values of outputs with too few labels on their node`,
+    )
+  }
+  return notes
+}

@@ -1,0 +1,110 @@
+// Counts of hits and misses per class, and the confusion matrix. Only classes that occur are sent.
+import type { Statistic } from '../../wire/generated/tributary.ts'
+import { type ClassCounts, sum, type Target } from '../metric.ts'
+import {
+  addCounts,
+  type Collector,
+  increment,
+  isCountVector,
+  type Observations,
+  type Pool,
+  type StatisticKind,
+  toSparse,
+  type Vectors,
+} from './statistic.ts'
+
+export const MAX_CONFUSION_CLASSES = 32
+const MAX_COUNTS = 60_000
+
+// Each class has four slots. With Classes, true negatives follow from the others and are not sent.
+const [TRUE_POSITIVE, FALSE_POSITIVE, FALSE_NEGATIVE, TRUE_NEGATIVE, SLOTS] = [0, 1, 2, 3, 4]
+
+export const classes: StatisticKind<ClassCounts[]> = {
+  marker: 'classes',
+  limit: `a node has more than ${MAX_COUNTS} class counts`,
+  collect: (target) => (target.kind === 'Labels' ? collectLabels(target) : collectClasses(target)),
+  isValid(vectors, target) {
+    if (!isCountVector(vectors['classes'], SLOTS * target.size)) return false
+    if (target.kind === 'Labels') return true
+    const pool = createPool(target)
+    pool.add(vectors)
+    return sum(pool.finish(), (each) => each.falsePositives - each.falseNegatives) === 0
+  },
+  createPool,
+}
+
+export function isConfusionMatrix(vector: Statistic, target: Target): boolean {
+  return hasConfusion(target) && isCountVector(vector, target.size ** 2)
+}
+
+function hasConfusion({ kind, size }: Target): boolean {
+  return kind === 'Classes' && size <= MAX_CONFUSION_CLASSES
+}
+
+function collectClasses(target: Target): Collector {
+  const { size } = target
+  const counts = new Float64Array(SLOTS * size)
+  const confusion = hasConfusion(target) ? new Float64Array(size * size) : undefined
+  return {
+    add({ labels, predicted }: Observations) {
+      for (let at = 0; at < labels.length; at++) {
+        const [label, prediction] = [labels[at] as number, predicted[at] as number]
+        if (Number.isNaN(label)) continue
+        if (confusion) count(confusion, label * size + prediction)
+        count(counts, SLOTS * label + (label === prediction ? TRUE_POSITIVE : FALSE_NEGATIVE))
+        if (label !== prediction) count(counts, SLOTS * prediction + FALSE_POSITIVE)
+      }
+    },
+    finish: () => ({
+      ...toVectors(counts),
+      ...(confusion && { confusion: toSparse(confusion.length, confusion.entries()) }),
+    }),
+  }
+}
+
+function collectLabels({ size }: Target): Collector {
+  const counts = new Float64Array(SLOTS * size)
+  return {
+    add({ labels, predicted }: Observations) {
+      for (let at = 0; at < labels.length; at++) {
+        const [label, isPredicted] = [labels[at] as number, predicted[at] === 1]
+        const first = SLOTS * (at % size)
+        if (label === 1) count(counts, first + (isPredicted ? TRUE_POSITIVE : FALSE_NEGATIVE))
+        else if (label === 0) count(counts, first + (isPredicted ? FALSE_POSITIVE : TRUE_NEGATIVE))
+      }
+    },
+    finish: () => toVectors(counts),
+  }
+}
+
+function count(counts: Float64Array, at: number): void {
+  const cells = counts
+  cells[at] = (counts[at] as number) + 1
+}
+
+function toVectors(counts: Float64Array): Vectors {
+  const vector = toSparse(counts.length, counts.entries())
+  return vector.values.length > MAX_COUNTS ? {} : { classes: vector }
+}
+
+function createPool(target: Target): Pool<ClassCounts[]> {
+  const sums = new Map<number, number>()
+  return { add: (vectors) => addCounts(sums, vectors['classes']), finish: () => toClassCounts(sums, target) }
+}
+
+function toClassCounts(sums: ReadonlyMap<number, number>, { kind }: Target): ClassCounts[] {
+  const slotTotals = new Map<number, number>()
+  for (const [at, value] of sums) increment(slotTotals, at % SLOTS, value)
+  const total = (slotTotals.get(TRUE_POSITIVE) ?? 0) + (slotTotals.get(FALSE_NEGATIVE) ?? 0)
+  const indices = new Set([...sums.keys()].map((at) => Math.floor(at / SLOTS)))
+  return [...indices]
+    .sort((a, b) => a - b)
+    .map((index) => {
+      const read = (slot: number): number => sums.get(SLOTS * index + slot) ?? 0
+      const truePositives = read(TRUE_POSITIVE)
+      const [falsePositives, falseNegatives] = [read(FALSE_POSITIVE), read(FALSE_NEGATIVE)]
+      const rest = total - truePositives - falsePositives - falseNegatives
+      const trueNegatives = kind === 'Labels' ? read(TRUE_NEGATIVE) : rest
+      return { index, truePositives, falsePositives, falseNegatives, trueNegatives }
+    })
+}

@@ -1,0 +1,128 @@
+// Histograms of each class's score among its positives and negatives. A score is the log-odds of the class, which
+// orders samples like its probability but does not saturate.
+import { type ClassScores, type ScoreHistogram, sum, type Target } from '../metric.ts'
+import { coarsen, HistogramSum, RESOLUTION, toHistogram } from '../score-histogram.ts'
+import { type Collector, isCount, readDense, type StatisticKind, toDense, type Vectors } from './statistic.ts'
+
+const MAX_CLASSES = 32
+/** Infinite logits are clamped to this, which is beyond float32. */
+const MAX_LOGIT = 1e39
+/** Limit for the elements of all histograms of a node. */
+const MAX_VALUES = 160_000
+/** Scores are compacted in chunks, so that masks with billions of positions fit in memory. */
+const CHUNK_SCORES = 2 ** 16
+
+export const scores: StatisticKind<ClassScores[]> = {
+  marker: 'positives.0',
+  limit: `the model has more than ${MAX_CLASSES} classes`,
+  collect: (target) => (target.size > MAX_CLASSES ? undefined : collectScores(target)),
+  isValid: (vectors, target) =>
+    target.size <= MAX_CLASSES &&
+    listNames(target).every((name) => name in vectors && isHistogram(vectors, name)),
+  createPool(target) {
+    const sums = Array.from(
+      { length: countRankings(target) },
+      () => [new HistogramSum(), new HistogramSum()] as const,
+    )
+    return {
+      add(vectors) {
+        for (const [index, [positives, negatives]] of sums.entries()) {
+          positives.add(Float64Array.from(readDense(vectors[`positives.${index}`])))
+          negatives.add(Float64Array.from(readDense(vectors[`negatives.${index}`])))
+        }
+      },
+      finish: () =>
+        sums.map(([positives, negatives]) => ({
+          positives: positives.finish(),
+          negatives: negatives.finish(),
+        })),
+    }
+  },
+}
+
+function countRankings({ kind, size }: Target): number {
+  return kind === 'Classes' && size === 2 ? 1 : size
+}
+
+function listNames(target: Target): string[] {
+  return Array.from({ length: countRankings(target) }, (_, at) => [
+    `positives.${at}`,
+    `negatives.${at}`,
+  ]).flat()
+}
+
+function isHistogram(vectors: Vectors, name: string): boolean {
+  const values = readDense(vectors[name])
+  if (values.length % 2 !== 0 || values.length !== vectors[name]?.length) return false
+  return values.every((value, at) =>
+    at % 2 === 0 ? value < (values[at - 2] ?? Infinity) : isCount(value) && value > 0,
+  )
+}
+
+class ScoreList {
+  readonly #sum = new HistogramSum()
+  #pending: number[] = []
+
+  add(score: number): void {
+    if (this.#pending.push(score) < CHUNK_SCORES) return
+    this.#flush()
+  }
+
+  finish(): ScoreHistogram {
+    this.#flush()
+    return this.#sum.finish()
+  }
+
+  #flush(): void {
+    this.#sum.add(toHistogram(this.#pending))
+    this.#pending = []
+  }
+}
+
+function collectScores(target: Target): Collector {
+  const rankings = countRankings(target)
+  const lists = listNames(target).map((name) => ({ name, list: new ScoreList() }))
+  const add = (ranking: number, isPositive: boolean, score: number): void => {
+    lists[2 * ranking + (isPositive ? 0 : 1)]?.list.add(score)
+  }
+  return {
+    add({ labels, logits }) {
+      const width = logits.length / labels.length
+      for (let at = 0; at < labels.length; at++) {
+        const label = labels[at] as number
+        if (Number.isNaN(label)) continue
+        const read = (index: number): number =>
+          Math.min(Math.max(logits[at * width + index] as number, -MAX_LOGIT), MAX_LOGIT)
+        if (width <= 2) add(at % rankings, label === 1, width === 1 ? read(0) : read(1) - read(0))
+        else for (const [index, score] of toLogOdds(width, read).entries()) add(index, label === index, score)
+      }
+    },
+    finish: () => fitToLimit(lists.map(({ name, list }) => [name, list.finish()])),
+  }
+}
+
+/** Each logit minus the log-sum-exp of the others. The largest is kept apart, or the others would vanish beside it. */
+function toLogOdds(classes: number, read: (index: number) => number): number[] {
+  const logits = Array.from({ length: classes }, (_, index) => read(index))
+  const top = Math.max(...logits)
+  const winner = logits.indexOf(top)
+  const others = logits.toSpliced(winner, 1)
+  const second = Math.max(...others)
+  const rest = sum(others, (logit) => Math.exp(logit - second))
+  const relative = rest * Math.exp(second - top)
+  return logits.map((logit, index) =>
+    index === winner
+      ? top - second - Math.log(rest)
+      : logit - top - Math.log1p(relative - Math.exp(logit - top)),
+  )
+}
+
+/** Lowers the resolution only for many classes, whose errors average out. */
+function fitToLimit(histograms: readonly (readonly [string, ScoreHistogram])[]): Vectors {
+  for (let resolution = RESOLUTION; ; resolution /= 2) {
+    const coarse = histograms.map(
+      ([name, histogram]) => [name, toDense(coarsen(histogram, resolution))] as const,
+    )
+    if (sum(coarse, ([, vector]) => vector.length) <= MAX_VALUES) return Object.fromEntries(coarse)
+  }
+}
