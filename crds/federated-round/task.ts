@@ -29,10 +29,8 @@ export const Task = z
   .meta(validations(...memberRequiresType('Evaluation', 'Statistics'), ...typeRequiresMember('Statistics')))
   .describe('What the campaign does. If unset, it trains. Immutable.')
 
-const isTask = (type: TaskType, self = 'self'): string =>
-  type === 'Training'
-    ? `(!has(${self}.task) || ${self}.task.type == 'Training')`
-    : `(has(${self}.task) && ${self}.task.type == '${type}')`
+const trains = (self: string): string => `!has(${self}.task) || ${self}.task.type == 'Training'`
+const isNot = (type: TaskType): string => `!has(self.task) || self.task.type != '${type}'`
 
 /** The API server fills in defaults before it runs rules, so a field with a default may only keep that value. */
 type UnusedFields = Readonly<Record<string, string>>
@@ -82,19 +80,19 @@ function rejectFields(fields: UnusedFields, exempt: string, prefix = ''): Rule[]
 
 export const taskRules: Rule[] = [
   rule(
-    `(${isTask('Training')} && ${isTask('Training', 'oldSelf')}) || (has(self.task) && has(oldSelf.task) && self.task == oldSelf.task)`,
+    `((${trains('self')}) && (${trains('oldSelf')})) || (has(self.task) && has(oldSelf.task) && self.task == oldSelf.task)`,
     'task cannot be changed: create another FederatedRound',
     { fieldPath: '.task' },
   ),
-  required('modelRef', isTask('Statistics'), 'only task.type Statistics needs no modelRef'),
+  required('modelRef', `!(${isNot('Statistics')})`, 'only task.type Statistics needs no modelRef'),
   ...['rounds', 'training'].map((field) =>
-    required(field, `!${isTask('Training')}`, `a campaign that trains needs ${field}`),
+    required(field, `!(${trains('self')})`, `a campaign that trains needs ${field}`),
   ),
-  ...rejectFields(UNUSED_WITHOUT_TRAINING, isTask('Training')),
-  ...rejectFields(UNUSED_BY_STATISTICS, `!${isTask('Statistics')}`),
+  ...rejectFields(UNUSED_WITHOUT_TRAINING, trains('self')),
+  ...rejectFields(UNUSED_BY_STATISTICS, isNot('Statistics')),
   ...rejectFields(
     TRAINING_UNUSED_BY_EVALUATION,
-    `!${isTask('Evaluation')} || !has(self.training)`,
+    `${isNot('Evaluation')} || !has(self.training)`,
     'training.',
   ),
 ]

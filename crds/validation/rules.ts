@@ -11,11 +11,7 @@ export function* validateRules(
   before: unknown,
   path = '',
 ): Generator<FieldError> {
-  const values = {
-    self: toCelValue(schema, value),
-    ...(before === undefined ? {} : { oldSelf: toCelValue(schema, before) }),
-  }
-  for (const rule of schema['x-kubernetes-validations'] ?? []) yield* checkRule(rule, values, path)
+  yield* checkOwnRules(schema, value, before, path)
   if (Array.isArray(value)) {
     for (const [index, item] of value.entries()) {
       yield* validateRules(schema.items ?? {}, item, findOldItem(schema, before, item), `${path}[${index}]`)
@@ -26,6 +22,21 @@ export function* validateRules(
       yield* validateRules(getFieldSchema(schema, name) ?? {}, part, old, childPath(schema, name, path))
     }
   }
+}
+
+function* checkOwnRules(
+  schema: Schema,
+  value: unknown,
+  before: unknown,
+  path: string,
+): Generator<FieldError> {
+  const rules = schema['x-kubernetes-validations']
+  if (!rules) return
+  const values = {
+    self: toCelValue(schema, value),
+    ...(before === undefined ? {} : { oldSelf: toCelValue(schema, before) }),
+  }
+  for (const rule of rules) yield* checkRule(rule, values, path)
 }
 
 /** The API server writes map keys in brackets in the paths of CEL errors. */

@@ -2028,7 +2028,7 @@ spec:
                     'Training')) || (has(self.task) && has(oldSelf.task) && self.task == oldSelf.task)
                   message: "task cannot be changed: create another FederatedRound"
                   fieldPath: .task
-                - rule: has(self.modelRef) || (has(self.task) && self.task.type == 'Statistics')
+                - rule: has(self.modelRef) || !(!has(self.task) || self.task.type != 'Statistics')
                   message: only task.type Statistics needs no modelRef
                   fieldPath: .modelRef
                   reason: FieldValueRequired
@@ -2040,117 +2040,117 @@ spec:
                   message: a campaign that trains needs training
                   fieldPath: .training
                   reason: FieldValueRequired
-                - rule: (!has(self.task) || self.task.type == 'Training') || (!has(self.rounds))
+                - rule: "!has(self.task) || self.task.type == 'Training' || (!has(self.rounds))"
                   message: "this task.type does not use rounds: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use rounds: remove it'"
                   fieldPath: .rounds
-                - rule: (!has(self.task) || self.task.type == 'Training') || (!has(self.until))
+                - rule: "!has(self.task) || self.task.type == 'Training' || (!has(self.until))"
                   message: "this task.type does not use until: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use until: remove it'"
                   fieldPath: .until
-                - rule: (!has(self.task) || self.task.type == 'Training') || (!has(self.personalization))
+                - rule: "!has(self.task) || self.task.type == 'Training' || (!has(self.personalization))"
                   message: "this task.type does not use personalization: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use personalization: remove it'"
                   fieldPath: .personalization
-                - rule: (!has(self.task) || self.task.type == 'Training') || (self.publish in ['OnCompletion', 'Never'])
+                - rule: "!has(self.task) || self.task.type == 'Training' || (self.publish in ['OnCompletion', 'Never'])"
                   message: "this task.type does not use publish: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use publish: remove it'"
                   fieldPath: .publish
-                - rule: (!has(self.task) || self.task.type == 'Training') || (self.lateUpdates == 'Drop')
+                - rule: "!has(self.task) || self.task.type == 'Training' || (self.lateUpdates == 'Drop')"
                   message: "this task.type does not use lateUpdates: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use lateUpdates: remove it'"
                   fieldPath: .lateUpdates
-                - rule: (!has(self.task) || self.task.type == 'Training') || (self.aggregation.strategy.type == 'FedAvg')
+                - rule: "!has(self.task) || self.task.type == 'Training' || (self.aggregation.strategy.type == 'FedAvg')"
                   message: "this task.type does not use aggregation: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use aggregation: remove it'"
                   fieldPath: .aggregation
-                - rule: (!has(self.task) || self.task.type == 'Training') || (self.hierarchy.type == 'Flat')
+                - rule: "!has(self.task) || self.task.type == 'Training' || (self.hierarchy.type == 'Flat')"
                   message: "this task.type does not use hierarchy: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use hierarchy: remove it'"
                   fieldPath: .hierarchy
-                - rule: (!has(self.task) || self.task.type == 'Training') || (self.transfer.upload.codec.type == 'Float32')
+                - rule: "!has(self.task) || self.task.type == 'Training' || (self.transfer.upload.codec.type == 'Float32')"
                   message: "this task.type does not use transfer.upload: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use transfer.upload: remove it'"
                   fieldPath: .transfer.upload
-                - rule: (!has(self.task) || self.task.type == 'Training') || (self.transfer.download.type == 'Full')
+                - rule: "!has(self.task) || self.task.type == 'Training' || (self.transfer.download.type == 'Full')"
                   message: "this task.type does not use transfer.download: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use transfer.download: remove it'"
                   fieldPath: .transfer.download
-                - rule: (!has(self.task) || self.task.type == 'Training') || (self.evaluation.holdoutFraction == 0.2)
+                - rule: "!has(self.task) || self.task.type == 'Training' || (self.evaluation.holdoutFraction == 0.2)"
                   message: "this task.type does not use evaluation.holdoutFraction: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.holdoutFraction:
                     remove it'"
                   fieldPath: .evaluation.holdoutFraction
-                - rule: (!has(self.task) || self.task.type == 'Training') || (self.evaluation.split == 'Tail')
+                - rule: "!has(self.task) || self.task.type == 'Training' || (self.evaluation.split == 'Tail')"
                   message: "this task.type does not use evaluation.split: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.split: remove it'"
                   fieldPath: .evaluation.split
-                - rule: (!has(self.task) || self.task.type == 'Training') || (self.evaluation.deadlineSeconds == 120)
+                - rule: "!has(self.task) || self.task.type == 'Training' || (self.evaluation.deadlineSeconds == 120)"
                   message: "this task.type does not use evaluation.deadlineSeconds: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.deadlineSeconds:
                     remove it'"
                   fieldPath: .evaluation.deadlineSeconds
-                - rule: "!(has(self.task) && self.task.type == 'Statistics') || (!has(self.modelRef))"
+                - rule: "!has(self.task) || self.task.type != 'Statistics' || (!has(self.modelRef))"
                   message: "this task.type does not use modelRef: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use modelRef: remove it'"
                   fieldPath: .modelRef
-                - rule: "!(has(self.task) && self.task.type == 'Statistics') || (!has(self.training))"
+                - rule: "!has(self.task) || self.task.type != 'Statistics' || (!has(self.training))"
                   message: "this task.type does not use training: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training: remove it'"
                   fieldPath: .training
-                - rule: "!(has(self.task) && self.task.type == 'Statistics') || (self.survey.minSamples == 20)"
+                - rule: "!has(self.task) || self.task.type != 'Statistics' || (self.survey.minSamples == 20)"
                   message: "this task.type does not use survey: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use survey: remove it'"
                   fieldPath: .survey
-                - rule: "!(has(self.task) && self.task.type == 'Statistics') || (!has(self.evaluation.metrics))"
+                - rule: "!has(self.task) || self.task.type != 'Statistics' || (!has(self.evaluation.metrics))"
                   message: "this task.type does not use evaluation.metrics: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.metrics: remove it'"
                   fieldPath: .evaluation.metrics
-                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
                     (self.training.optimizer.type == 'SGD' && self.training.optimizer.learningRate == 0.01 &&
                     !has(self.training.optimizer.sgd))"
                   message: "this task.type does not use training.optimizer: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.optimizer: remove it'"
                   fieldPath: .training.optimizer
-                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
                     (self.training.schedule.type == 'Constant' && self.training.schedule.warmupRounds == 0)"
                   message: "this task.type does not use training.schedule: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.schedule: remove it'"
                   fieldPath: .training.schedule
-                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) || (self.training.epochs ==
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) || (self.training.epochs ==
                     1)"
                   message: "this task.type does not use training.epochs: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.epochs: remove it'"
                   fieldPath: .training.epochs
-                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
                     (!has(self.training.classWeights))"
                   message: "this task.type does not use training.classWeights: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.classWeights: remove
                     it'"
                   fieldPath: .training.classWeights
-                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
                     (!has(self.training.gradientClipping))"
                   message: "this task.type does not use training.gradientClipping: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.gradientClipping: remove
                     it'"
                   fieldPath: .training.gradientClipping
-                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
                     (!has(self.training.frozenParameters))"
                   message: "this task.type does not use training.frozenParameters: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.frozenParameters: remove
                     it'"
                   fieldPath: .training.frozenParameters
-                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
                     (!has(self.training.adapters))"
                   message: "this task.type does not use training.adapters: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.adapters: remove it'"
                   fieldPath: .training.adapters
-                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
                     (!has(self.training.memoryLimit))"
                   message: "this task.type does not use training.memoryLimit: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.memoryLimit: remove it'"
                   fieldPath: .training.memoryLimit
-                - rule: "!(has(self.task) && self.task.type == 'Evaluation') || !has(self.training) ||
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
                     (!has(self.training.device))"
                   message: "this task.type does not use training.device: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.device: remove it'"

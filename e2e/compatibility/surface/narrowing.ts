@@ -23,7 +23,7 @@ export function checkRules(before: Schema, after: Schema): string[] {
   const [released, present] = [getRules(before), getRules(after)]
   const replaced = released.filter((rule) => !present.includes(rule))
   return present
-    .filter((rule) => !released.includes(rule))
+    .filter((rule) => !released.includes(rule) && !needsNewField(rule, before, after))
     .flatMap((rule) => {
       // Ignore unchanged rules: they refer to other fields, which the samples do not contain.
       const related = replaced.filter((old) => replaced.length === 1 || shareFields(old, rule))
@@ -38,6 +38,15 @@ export function checkRules(before: Schema, after: Schema): string[] {
         `the rule ${rule} rejects ${formatShortest(lost.map(({ value }) => value))}, which was accepted`,
       ]
     })
+}
+
+/** Whether the rule holds whenever a field is absent that the release lacks and that has no default. */
+function needsNewField(rule: string, before: Schema, after: Schema): boolean {
+  // Only the conditional operator binds less tightly than ||.
+  const [, field] = /^!has\(self\.(\w+)\) \|\| [^?]*$/.exec(rule) ?? []
+  if (field === undefined || before.properties?.[field]) return false
+  const added = after.properties?.[field]
+  return added !== undefined && added.default === undefined
 }
 
 interface Change {
@@ -58,7 +67,9 @@ function satisfiesRules(schema: Schema, rules: readonly string[], { value, store
     ...withoutRules(schema),
     'x-kubernetes-validations': rules.map((rule) => ({ rule, message: '' })),
   }
-  const [self, oldSelf] = [value, stored].map((each) => pruneAndDefault(schema, each, '', []))
+  const self = pruneAndDefault(schema, value, '', [])
+  const isTransition = rules.some((rule) => rule.includes('oldSelf'))
+  const oldSelf = isTransition ? pruneAndDefault(schema, stored, '', []) : undefined
   return validateRules(only, self, oldSelf).next().done === true
 }
 

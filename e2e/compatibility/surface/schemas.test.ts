@@ -89,6 +89,19 @@ it('reports no breaking change for a more permissive schema', () => {
   expect(findBreakingChanges(before, after)).toEqual([])
 })
 
+it.each([
+  { name: 'has a default', added: { type: 'integer', default: 1 }, rule: '!has(self.b) || self.a > 1' },
+  {
+    name: 'only selects a branch',
+    added: { type: 'integer' },
+    rule: '!has(self.b) || false ? self.a > 1 : true',
+  },
+])('checks a rule on a new field that $name', ({ added, rule }) => {
+  const before = object({ a: { type: 'integer' } }, { required: ['a'] })
+  const after = object({ a: { type: 'integer' }, b: added }, rules(rule))
+  expect(findBreakingChanges(before, after).join()).toContain(`the rule ${rule} rejects`)
+})
+
 const text = (more: Schema): Schema => ({ type: 'string', ...more })
 const PAIR = { a: { type: 'integer' }, kind: text({ enum: ['x', 'y'] }) }
 
