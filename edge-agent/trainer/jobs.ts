@@ -1,6 +1,7 @@
 // Messages between the main thread and the training thread. They carry the paths of verified files.
+import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
-import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import type { HoldoutSplit, Statistics } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
@@ -63,6 +64,10 @@ export interface EvaluateJob extends GraphJob {
   readonly kind: 'evaluate'
   /** Learning rate for the benchmark that compares CPU and GPU. The benchmark runs in the pod's first job. */
   readonly learningRate?: number
+  /** Set before a round is trained, so that a growing data set is read once for both jobs. */
+  readonly round?: number
+  /** Without settings, the result has no statistics. */
+  readonly evaluation?: EvaluationSettings | undefined
 }
 
 export interface SurveyJob extends DataJob {
@@ -71,9 +76,17 @@ export interface SurveyJob extends DataJob {
   readonly minimumSamples: number
   /** Number of model input columns. If 0, only classes are counted. */
   readonly columns: number
+  /** Number of label columns whose scale is learned. */
+  readonly labels?: number | undefined
 }
 
-export type Job = TrainJob | EvaluateJob | SurveyJob
+export interface StatisticsJob extends Pick<DataJob, 'device'> {
+  readonly kind: 'statistics'
+  /** A StatisticsRequest as JSON. */
+  readonly request: string
+}
+
+export type Job = TrainJob | EvaluateJob | SurveyJob | StatisticsJob
 
 export interface TrainJobResult {
   readonly samples: number
@@ -92,6 +105,7 @@ export interface TrainJobResult {
 export interface EvaluateJobResult {
   readonly samples: number
   readonly metrics: Record<string, number>
+  readonly statistics?: Statistics
   /** Digest of the names of the feature columns, in their order. */
   readonly columns?: string
   /** Absent in CPU-only campaigns. */
@@ -115,6 +129,7 @@ export interface Trainer {
   ): Promise<TrainJobResult>
   evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult>
   survey(job: SurveyJob, signal: AbortSignal): Promise<Summary>
+  computeStatistics(job: StatisticsJob, signal: AbortSignal): Promise<EvaluateJobResult>
   close(): Promise<void>
 }
 

@@ -3,9 +3,10 @@ import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
+import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { digestHex, computeDigest } from '#lib/digest.ts'
-import { type Progress, TrainingDiverged, BufferPool } from '#training/index.ts'
+import { type Progress, type Samples, TrainingDiverged, BufferPool } from '#training/index.ts'
 import { writeDurably } from '#lib/files/durable.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
@@ -16,6 +17,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type {
   EvaluateJobResult,
   EvaluateJob,
+  StatisticsJob,
   SurveyJob,
   TrainJobResult,
   TrainJob,
@@ -24,6 +26,7 @@ import type {
 import { type LoadedTrainers, type LoadSettings, loadTrainers, readManifestFile } from './load-trainers.ts'
 import { trainLocally } from './local-training.ts'
 import { ParameterFile } from './parameter-file.ts'
+import { computeStatistics } from '../statistics/compute-statistics.ts'
 import { type ClientVectors, getPersonalParameters } from './personalization.ts'
 
 interface JobInputs {
@@ -85,15 +88,25 @@ export class OnnxTrainer {
     const { trainers, samples } = await this.#load(job, signal)
     const { columns, report: data } = samples
     const { shared, device } = trainers
-    if (samples.heldOut.count === 0) return { samples: 0, metrics: {}, columns, device, data }
     const { manifest } = shared
     const global = await this.#parameters.read(job.parameters, manifest.parameterCount)
     const state = await readState(job)
     const result = await withGraphErrors(signal, async () => {
       const parameters = getPersonalParameters(manifest, global, state)
-      return await shared.evaluate({ parameters, samples: samples.heldOut, signal })
+      return await evaluateWithStatistics(
+        shared,
+        { parameters, samples: samples.heldOut, signal },
+        job.evaluation,
+      )
     })
-    return { samples: result.samples, metrics: requireFiniteMetrics(result.metrics), columns, device, data }
+    assertFiniteMetrics(result.metrics, samples.heldOut)
+    return { ...result, columns, device, data }
+  }
+
+  async computeStatistics({ device, request }: StatisticsJob): Promise<EvaluateJobResult> {
+    const result = computeStatistics(await this.#settings.readData(device), request)
+    this.#settings.onRead?.(result.data)
+    return { ...result, metrics: {} }
   }
 
   async survey(job: SurveyJob): Promise<Summary> {
@@ -109,7 +122,8 @@ export class OnnxTrainer {
       const parameters = await this.#parameters.read(job.parameters, manifest.parameterCount)
       const start = {
         parameters,
-        samples: samples.training,
+        // An Evaluation task holds out all samples. The trial discards what it trains.
+        samples: samples.training.count > 0 ? samples.training : samples.heldOut,
         learningRate: job.learningRate ?? Number.EPSILON,
         signal,
       }
@@ -185,12 +199,15 @@ async function withGraphErrors<Result>(signal: AbortSignal, run: () => Promise<R
 }
 
 /** Throws if any metric is not finite, because the hub accepts only finite values. */
-function requireFiniteMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
+function assertFiniteMetrics(metrics: Readonly<Record<string, number>>, { x }: Samples): void {
   const nonFinite = Object.entries(metrics).find(([, value]) => !Number.isFinite(value))
-  if (!nonFinite) return { ...metrics }
+  if (!nonFinite) return
+  const remedy = x.includes(NaN)
+    ? 'some of their inputs are missing: check that the model fills them in'
+    : "check the node's data for extreme values and the model for a division by 0 or the logarithm of 0, or lower the learning rate"
   throw new TrainingFailure(
     'TrainingDiverged',
-    `metric ${nonFinite[0]} on the held-out samples is ${nonFinite[1]}`,
+    `metric ${nonFinite[0]} on the held-out samples is ${nonFinite[1]}; ${remedy}`,
   )
 }
 

@@ -7,9 +7,9 @@ import { localRanges } from '#training/compiler/personalization.ts'
 export type ClientVectors = Readonly<Record<string, Float32Array>>
 
 /** State key of the local parameters' values, concatenated. */
-const LOCAL_PARAMETERS = 'localParameters'
+export const LOCAL_PARAMETERS = 'localParameters'
 /** State key of the personal model's parameters. */
-const PERSONAL_MODEL = 'personalModel'
+export const PERSONAL_MODEL = 'personalModel'
 
 export function withLocalParameters(
   manifest: TrainingManifest,

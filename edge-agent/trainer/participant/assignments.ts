@@ -3,12 +3,16 @@ import type {
   Assignment,
   EvaluateAssignment,
   ParticipantMessage,
+  StatisticsAssignment,
   SurveyAssignment,
   TrainAssignment,
 } from '#federation/wire/generated/tributary.ts'
 import { WAITING_IDLE_REASONS } from '#federation/wire/protocol.ts'
 
-export type Work = GraphWork | { readonly kind: 'survey'; readonly value: SurveyAssignment }
+export type Work =
+  | GraphWork
+  | { readonly kind: 'survey'; readonly value: SurveyAssignment }
+  | { readonly kind: 'statistics'; readonly value: StatisticsAssignment }
 
 /** Work that needs the campaign's compiled graphs. */
 export type GraphWork =
@@ -45,11 +49,10 @@ export function decideReaction(state: ParticipantState, assignment: Assignment):
     case 'finished':
       return { kind: 'finish', reason: kind.value.reason }
     case 'train':
-      return reactToWork(state, { kind: 'train', value: kind.value })
     case 'evaluate':
-      return reactToWork(state, { kind: 'evaluate', value: kind.value })
     case 'survey':
-      return reactToWork(state, { kind: 'survey', value: kind.value })
+    case 'statistics':
+      return reactToWork(state, { kind: kind.$case, value: kind.value } as Work)
     case 'parent':
       // A change of parent does not affect the current work.
       return { kind: 'carryOn' }
@@ -68,9 +71,10 @@ function reactToWork({ running, answered }: ParticipantState, work: Work): React
   return answered.message ? { kind: 'repeatAnswer', message: answered.message } : { kind: 'carryOn' }
 }
 
-/** Two assignments have the same key if and only if the same result satisfies both. The deadline is ignored. */
+/** Assignments have the same key if the same result satisfies both. Deadline and evaluation settings are ignored. */
 export function workKey(work: Work): string {
   if (work.kind === 'survey') return JSON.stringify([work.kind, work.value.round, work.value.minimumSamples])
+  if (work.kind === 'statistics') return JSON.stringify([work.kind, work.value.round, work.value.request])
   const { round, graphs, parameters, training } = work.value
   return JSON.stringify([
     work.kind,

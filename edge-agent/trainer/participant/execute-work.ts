@@ -1,7 +1,7 @@
 // Executes an assignment: downloads its blobs, trains or evaluates, and uploads the update. Blobs are cached while an
 // assignment references them. After a restart or a change of parent, a finished update is resent, not retrained.
 import { readdir, rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 
 import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import type {
@@ -10,6 +10,7 @@ import type {
   EvaluateAssignment,
   LocalTraining,
   ParticipantMessage,
+  StatisticsAssignment,
   SurveyAssignment,
   TrainAssignment,
 } from '#federation/wire/generated/tributary.ts'
@@ -21,7 +22,8 @@ import { requireField, TrainingFailure } from '#federation/wire/training-failure
 import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
 import { blobFile, DownloadError } from '#federation/wire/blob-files.ts'
 import { resolveGraphFiles } from './graph-files.ts'
-import { getSplitSettings, getTrainSettings } from './job-settings.ts'
+import { evaluateInitial, InitialEvaluationFile } from './initial-evaluation.ts'
+import { getEvaluationSettings, getSplitSettings, getTrainSettings } from './job-settings.ts'
 import type { EvaluateJob, GraphFiles, TrainJob, Trainer, TrainerProgress } from '../jobs.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'
 import { reconstructParameters } from './parameter-deltas.ts'
@@ -57,6 +59,7 @@ export async function executeWork(
   signal: AbortSignal,
 ): Promise<ParticipantMessage | undefined> {
   if (work.kind === 'survey') return await survey(context, work.value, signal)
+  if (work.kind === 'statistics') return await computeStatistics(context, work.value, signal)
   if (work.kind === 'evaluate') return await evaluate(context, work.value, signal)
   const campaignKey = `${context.campaign} ${key}`
   const found = await findFinished(context, work.value, campaignKey)
@@ -109,6 +112,7 @@ async function train(
     outputFolder: context.outbox.folder,
     outputName: file,
   }
+  if (round === 1) await recordInitial(context, job, training, signal)
   const report = (progress: TrainerProgress) => {
     context.notify({ kind: { $case: 'progress', value: { round, ...progress } } })
   }
@@ -123,6 +127,36 @@ async function train(
   return { update, path: context.outbox.path(update) }
 }
 
+function openInitial({ blobFolder, campaign }: WorkContext): InitialEvaluationFile {
+  return new InitialEvaluationFile(join(dirname(blobFolder), 'initial.json'), campaign)
+}
+
+/** Rejects only on abort. */
+async function recordInitial(
+  context: WorkContext,
+  job: TrainJob,
+  training: LocalTraining,
+  signal: AbortSignal,
+): Promise<void> {
+  const file = openInitial(context)
+  try {
+    if (await file.exists()) return
+    const result = await evaluateInitial(
+      context.trainer,
+      job,
+      getEvaluationSettings(training).evaluation,
+      signal,
+    )
+    if (result) await file.save(result)
+  } catch (error) {
+    signal.throwIfAborted()
+    context.log.warn(
+      { error: describeDataFreeError(error) },
+      'failed to evaluate the initial parameters; training anyway',
+    )
+  }
+}
+
 async function evaluate(
   context: WorkContext,
   assignment: EvaluateAssignment,
@@ -132,19 +166,43 @@ async function evaluate(
   // The local parameters must reflect the last accepted update.
   await recoverLastUpdate(context, signal)
   const prepared = await prepare(context, assignment, signal)
-  const job: EvaluateJob = { kind: 'evaluate', ...(await getCommonJobFields(context, prepared)) }
+  const job: EvaluateJob = {
+    kind: 'evaluate',
+    ...(await getCommonJobFields(context, prepared)),
+    ...getEvaluationSettings(prepared.training),
+  }
   const answer = await context.trainer.evaluate(job, signal)
   const { parametersDigest } = prepared
-  return { kind: { $case: 'evaluation', value: { round, parametersDigest, ...answer } } }
+  const initial = await openInitial(context)
+    .take(round)
+    .catch((error: unknown) => {
+      context.log.warn({ error: describeDataFreeError(error) }, 'failed to attach the initial evaluation')
+      return undefined
+    })
+  return {
+    kind: { $case: 'evaluation', value: { round, parametersDigest, ...answer, ...(initial && { initial }) } },
+  }
+}
+
+async function computeStatistics(
+  { trainer }: WorkContext,
+  { round, request }: StatisticsAssignment,
+  signal: AbortSignal,
+): Promise<ParticipantMessage> {
+  const answer = await trainer.computeStatistics({ kind: 'statistics', request }, signal)
+  return { kind: { $case: 'evaluation', value: { round, parametersDigest: '', ...answer } } }
 }
 
 async function survey(
   { trainer }: WorkContext,
-  { round, training, minimumSamples, columns }: SurveyAssignment,
+  { round, training, minimumSamples, columns, labels }: SurveyAssignment,
   signal: AbortSignal,
 ): Promise<ParticipantMessage> {
   const settings = getSplitSettings(requireField(training, 'training'))
-  const answer = await trainer.survey({ kind: 'survey', minimumSamples, columns, ...settings }, signal)
+  const answer = await trainer.survey(
+    { kind: 'survey', minimumSamples, columns, labels, ...settings },
+    signal,
+  )
   return { kind: { $case: 'summary', value: { round, ...answer } } }
 }
 

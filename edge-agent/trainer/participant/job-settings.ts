@@ -1,4 +1,5 @@
 // Extracts an assignment's settings. Settings, parameters, samples and state fully determine a job's result.
+import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { LocalTraining, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 
 import type { EvaluateJob, TrainJob } from '../jobs.ts'
@@ -9,6 +10,10 @@ export function getSplitSettings(
 ): Pick<EvaluateJob, 'holdoutFraction' | 'holdoutSplit' | 'campaignSeed'> {
   const { holdoutFraction, holdoutSplit, seed: campaignSeed } = training
   return { holdoutFraction, holdoutSplit, campaignSeed }
+}
+
+export function getEvaluationSettings({ evaluation }: LocalTraining): Pick<EvaluateJob, 'evaluation'> {
+  return evaluation === undefined ? {} : { evaluation: readEvaluationSettings(evaluation) }
 }
 
 export function getTrainSettings(

@@ -45,6 +45,7 @@ async function start(
     train: work,
     evaluate: work,
     survey: () => Promise.reject(new Error('unexpected survey')),
+    computeStatistics: () => Promise.reject(new Error('unexpected statistics job')),
     close: async () => Promise.resolve(),
   }
   const journal = await CrashJournal.open(folder, () => 0)

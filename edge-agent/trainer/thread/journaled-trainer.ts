@@ -10,6 +10,7 @@ import type {
   EvaluateJobResult,
   EvaluateJob,
   GraphFiles,
+  StatisticsJob,
   SurveyJob,
   TrainJobResult,
   TrainJob,
@@ -57,6 +58,11 @@ export class JournaledTrainer implements Trainer {
   /** Not journaled: a survey only reads the data set. */
   async survey(job: SurveyJob, signal: AbortSignal): Promise<Summary> {
     return await this.#trainer.survey(job, signal)
+  }
+
+  /** Not journaled, like a survey. */
+  async computeStatistics(job: StatisticsJob, signal: AbortSignal): Promise<EvaluateJobResult> {
+    return await this.#trainer.computeStatistics(job, signal)
   }
 
   async close(): Promise<void> {

@@ -15,6 +15,7 @@ import type {
   EvaluateJob,
   Job,
   ReadNotice,
+  StatisticsJob,
   SurveyJob,
   ThreadReply,
   TrainJobResult,
@@ -60,6 +61,10 @@ export class TrainerThread implements Trainer {
 
   async survey(job: SurveyJob, signal: AbortSignal): Promise<Summary> {
     return expectReply(await this.#request(job, signal), 'surveyed', toError).result
+  }
+
+  async computeStatistics(job: StatisticsJob, signal: AbortSignal): Promise<EvaluateJobResult> {
+    return expectReply(await this.#request(job, signal), 'evaluated', toError).result
   }
 
   /** Cancel all jobs first: terminating the thread inside an ONNX Runtime call would crash the whole process. */

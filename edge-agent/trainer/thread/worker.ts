@@ -21,6 +21,8 @@ export function serveJobs(port: MessagePort, trainer: OnnxTrainer): void {
     // A canceled job stops only at its next optimizer step, and the next job waits for that.
     async handle(job, signal, report) {
       if (job.kind === 'survey') return { kind: 'surveyed', result: await trainer.survey(job) }
+      if (job.kind === 'statistics')
+        return { kind: 'evaluated', result: await trainer.computeStatistics(job) }
       if (job.kind === 'evaluate') return { kind: 'evaluated', result: await trainer.evaluate(job, signal) }
       return { kind: 'trained', result: await trainer.train(job, throttle(report), signal) }
     },
