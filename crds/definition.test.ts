@@ -40,6 +40,9 @@ const CHECKS: Record<string, (node: SchemaNode) => boolean> = {
   // is 0.01.
   'a bound is a fraction': (node) =>
     ['minimum', 'maximum'].some((bound) => bound in node && !Number.isInteger(node[bound])),
+  // It also converts the bound to an int64, which overflows.
+  'a bound exceeds int64': (node) =>
+    ['minimum', 'maximum'].some((bound) => Math.abs(Number(node[bound])) >= 2 ** 63),
   'no type': (node) => node['type'] === undefined && node['x-kubernetes-int-or-string'] !== true,
   'not one type': (node) => Array.isArray(node['type']) || node['type'] === 'null',
   'no items': (node) => node['type'] === 'array' && !isObject(node['items']),
@@ -118,6 +121,7 @@ describe('structural schema check', () => {
       shape: z.object({ a: z.number().min(0.5) }),
       want: '.a: a bound is a fraction',
     },
+    { name: 'a huge bound', shape: z.object({ a: z.number().max(1e30) }), want: '.a: a bound exceeds int64' },
     { name: 'an untyped field', shape: z.object({ a: z.unknown() }), want: '.a: no type' },
   ])('finds $name', ({ shape, want }) => {
     expect(findings(openApiSchema(shape), findProblems)).toContain(want)

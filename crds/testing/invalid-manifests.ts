@@ -7,6 +7,7 @@ import {
   type InvalidManifest,
 } from './manifests.ts'
 import { exportDestinations } from './invalid-exports.ts'
+import { labels } from './invalid-labels.ts'
 import { retrainings } from './invalid-retrainings.ts'
 import { rollouts } from './invalid-rollouts.ts'
 import { sensorsAndActuators } from './invalid-sensors.ts'
@@ -574,6 +575,7 @@ export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...zones,
   ...pods,
   ...modelsAndProfiles,
+  ...labels,
   ...rollouts,
   ...sensorsAndActuators,
   ...retrainings,

@@ -190,6 +190,25 @@ const switches = {
 
 const actuators: InvalidManifest[] = [
   {
+    name: 'a switch with a threshold and a class',
+    manifest: withActuator({ ...switches, switchOn: { atLeast: 1, class: 'anomaly', payload: 'on' } }),
+    says: ['spec.actuators[0].switchOn', 'set exactly one of atLeast and class'],
+  },
+  {
+    name: 'a switchOff without threshold or class',
+    manifest: withActuator({ ...switches, switchOff: { payload: 'off' } }),
+    says: ['spec.actuators[0].switchOff', 'set exactly one of below and class'],
+  },
+  {
+    name: 'a switch with the same class twice',
+    manifest: withActuator({
+      ...switches,
+      switchOn: { class: 'a', payload: 'on' },
+      switchOff: { class: 'a', payload: 'off' },
+    }),
+    says: ['spec.actuators[0].switchOff', 'either thresholds or two different classes'],
+  },
+  {
     name: 'an actuator without a connection',
     manifest: withActuator({ mqtt: undefined }),
     says: ['spec.actuators[0]', 'must set exactly one of mqtt and opcua'],
