@@ -1,0 +1,56 @@
+// Finds a folder's test set: a file `test.<extension>` next to data/, or a directory `test/` laid out like a device's.
+import { existsSync, globSync, readdirSync, statSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import type { FileDataset } from '#crds/device-profile/readings.ts'
+import { resolveDatasetPath } from '../device-data.ts'
+import { InvalidFolderError } from './errors.ts'
+
+type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files' | 'collected'>
+
+/** The reader detects the format from the content. The extension only tells a test set from test.py or test.yaml. */
+const TEST_FILE =
+  /^test\.(csv|tsv|txt|jsonl|ndjson|parquet|pq|arrow|arrows|feather|ipc|npy|npz|sqlite3?|db)(\.(gz|zst))?$/
+
+export interface TestSetLocation {
+  /** In the form that readTable accepts. Undefined if the folder has no test set. */
+  readonly path: string | undefined
+  /** One line for each entry that looks like a test set but is not used. */
+  readonly warnings: readonly string[]
+}
+
+/** Throws InvalidFolderError if several files could be the test set. */
+export function findTestSet(folder: string, dataset: DatasetLocation): TestSetLocation {
+  // Sensor readings are stored in SQLite, as on the devices.
+  const standard = dataset.collected ? 'test.sqlite' : 'test.csv'
+  const likeData = `test${/\..*$/.exec(basename(dataset.files ?? dataset.hostPath))?.[0] ?? '.csv'}`
+  const files = readdirSync(folder)
+    .filter(
+      (name) => name === standard || (!dataset.collected && (name === likeData || TEST_FILE.test(name))),
+    )
+    .sort()
+  const name = [standard, likeData].find((preferred) => files.includes(preferred)) ?? files[0]
+  if (name === undefined) return findInDirectory(join(folder, 'test'), dataset)
+  if (files.length > 1 && ![standard, likeData].includes(name))
+    throw new InvalidFolderError([`${folder}: ${files.join(' and ')} could each be the test set; keep one`])
+  const path = join(folder, name)
+  return {
+    // Spark and pandas write a partitioned table as a directory named like a file.
+    path: statSync(path).isDirectory() ? join(path, dataset.files ?? '') : path,
+    warnings: files
+      .filter((other) => other !== name)
+      .map((other) => `${other}: not used; the test set is ${name}`),
+  }
+}
+
+function findInDirectory(dir: string, dataset: DatasetLocation): TestSetLocation {
+  if (!existsSync(dir) || !statSync(dir).isDirectory()) return { path: undefined, warnings: [] }
+  const path = resolveDatasetPath(dir, dataset)
+  const { files, hostPath } = dataset
+  const cwd = resolveDatasetPath(dir, { hostPath, ...(files !== undefined && { files: '' }) })
+  if (files === undefined ? existsSync(path) : globSync(files, { cwd }).length > 0)
+    return { path, warnings: [] }
+  return {
+    path: undefined,
+    warnings: [`test/: not used as the test set; it has no ${files ?? basename(hostPath)}`],
+  }
+}
