@@ -32,6 +32,7 @@ const environment: k8s.EnvVar[] = [
   variable('TRIBUTARY_EDGE_AGENT_IMAGE', action(imageReference('edgeAgent'))),
   variable('TRIBUTARY_EDGE_AGENT_PULL_POLICY', action('.Values.image.edgeAgent.pullPolicy')),
   variable('TRIBUTARY_CAMPAIGNS_FOLDER', action('.Values.training.storePath | quote')),
+  variable('TRIBUTARY_AGENT_FOLDER', action('.Values.agent.storePath | quote')),
   variable('TRIBUTARY_AGENT_PORT', text('agent.port')),
   variable('TRIBUTARY_COLLECTOR', action('.Values.collector | toJson | quote')),
   // This Deployment owns what the operator creates in its namespace, so uninstalling removes those objects.

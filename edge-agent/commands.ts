@@ -12,10 +12,12 @@ export interface TrainFlags extends CommonFlags {
   tokenFile: string
   dataFolder: string
   workFolder: string
+  handoverFolder: string
 }
 
 export interface PrepareFlags extends CommonFlags {
   folder?: string
+  handoverFolder?: string
   campaignsFolder: string
   owner: string
   keepDays: string
@@ -111,6 +113,11 @@ function addCampaignCommands(edge: Command, { train, prepare, aggregate }: Actio
       'directory for downloads, the finished update and strategy state',
       '/work',
     )
+    .option(
+      '--handover-folder <path>',
+      "directory from which the node's agent reads personal parameters",
+      '/handover',
+    )
     .action(train)
   edge
     .command('prepare-folder')
@@ -119,6 +126,7 @@ function addCampaignCommands(edge: Command, { train, prepare, aggregate }: Actio
     )
     .option('--folder <path>', 'prepare only this directory')
     .option('--campaigns-folder <path>', 'parent directory of the per-campaign directories', '/campaigns')
+    .option('--handover-folder <path>', 'also share this directory between training and the agent')
     .requiredOption('--owner <number>', 'user and group ID that training runs as')
     .option(
       '--keep-days <number>',

@@ -62,6 +62,12 @@ export const TrainSettings = HubSettings.extend(CampaignSettings.shape)
       .string()
       .min(1)
       .max(1024 * 1024),
+    /** If set, personal parameters are handed over to the agent, bound to this UID. */
+    TRIBUTARY_HANDOVER_MODEL: z
+      .string()
+      .regex(/^[A-Za-z0-9-]{1,64}$/, 'expected the UID of an EdgeModel')
+      .optional(),
+    TRIBUTARY_HANDOVER_EVERY_ROUND: z.enum(['true', 'false'], 'expected true or false').optional(),
   })
 export type TrainSettings = z.infer<typeof TrainSettings>
 

@@ -111,6 +111,8 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
   const { runTraining } = await import('./trainer/trainer.ts')
   const { withExclusiveDir } = await import('./state-dir/exclusive.ts')
   await mkdir(flags.workFolder, { recursive: true })
+  const modelUid = settings.TRIBUTARY_HANDOVER_MODEL
+  const everyRound = settings.TRIBUTARY_HANDOVER_EVERY_ROUND === 'true'
   const options: TrainOptions = {
     hub: createHubEndpoint(settings, flags.tokenFile, context),
     campaign: settings.TRIBUTARY_CAMPAIGN,
@@ -120,6 +122,7 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
     bytesPerSecond: settings.TRIBUTARY_BYTES_PER_SECOND,
     dataFolder: flags.dataFolder,
     workFolder: flags.workFolder,
+    handover: modelUid === undefined ? undefined : { folder: flags.handoverFolder, modelUid, everyRound },
     threadEntry: entry,
     shardEntry: entry,
     softwareVersion,
@@ -133,7 +136,8 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
 
 async function prepare(flags: PrepareFlags, { environment, log, now }: Context): Promise<string> {
   const owner = readNumber('--owner', flags.owner, 0xffff_fffe)
-  const { ensureOwnedDir, prepareCampaignDir } = await import('./state-dir/prepare.ts')
+  const { ensureOwnedDir, prepareCampaignDir, shareDir } = await import('./state-dir/prepare.ts')
+  if (flags.handoverFolder !== undefined) await shareDir(flags.handoverFolder, owner)
   if (flags.folder !== undefined) return await ensureOwnedDir(flags.folder, owner)
   const settings = readSettings(PrepareSettings, environment)
   const { TRIBUTARY_CAMPAIGN: campaign, TRIBUTARY_DELETED_CAMPAIGNS: deleted = [] } = settings

@@ -3,10 +3,17 @@ import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
 
+import { PERSONAL_REASONS } from './server/personal/reasons.ts'
 import { REJECTION_REASONS } from './server/store/rejections.ts'
 import { FAILURE_REASONS } from '#federation/wire/training-failures.ts'
 
 const page = readFileSync(new URL('../docs/reference/api.md', import.meta.url), 'utf8')
+
+it('lists the reasons for serving the global model in docs/guides/personalization.md', () => {
+  const guide = readFileSync(new URL('../docs/guides/personalization.md', import.meta.url), 'utf8')
+  for (const [reason, meaning] of Object.entries(PERSONAL_REASONS))
+    expect(guide).toContain(`| \`${reason}\` | ${meaning} |`)
+})
 
 describe('docs/reference/api.md', () => {
   it.each([

@@ -8,4 +8,5 @@ export const EDGE_ROLES: Roles = {
   trial: async () => await import('./server/runtime/smoke-test-process.ts'),
   readings: async () => await import('./collector/store/thread.ts'),
   rebuilding: async () => await import('./server/runtime/delta-process.ts'),
+  personalizing: async () => await import('./server/personal/build-process.ts'),
 }

@@ -36,6 +36,8 @@ const OperatorSettings = z.object({
     .string()
     .regex(HOST_PATH, 'expected an absolute path on edge nodes')
     .default('/var/lib/tributary-campaigns'),
+  /** The agents' state directory, where training pods hand over personal parameters. */
+  TRIBUTARY_AGENT_FOLDER: z.string().regex(HOST_PATH, 'expected an absolute path on edge nodes').optional(),
   /** Port on which the agents listen on their nodes. */
   TRIBUTARY_AGENT_PORT: port.default(8000),
   /** Directory with the agents' tls.crt and ca.crt. Collectors need these files if the agents use TLS. */

@@ -155,6 +155,7 @@ function podSettings(environment: OperatorEnvironment, hubCertificateAuthority: 
     proxy: environment.TRIBUTARY_EDGE_PROXY,
     hubCertificateAuthority,
     campaignsFolder: environment.TRIBUTARY_CAMPAIGNS_FOLDER,
+    agentFolder: environment.TRIBUTARY_AGENT_FOLDER,
   }
 }
 

@@ -19,6 +19,7 @@ import { listOperatorWrites, restartEverything } from './idle.ts'
 import { CLUSTER, clusterDown, clusterUp, productUp } from './up.ts'
 import { loseVolumeThenObjects } from './restore-scenario.ts'
 import { runLocally } from './local-run.ts'
+import { servePersonalized } from './personal-scenario.ts'
 import { reconnectZone } from './zone-partition.ts'
 import { loseControllerNode, partitionZone } from './zone-scenarios.ts'
 
@@ -141,6 +142,15 @@ describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
       const [expected = {}, found = {}] = [cpu, gpu].map(({ history }) => history?.[0]?.metrics)
       expect(found['loss']).toBeCloseTo(expected['loss'] ?? NaN, 4)
       expect(found['accuracy']).toBe(expected['accuracy'])
+    }))
+})
+
+describe('a personalized campaign', () => {
+  it("hands each node's local parameters over to its agent", () =>
+    withNamespace('e2e-personal', async (ref) => {
+      const { status, outputs } = await servePersonalized(cluster, ref, test[0]?.features ?? [])
+      expect(status).toEqual({ personalized: 4, global: 0 })
+      expect(new Set(outputs).size).toBe(4)
     }))
 })
 

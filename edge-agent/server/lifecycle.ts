@@ -17,6 +17,9 @@ import { Catalog } from './install/catalog.ts'
 import { CrashLoopGuard } from './install/crash-loop-guard.ts'
 import { HubSilence } from './monitoring/hub-silence.ts'
 import { rollBackFailingCanaries } from './install/local-rollback.ts'
+import { refreshPersonalModels, tidyPersonalParameters } from './install/personal-refresh.ts'
+import { PersonalModels } from './personal/personal-models.ts'
+import { PersonalStore } from './personal/personal-store.ts'
 import { getDownloadDir } from './sync-protocol.ts'
 import { IsolatedLoader } from './runtime/loader.ts'
 import { AgentMetrics } from './monitoring/metrics.ts'
@@ -54,6 +57,7 @@ export interface ServerOptions {
 const MAX_BODY_BYTES = 16 * 1024 * 1024
 const RELOAD_INTERVAL_MS = 10_000
 const CANARY_INTERVAL_MS = 2_000
+const HANDOVER_INTERVAL_MS = 2_000
 /** Secrets are polled, because the kubelet updates a mounted Secret by swapping symlinks. */
 const SECRETS_INTERVAL_MS = 2_000
 /** Retry failed restores. The cause may be temporary, such as low memory while a node's pods all start. */
@@ -64,6 +68,7 @@ const SAVE_DRIFT_INTERVAL_MS = 3_600_000
 interface ProcessContext extends ServerContext {
   readonly drift: PredictionDrift
   readonly budget: RequestBudget
+  readonly personal: PersonalModels
 }
 
 /** Restores the installed models and serves until `work` ends. Rejects if the port or directory is unusable. */
@@ -78,7 +83,7 @@ export async function withServer<Outcome>(
   await drift.load(log)
   await resetProfileDir(options)
   const context = createContext(options, journal, drift)
-  const { catalog, store, passes } = context
+  const { catalog, store } = context
   // A graceful shutdown must not count as a crash of the models that are loaded or loading.
   const close = async () => {
     context.crashGuard.close()
@@ -91,12 +96,8 @@ export async function withServer<Outcome>(
   signal.addEventListener('abort', onAbort, { once: true })
   // Keep the drift counts of installed models that failed to load, because they may load later.
   const saveDrift = async () => await drift.save(await store.models())
-  const serialized = (task: typeof reloadDeadModels) => async () =>
-    await passes.run(async () => await task(context))
   const tasks = [
-    createPeriodicTask(serialized(reloadDeadModels), RELOAD_INTERVAL_MS, options),
-    createPeriodicTask(serialized(restoreModels), RESTORE_INTERVAL_MS, options),
-    createPeriodicTask(async () => await rollBackFailingCanaries(context), CANARY_INTERVAL_MS, options),
+    ...createModelTasks(context, options),
     createPeriodicTask(saveDrift, SAVE_DRIFT_INTERVAL_MS, options),
   ]
   let started = false
@@ -118,6 +119,23 @@ export async function withServer<Outcome>(
     await context.shadow.close()
     await Promise.all(catalog.all().map(async ({ thread }) => await thread.terminate()))
   }
+}
+
+function createModelTasks(context: ProcessContext, options: ServerOptions) {
+  const serialized = (task: (context: ProcessContext) => Promise<void>, intervalMs: number) =>
+    createPeriodicTask(
+      async () => await context.passes.run(async () => await task(context)),
+      intervalMs,
+      options,
+    )
+  return [
+    serialized(reloadDeadModels, RELOAD_INTERVAL_MS),
+    serialized(restoreModels, RESTORE_INTERVAL_MS),
+    serialized(refreshPersonalModels, HANDOVER_INTERVAL_MS),
+    serialized(async () => await refreshPersonalModels(context, true), RESTORE_INTERVAL_MS),
+    serialized(async () => await tidyPersonalParameters(context, Date.now()), RELOAD_INTERVAL_MS),
+    createPeriodicTask(async () => await rollBackFailingCanaries(context), CANARY_INTERVAL_MS, options),
+  ]
 }
 
 function getProfileDir({ stateFolder }: ServerOptions): string {
@@ -154,6 +172,16 @@ function createContext(
   const gpu = options.gpu ? { onLoaded } : undefined
   const budget = new RequestBudget(memoryBytes)
   const profileFolder = getProfileDir(options)
+  const loader = new IsolatedLoader({
+    entry,
+    journal,
+    softwareVersion,
+    pod,
+    memoryBytes,
+    gpu,
+    budget,
+    profileFolder,
+  })
   return {
     drift,
     budget,
@@ -164,15 +192,11 @@ function createContext(
     shadow: new ShadowRunner({ counts: catalog.counts, budget, log }),
     keys,
     downloadFolder: getDownloadDir(stateFolder),
-    loader: new IsolatedLoader({
-      entry,
-      journal,
-      softwareVersion,
-      pod,
-      memoryBytes,
-      gpu,
-      budget,
-      profileFolder,
+    loader,
+    personal: new PersonalModels({
+      store: new PersonalStore(join(stateFolder, 'personal'), store),
+      loader,
+      log,
     }),
     crashGuard: new CrashLoopGuard({ store, circumstances }),
     trials: new ShadowTrials({ store, circumstances, counts: catalog.counts }),

@@ -69,6 +69,7 @@ const Details = z.object({
   preparedVersion: z.number(),
   floorUnixMs: z.number(),
   drift: z.number().optional(),
+  personal: z.object({ round: z.number(), reason: z.string(), message: z.string() }).optional(),
 })
 
 export const Report = z.object({

@@ -28,6 +28,7 @@ export class InvalidDirectoryError extends Error {
 }
 
 const MODE = 0o700
+const SHARED_MODE = 0o770
 const DAY_MS = 86_400_000
 /** The leading dot keeps this name distinct from any campaign UID. */
 const CONTROLLERS = '.controllers'
@@ -54,6 +55,14 @@ export async function ensureOwnedDir(folder: string, owner: number): Promise<str
     await chown(folder, owner, owner)
   }
   return folder
+}
+
+/** Lets `group` write to the directory. Root stays the owner, because the agent is root without capabilities. */
+export async function shareDir(folder: string, group: number): Promise<void> {
+  const stats = await lstat(folder)
+  if (!stats.isDirectory()) throw new InvalidDirectoryError(`${folder} is not a directory`)
+  await chmod(folder, SHARED_MODE)
+  await chown(folder, stats.uid, group)
 }
 
 /** Lists the edge controllers' zone directories. The list is empty in an edge controller's init container. */

@@ -8,7 +8,13 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { DirectoryLock } from './lock.ts'
 import { withExclusiveDir } from './exclusive.ts'
-import { type PrepareOptions, ensureOwnedDir, prepareCampaignDir, findDirProblem } from './prepare.ts'
+import {
+  type PrepareOptions,
+  ensureOwnedDir,
+  prepareCampaignDir,
+  findDirProblem,
+  shareDir,
+} from './prepare.ts'
 
 const log = pino({ level: 'silent' })
 const USER = process.getuid?.() ?? 0
@@ -34,6 +40,13 @@ async function createDir(name: string): Promise<string> {
   await mkdir(folder)
   return folder
 }
+
+it("shares a handover directory with the training pod's group, and with no other user", async () => {
+  const folder = await createDir('handover')
+  const group = USER === 0 ? 65_532 : (process.getgid?.() ?? 0)
+  await shareDir(folder, group)
+  expect(await stat(folder)).toMatchObject({ uid: USER, gid: group, mode: 0o40770 })
+})
 
 describe('preparing a campaign directory', () => {
   const folder = { isDirectory: () => true }

@@ -13,10 +13,12 @@ import { Pacer } from '#federation/wire/transfer/pacer.ts'
 import { VerifiedFiles } from '#federation/wire/verified-files.ts'
 
 import { logDataRead } from './data/data-log.ts'
+import { type HandoverSettings, HandoverState } from './handover/handover.ts'
 import { ClientState } from './outbox/client-state.ts'
 import { JournaledTrainer } from './thread/journaled-trainer.ts'
 import { UpdateResender } from './outbox/update-resender.ts'
 import { JsonFile } from '#lib/json-file.ts'
+import { recoverLastUpdate } from './outbox/submit-update.ts'
 import { Outbox } from './outbox/outbox.ts'
 import { Participant } from './participant/participant.ts'
 import { TrainerThread } from './thread/trainer-thread.ts'
@@ -38,6 +40,8 @@ export interface TrainOptions {
   readonly bytesPerSecond?: number | undefined
   readonly dataFolder: string
   readonly workFolder: string
+  /** Set if the agent serves this campaign's personalized models. */
+  readonly handover?: HandoverSettings | undefined
   /** A module that imports worker.ts. */
   readonly threadEntry: URL
   /** A module that imports the training runtime's shard worker. Needed only in a bundle. */
@@ -49,6 +53,9 @@ export interface TrainOptions {
   readonly now?: () => number
   readonly signal: AbortSignal
 }
+
+/** Shorter than the pod's termination grace period. */
+const LAST_UPDATE_TIMEOUT_MS = 5_000
 
 /** Resolves with the reason once the campaign has finished. Rejects on abort. */
 export async function runTraining(options: TrainOptions): Promise<string> {
@@ -73,10 +80,10 @@ export async function runTraining(options: TrainOptions): Promise<string> {
     pod: options.pod,
     memoryBytes: memoryLimit(),
   })
-  const participant: Participant = new Participant(
-    async (work, key, signal) => await executeWork(context, work, key, signal),
-    log,
-  )
+  const participant: Participant = new Participant(async (work, key, signal) => {
+    if (work.kind === 'train' && state instanceof HandoverState) await state.recordAssignment(work.value)
+    return await executeWork(context, work, key, signal)
+  }, log)
   const notify = participant.notify.bind(participant)
   const hasSeenController = () => uplink.hasSeenController
   const shared = { campaign, node, log, random, outbox, state, unsettled }
@@ -97,7 +104,9 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   const context: WorkContext = { ...shared, ...files, ...callbacks, http: uplink, trainer, hasSeenController }
   try {
     const listener = createListener({ participant, outbox, unsettled, resender, hasSeenController }, options)
-    return await Promise.race([participant.finished, uplink.follow(listener, signal)])
+    const reason = await Promise.race([participant.finished, uplink.follow(listener, signal)])
+    if (options.handover) await handOverLastUpdate(context, participant)
+    return reason
   } finally {
     await journal.close()
     shutdown.abort(new Error('the campaign is over'))
@@ -109,18 +118,28 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   }
 }
 
+/** The campaign can finish before the response to an accepted upload arrives. */
+async function handOverLastUpdate(context: WorkContext, participant: Participant): Promise<void> {
+  await participant.idle()
+  await recoverLastUpdate(context, AbortSignal.timeout(LAST_UPDATE_TIMEOUT_MS)).catch((error: unknown) => {
+    context.log.warn({ error: String(error) }, 'failed to check whether the last update was accepted')
+  })
+}
+
 function createPacer({ bytesPerSecond }: TrainOptions): Pacer | undefined {
   return bytesPerSecond === undefined ? undefined : new Pacer(bytesPerSecond)
 }
 
-async function openStores({ workFolder, campaign, log }: TrainOptions) {
+async function openStores({ workFolder, campaign, handover, log }: TrainOptions) {
   const outbox = new Outbox(join(workFolder, 'outbox'))
   await outbox.open()
-  const state = new ClientState(join(workFolder, 'state'), campaign)
+  const [stateFolder, blobFolder] = [join(workFolder, 'state'), join(workFolder, 'blobs')]
+  const state = handover
+    ? new HandoverState({ ...handover, campaign, stateFolder, blobFolder, log })
+    : new ClientState(stateFolder, campaign)
   await state.open()
   const unsettled = new UnsettledUpdates(join(workFolder, 'unsettled'))
   await unsettled.open()
-  const blobFolder = join(workFolder, 'blobs')
   await mkdir(blobFolder, { recursive: true })
   const memories = {
     parent: new JsonFile(workFolder, 'parent.json', ParentRecord, log),
@@ -153,7 +172,13 @@ function createListener(
     hello: () => {
       const newest = outbox.newestRound ?? 0
       const round = participant.trainingRound ?? newest
-      return { campaign, softwareVersion, round, ...(hasSeenController() && { kept: resender.listKept() }) }
+      return {
+        campaign,
+        softwareVersion,
+        round,
+        runsTasks: true,
+        ...(hasSeenController() && { kept: resender.listKept() }),
+      }
     },
     attachStream: (send) => participant.attachStream(send),
     receive: (assignment) => participant.receive(assignment),

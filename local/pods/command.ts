@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { TOKEN_DIR } from '#operator/pods/edge-pod.ts'
 import { STATE_DIR } from '#operator/federated-round/edge-controllers/manifest.ts'
 import { WORK_DIR } from '#operator/federated-round/training-pod/training-pod.ts'
+import { HANDOVER_DIR } from '#operator/pods/handover.ts'
 import { DATA_DIR } from '#operator/federated-round/training-pod/profile-config.ts'
 import type { Container, Pod, Volume } from '#operator/kube/resources.ts'
 
@@ -34,6 +35,7 @@ const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
   [TOKEN_DIR]: (folder) => `--token-file=${join(folder, 'token')}`,
   [DATA_DIR]: (folder) => `--data-folder=${folder}`,
   [WORK_DIR]: (folder) => `--work-folder=${folder}`,
+  [HANDOVER_DIR]: (folder) => `--handover-folder=${folder}`,
   [STATE_DIR]: (folder) => `--state-folder=${folder}`,
 }
 

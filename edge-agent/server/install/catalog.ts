@@ -6,6 +6,7 @@ import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import { InferenceStats } from '../monitoring/inference-stats.ts'
 import type { PredictionDrift } from '../monitoring/prediction-drift.ts'
+import type { PersonalOutcome } from '../personal/personal-models.ts'
 import type { ModelThread } from '../runtime/model-thread.ts'
 import type { ModelRejectedError, RejectionReason } from '../store/rejections.ts'
 import { type ModelIdentity, type ModelName, modelKey } from '../store/verify.ts'
@@ -15,6 +16,8 @@ export interface ActiveModel {
   /** Digest of the signed envelope. */
   readonly manifestDigest: string
   readonly thread: ModelThread
+  /** Absent if the node has no personal parameters for this version. */
+  readonly personal?: PersonalOutcome | undefined
 }
 
 const MAX_MESSAGE_LENGTH = 1024
@@ -81,6 +84,15 @@ export class Catalog {
     return before
   }
 
+  /** Swaps the thread or personal state of the active version. Counts and failures of other versions stay. */
+  replace(serving: ActiveModel): void {
+    this.#entry(serving.manifest).serving = serving
+  }
+
+  setPersonal(serving: ActiveModel, personal: PersonalOutcome | undefined): void {
+    if (JSON.stringify(serving.personal) !== JSON.stringify(personal)) this.replace({ ...serving, personal })
+  }
+
   recordRejection({ version, ...model }: ModelIdentity, rejection: ModelRejectedError): void {
     this.#entry(model).failure = { version, rejection }
   }
@@ -142,6 +154,7 @@ export class Catalog {
         counts: this.counts.report(entry.model),
         ...notes,
         ...(drift !== undefined && { drift }),
+        ...toPersonalField(entry.serving),
       }
       return { ...toServedModel(entry), details }
     })
@@ -171,6 +184,12 @@ function toServedModel({ model, serving, failure }: Entry): ServedModel {
     digest: loaded?.model.digest ?? '',
     ...toFailureFields(failure),
   }
+}
+
+function toPersonalField(serving: ActiveModel | undefined): Pick<ServedDetails, 'personal'> {
+  if (!serving?.personal) return {}
+  const { round, reason, message } = serving.personal
+  return { personal: { round, reason, message } }
 }
 
 function toFailureFields(

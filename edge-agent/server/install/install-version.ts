@@ -168,11 +168,12 @@ async function fetchAndSmokeTest(
 }
 
 async function activate(context: InstallerContext, candidate: Candidate, signal: AbortSignal): Promise<void> {
-  const { catalog, store, loader, crashGuard, log } = context
+  const { catalog, store, crashGuard, log } = context
   const { manifest, envelope, downloadedPath } = candidate
-  const serving = await loader.runGuarded(manifest.model.digest, async () => {
-    return await loadModel(context, await readVerifiedModel(store, candidate), envelope)
-  })
+  const stored = await store.find(manifest)
+  const modelFile = downloadedPath ?? (stored ? store.modelFile(stored) : '')
+  const read = async () => await readVerifiedModel(store, candidate)
+  const serving = await loadModel(context, { manifest, envelope, modelFile, read })
   const before = catalog.serving(manifest)
   try {
     signal.throwIfAborted()

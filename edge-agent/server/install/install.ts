@@ -36,6 +36,7 @@ async function remove(context: InstallerContext, model: ModelName): Promise<void
   const last = await findInstalledManifest(context, model)
   if (last) await store.removed.add(last)
   await catalog.remove(model)?.thread.retire()
+  await context.personal?.store.remove(model)
   await store.remove(model)
   log.info(model, 'removed model that is no longer desired')
 }

@@ -5,10 +5,12 @@ import type { Logger } from 'pino'
 
 import { computeDigest } from '#lib/digest.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { BlobReference } from '#federation/wire/blob-files.ts'
 
 import type { Catalog, ActiveModel } from './catalog.ts'
 import type { CrashLoopGuard } from './crash-loop-guard.ts'
+import type { PersonalModels } from '../personal/personal-models.ts'
 import type { ModelLoader } from '../runtime/loader.ts'
 import type { ModelStore } from '../store/store.ts'
 import { InferenceError } from '../runtime/model-thread.ts'
@@ -24,16 +26,33 @@ export interface LoadingContext {
   readonly loader: ModelLoader
   readonly crashGuard: CrashLoopGuard
   readonly trials: ShadowTrials
+  /** If absent, only global models are served. */
+  readonly personal?: PersonalModels | undefined
   readonly log: Logger
 }
 
+export interface VersionFiles {
+  readonly manifest: ModelVersionManifest
+  readonly envelope: Uint8Array
+  readonly modelFile: string
+  /** Reads and verifies `modelFile`. */
+  readonly read: () => Promise<VerifiedModel>
+}
+
+/** Loads the node's personalized model if it has one, so that the global model never serves in between. */
 export async function loadModel(
-  { loader }: Pick<LoadingContext, 'loader'>,
-  { manifest, bytes }: VerifiedModel,
-  envelope: Uint8Array,
+  context: Pick<LoadingContext, 'loader' | 'personal'>,
+  { manifest, envelope, modelFile, read }: VersionFiles,
 ): Promise<ActiveModel> {
-  const thread = await mapLoadErrors(loader.load(bytes))
-  return { manifest, manifestDigest: computeDigest(envelope), thread }
+  const { loader } = context
+  const loadGlobal = async () => await mapLoadErrors(loader.load((await read()).bytes))
+  const { thread, personal } = (await context.personal?.load(manifest, modelFile)) ?? {}
+  return {
+    manifest,
+    manifestDigest: computeDigest(envelope),
+    thread: thread ?? (await loader.runGuarded(manifest.model.digest, loadGlobal)),
+    personal,
+  }
 }
 
 /** Repeats the smoke test if the last load was interrupted, because the crash journal records only OOM kills. */

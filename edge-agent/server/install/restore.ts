@@ -73,7 +73,7 @@ export async function restoreVersion(
   model: ModelName,
   candidate: StoredVersion,
 ): Promise<RejectionReason | undefined> {
-  const { store, keys, catalog, loader, crashGuard, log } = context
+  const { store, keys, catalog, crashGuard, log } = context
   const identity = { ...model, version: candidate.version }
   try {
     const envelope = await store.readManifest(candidate)
@@ -81,9 +81,12 @@ export async function restoreVersion(
     const { digest } = manifest.model
     await crashGuard.assertAllowed(model, digest)
     await smokeTestIfInterrupted(context, store.modelFile(candidate), manifest.model)
-    const serving = await loader.runGuarded(digest, async () => {
-      const verified = checkModel(manifest, await store.readModel(candidate, manifest))
-      return await loadModel(context, verified, envelope)
+    const read = async () => checkModel(manifest, await store.readModel(candidate, manifest))
+    const serving = await loadModel(context, {
+      manifest,
+      envelope,
+      modelFile: store.modelFile(candidate),
+      read,
     })
     serving.thread.observe(await crashGuard.begin(model, digest, { isNew: false }))
     // Do not await this: a client's stalled request to the replaced version must not block the caller.

@@ -98,10 +98,13 @@ async function findNextVersion(
 
 /** Uses a separate crash journal key: a version that crashes as a shadow may fit in memory when it runs alone. */
 async function load(
-  { loader, store }: ServerContext,
+  { loader, store, personal }: ServerContext,
   stored: StoredDir,
   manifest: ShadowModel['manifest'],
 ): ReturnType<ShadowModel['load']> {
+  // Compare the model that this node would serve.
+  const personalized = await personal?.load(manifest, store.modelFile(stored), shadowJournalKey)
+  if (personalized?.thread) return personalized.thread
   return await loader.runGuarded(shadowJournalKey(manifest.model.digest), async () => {
     return await loader.load(checkModel(manifest, await store.readModel(stored, manifest)).bytes)
   })

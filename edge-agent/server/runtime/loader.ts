@@ -5,7 +5,7 @@ import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.
 import { memoryKills } from '#lib/process/memory.ts'
 import type { BlobReference } from '#federation/wire/blob-files.ts'
 
-import type { DeltaJob, SmokeTestJob } from './messages.ts'
+import type { DeltaJob, PersonalizeJob, SmokeTestJob } from './messages.ts'
 import { DEFAULT_LIMITS, ModelThread } from './model-thread.ts'
 import { ModelRejectedError } from '../store/rejections.ts'
 import type { RequestBudget } from '../http/request-budget.ts'
@@ -133,6 +133,14 @@ export class IsolatedLoader implements ModelLoader {
   async rebuild(work: DeltaJob, signal: AbortSignal): Promise<void> {
     const rebuild = async () => await runInChild(work, { ...this.#childLimits(), role: 'rebuilding', signal })
     await this.#withMemory(work.next.size, PROCESS_BYTES, rebuild)
+  }
+
+  /** Returns the personalized model's bytes, built and smoke-tested in a child process. */
+  async personalize(job: PersonalizeJob): Promise<Uint8Array> {
+    const work: PersonalizeJob = { ...job, gpu: this.#options.gpu !== undefined }
+    const build = async () => await runInChild(work, { ...this.#childLimits(), role: 'personalizing' })
+    // The child holds the version, its parameters and the result in addition to the loaded model.
+    return (await this.#withMemory(2 * job.manifest.model.size, PROCESS_BYTES, build)) as Uint8Array
   }
 
   async load(bytes: Uint8Array): Promise<ModelThread> {

@@ -1,4 +1,6 @@
 // Tensor types, and the messages exchanged with model threads and child processes.
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { memoize } from '#lib/memoize.ts'
 import type { ServedType } from '#training/onnx/served-types.ts'
 import type { DataDescription, DescribedColumn } from '#training/data/data-description.ts'
 import { getColumnIndex, type WindowShape } from '#training/data/windows.ts'
@@ -56,9 +58,15 @@ export function findColumn(
   element: number,
   { columns = [], window }: Pick<TensorDescription, 'columns' | 'window'>,
 ): DescribedColumn | undefined {
-  const offset = element % (columns.length * (window?.rows ?? 1))
-  return columns[getColumnIndex(offset, columns.length, window)]
+  const row = listRowColumns(columns)
+  const offset = element % (row.length * (window?.rows ?? 1))
+  return row[getColumnIndex(offset, row.length, window)]
 }
+
+/** Returns the column of each value in a row. An array column is listed once per element. */
+export const listRowColumns = memoize((columns: readonly DescribedColumn[]): readonly DescribedColumn[] =>
+  columns.flatMap((column) => new Array<DescribedColumn>(column.size ?? 1).fill(column)),
+)
 
 export interface ModelDescription {
   readonly inputs: readonly TensorDescription[]
@@ -92,6 +100,14 @@ export interface DeltaJob {
   readonly base: string
   readonly delta: string
   readonly next: SmokeTestJob
+}
+
+/** Job for the process that writes personal parameters into a version and smoke-tests the result. */
+export interface PersonalizeJob {
+  readonly manifest: ModelVersionManifest
+  readonly modelFile: string
+  readonly source: { readonly path: string; readonly round: number }
+  readonly gpu?: boolean | undefined
 }
 
 export interface ModelThreadSettings {

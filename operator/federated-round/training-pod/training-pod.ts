@@ -12,14 +12,24 @@ import {
 } from '#operator/pods/edge-pod.ts'
 import type { EdgePodSettings } from '#operator/pods/edge-pod.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
-import type { Container, EnvironmentVariable, Pod, Toleration, Volume } from '#operator/kube/resources.ts'
+import type {
+  Container,
+  EnvironmentVariable,
+  Pod,
+  PodSpec,
+  Toleration,
+  Volume,
+} from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { TrainingPod } from '../types.ts'
+import { withHandover } from '#operator/pods/handover.ts'
 import { DATA_DIR, DATA_VOLUME, getDataDir, buildProfileEnv } from './profile-config.ts'
 
 export interface PodSettings extends EdgePodSettings {
   /** Directory on edge nodes that holds one subdirectory per campaign. */
   campaignsFolder: string
+  /** The agents' state directory on edge nodes; defaults to the chart's default. */
+  agentFolder?: string | undefined
   /** UIDs of deleted campaigns, whose directories can be removed. */
   deletedCampaigns?: string[]
 }
@@ -33,33 +43,30 @@ export function buildTrainingPod(
   settings: PodSettings,
 ): Applied<Pod> {
   const { tolerations, imagePullSecrets, priorityClassName, runtimeClassName } = campaign.spec.template
+  const spec: PodSpec = {
+    restartPolicy: 'OnFailure',
+    serviceAccountName: 'default',
+    automountServiceAccountToken: false,
+    enableServiceLinks: false,
+    dnsPolicy: 'Default',
+    terminationGracePeriodSeconds: 10,
+    affinity: pinToNode(pod.node),
+    tolerations: [...tolerations, ...tolerateOffline(campaign.spec.maxOfflineSeconds)],
+    ...(imagePullSecrets ? { imagePullSecrets } : {}),
+    ...(priorityClassName === undefined ? {} : { priorityClassName }),
+    ...(runtimeClassName === undefined ? {} : { runtimeClassName }),
+    securityContext: podSecurity,
+    initContainers: [buildPrepareContainer(campaign, settings)],
+    containers: [
+      buildContainer(campaign, [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)], settings),
+    ],
+    volumes: buildVolumes(campaign, getDataDir(pod), settings),
+  }
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: buildPodMetadata(campaign, pod.name, COMPONENTS.training),
-    spec: {
-      restartPolicy: 'OnFailure',
-      serviceAccountName: 'default',
-      automountServiceAccountToken: false,
-      enableServiceLinks: false,
-      dnsPolicy: 'Default',
-      terminationGracePeriodSeconds: 10,
-      affinity: pinToNode(pod.node),
-      tolerations: [...tolerations, ...tolerateOffline(campaign.spec.maxOfflineSeconds)],
-      ...(imagePullSecrets ? { imagePullSecrets } : {}),
-      ...(priorityClassName === undefined ? {} : { priorityClassName }),
-      ...(runtimeClassName === undefined ? {} : { runtimeClassName }),
-      securityContext: podSecurity,
-      initContainers: [buildPrepareContainer(campaign, settings)],
-      containers: [
-        buildContainer(
-          campaign,
-          [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)],
-          settings,
-        ),
-      ],
-      volumes: buildVolumes(campaign, getDataDir(pod), settings),
-    },
+    spec: withHandover(spec, campaign, { modelUid: pod.modelUid, agentFolder: settings.agentFolder }),
   }
 }
 
