@@ -22,11 +22,15 @@ const Late = z
 
 const RoundSummary = z.object({
   round: z.int().min(1).describe('Round number, from 1.'),
-  updates: z.int().min(0).describe('Number of merged updates.'),
+  updates: z.int().min(0).describe('Number of merged updates, or of results if the task does not train.'),
   wanted: z.int().min(0).describe('Selected nodes; with FedBuff, the buffer size.'),
   samples: z.int().min(0).describe('Training samples behind the merged model.'),
   evaluations: z.int().min(0).describe('Nodes whose evaluation is in the metrics.'),
   metrics: Metrics.describe('Metrics of the merged model over the held-out samples.'),
+  trainingLoss: z
+    .number()
+    .optional()
+    .describe("Mean of the nodes' loss while training, weighted by samples."),
   late: Late,
   completedAt: z.iso.datetime().describe('Time the round completed.'),
 })

@@ -32,6 +32,9 @@ export const SurveyStatus = z
     nodes: z.int().min(0).describe('Nodes that reported statistics.'),
     samples: z.int().min(0).describe('Total training samples.'),
     columns: z.array(SurveyedColumn).max(MAX_SURVEY_COLUMNS).describe('The first columns of the input.'),
+    label: SurveyedColumn.pick({ mean: true, deviation: true })
+      .optional()
+      .describe('The label values, if their scale is Standard.'),
     classes: z
       .array(
         z.object({

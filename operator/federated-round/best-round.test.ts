@@ -12,7 +12,14 @@ import type { Decision } from './types.ts'
 const details = (anomalyThreshold: number) => EvaluationDetails.fromPartial({ anomalyThreshold })
 const best = { round: 2, evaluations: 3, metrics: { loss: 0.3, macroF1: 0.8 }, details: details(2) }
 const aDoneRound = (round: number, metrics: Record<string, number> = { loss: 0.5, macroF1: 0.7 }) =>
-  aRoundState({ round, phase: Phase.DONE, evaluations: 3, metrics, details: details(round) })
+  aRoundState({
+    round,
+    phase: Phase.DONE,
+    evaluations: 3,
+    metrics,
+    trainingLoss: 0.25,
+    details: details(round),
+  })
 
 function decideAfter(round: number, spec: object, state: Partial<CampaignState> = {}): Decision {
   const hub = aHubState({ supportsTasks: true, current: aDoneRound(round), best, ...state })
@@ -92,6 +99,7 @@ describe('publish', () => {
     expect(decision.status).toMatchObject({
       ...{ modelVersion: 'v4', publishedRound: 2, best: { round: 2, metricName: 'loss' } },
       evaluation: { round: 2, anomalyThreshold: 2 },
+      history: [{ round: 9, trainingLoss: 0.25 }],
     })
     expect(deriveEvents(undefined, decision.status ?? {}).map(({ note }) => note)).toContain(
       'published the merged model of round 2 as version v4 of the EdgeModel',

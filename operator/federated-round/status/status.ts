@@ -1,5 +1,5 @@
 // Builds a FederatedRound's status. Every reconcile recomputes it in full from the observation and situation.
-import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
@@ -171,7 +171,7 @@ function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
     ...buildSurveyStatus(observed.hub.state.survey, observed.model?.data),
     ...buildDataStatus(observed.hub.state),
     ...buildTrainedOnStatus(observed.hub.state),
-    history: buildHistory(current, history),
+    history: buildHistory(current, history, isTrainingSpec(observed.campaign.spec)),
     ...(conflicts.length > 0 && { refusedUpdates: conflicts.slice(0, MAX_HISTORY) }),
   }
 }
@@ -230,6 +230,7 @@ function buildMetricStatus(
 function buildHistory(
   current: RoundState | undefined,
   history: RoundState[],
+  isTraining: boolean,
 ): NonNullable<FederatedRoundStatus['history']> {
   const finished = [...(current ? [current] : []), ...history].filter((round) => round.phase === Phase.DONE)
   const byRound = new Map(finished.map((round) => [round.round, round]))
@@ -243,6 +244,9 @@ function buildHistory(
       samples: round.samples,
       evaluations: round.evaluations,
       metrics: toStatusMetrics(round.metrics),
+      ...(isTraining &&
+        Number.isFinite(round.trainingLoss) &&
+        toStatusMetrics({ trainingLoss: round.trainingLoss })),
       ...buildLateStatus(round),
       completedAt: formatTimestamp(round.closedUnixMs),
     }))

@@ -6,6 +6,7 @@ import {
   RoundState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
+import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
 import { decide } from '../decide.ts'
 import type { ModelView } from '../types.ts'
@@ -40,7 +41,7 @@ const unevaluated = { evaluations: 0, metrics: {}, noMetrics: 'a failed: the los
 const tooFew = { details: EvaluationDetails.fromPartial({ withheld: { TooFewSamples: 3 } }) }
 const commonest = { accuracy: 0.991, macroF1: 0.498 }
 const local = { type: 'LocalParameters', localParameters: { names: ['head.*'] } }
-const sorted = { message: 'the data is sorted by label', count: 2, node: 'a' }
+const sorted = { message: UNEVEN_SPLIT, count: 2, node: 'a' }
 
 const WARNINGS: [reason: string, text: string, Case][] = [
   ['NoEvaluations', 'no node evaluated round 3: a failed: the loss is NaN', { round: unevaluated }],

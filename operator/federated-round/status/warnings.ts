@@ -7,6 +7,7 @@ import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Reason } from '#crds/reasons.ts'
 import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
+import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { getParticipantStates } from '../next-round.ts'
 import { findBestRound, findLastDoneRound } from '../progress.ts'
@@ -155,7 +156,7 @@ function checkPersonalization({ campaign: { spec } }: Observation): Warning {
 }
 
 function checkSplit(data: FederatedRoundStatus['data']): Warning {
-  const note = data?.notes?.find(({ message }) => message.includes('sorted by label'))
+  const note = data?.notes?.find(({ message }) => message.startsWith(UNEVEN_SPLIT))
   return (
     note && { reason: 'SortedByLabel', message: `${note.count} nodes, such as ${note.node}: ${note.message}` }
   )
