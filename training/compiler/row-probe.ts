@@ -5,7 +5,7 @@
 import { discover, type Discovered } from './frontend/discover.ts'
 import { emitForward } from './step/forward.ts'
 import { ModelError } from '../errors.ts'
-import { floatTensor, quote, type TensorValue } from '../graph/graph.ts'
+import { allocateZeros, floatTensor, quote, type TensorValue, type ValueInfo } from '../graph/graph.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import * as ort from '../onnx/onnx-runtime.ts'
 import type { PreparedModel } from './frontend/prepare.ts'
@@ -47,12 +47,15 @@ export async function mixesTwoRows(prepared: PreparedModel): Promise<boolean> {
 export async function probeRows(prepared: PreparedModel, discovered: Discovered): Promise<RowProbe> {
   const { builder, input, sampleWeight, batchSize } = emitForward(prepared, discovered, 'evaluation')
   const file = writeModel(prune(builder, [{ name: prepared.output }]), 'rows', COMPILED_OPSET)
-  const session = await ort.InferenceSession.create(file, { ...sessionOptions(1), logSeverityLevel: 4 })
+  const session = await loadForward(file, prepared.model.opset)
   const parameters = [...prepared.parameters, ...prepared.base].map(
     ({ name, value }) => [name, toTensor(value)] as const,
   )
   const ones = floatTensor(new Float32Array(batchSize).fill(1), [batchSize])
-  const given = { ...Object.fromEntries(parameters), [sampleWeight]: toTensor(ones) }
+  const known = { ...Object.fromEntries(parameters), [sampleWeight]: toTensor(ones) }
+  // Labels and random numbers.
+  const others = builder.inputs.filter(({ name }) => !Object.hasOwn(known, name))
+  const given = { ...Object.fromEntries(others.map((info) => [info.name, zerosFor(info)])), ...known }
   const outputs: Forward = async (samples) => {
     const feeds = { ...given, [input.name]: toTensor(floatTensor(samples, input.shape)) }
     return Array.from((await session.run(feeds))[prepared.output]?.data ?? [], Number)
@@ -67,6 +70,20 @@ export async function probeRows(prepared: PreparedModel, discovered: Discovered)
     )
   } finally {
     await session.release()
+  }
+}
+
+/** Discovery has loaded the model at its own opset. A forward-only node may not exist in the compiled opset. */
+async function loadForward(file: Uint8Array, opset: number): Promise<ort.InferenceSession> {
+  try {
+    return await ort.InferenceSession.create(file, sessionOptions(1))
+  } catch (error) {
+    if (opset <= COMPILED_OPSET)
+      throw new ModelError(`ONNX Runtime does not accept the compiled model: ${formatOrtError(error)}`)
+    throw new ModelError(
+      `the model does not run in opset ${COMPILED_OPSET}, which training uses; export it with opset_version=` +
+        `${COMPILED_OPSET} or lower. Cause: ${formatOrtError(error)}`,
+    )
   }
 }
 
@@ -88,6 +105,11 @@ async function areRowsIndependent(
     // If the model draws random numbers, its outputs differ on every run and the probe is inconclusive.
     !areClose(baseline, await outputs(samples), [0, 1])
   )
+}
+
+function zerosFor({ type, shape }: ValueInfo): ort.Tensor {
+  const sizes = shape.map(Number)
+  return new ort.Tensor(type, allocateZeros(type, elementCount(sizes)), sizes)
 }
 
 function toTensor({ data, shape }: TensorValue): ort.Tensor {

@@ -1,8 +1,30 @@
 /* The graph IR, as plain values. Value names are unique and nodes are topologically sorted. */
-/** float64 occurs only in compile-time constants, and int8 only in the quantized base weights used with adapters. */
-export type ElementType = 'float32' | 'float64' | 'int8' | 'int32' | 'int64' | 'bool'
+/** The typed array that ONNX Runtime uses for each element type. float64 occurs only in compile-time constants. */
+export const TENSOR_ARRAYS = {
+  float32: Float32Array,
+  float64: Float64Array,
+  int8: Int8Array,
+  uint8: Uint8Array,
+  int16: Int16Array,
+  uint16: Uint16Array,
+  int32: Int32Array,
+  int64: BigInt64Array,
+  bool: Uint8Array,
+} as const
 
-export type TensorData = Float32Array | Float64Array | Int32Array | BigInt64Array | Uint8Array
+export type ElementType = keyof typeof TENSOR_ARRAYS
+
+export type TensorData =
+  Float32Array | Float64Array | Int8Array | Uint8Array | Int16Array | Uint16Array | Int32Array | BigInt64Array
+
+/** The value ranges of the types that are narrower than float32's exact integers. */
+export const NARROW_RANGES: Partial<Record<ElementType, readonly [number, number]>> = {
+  bool: [0, 1],
+  uint8: [0, 255],
+  int8: [-128, 127],
+  uint16: [0, 65_535],
+  int16: [-32_768, 32_767],
+}
 
 export const MAX_FLOAT32 = 3.4028234663852886e38
 
@@ -36,6 +58,8 @@ export interface Node {
   attributes: Attributes
   /** User-facing reason why the node could not be fully parsed. Such a node cannot be trained. */
   problem?: string
+  /** Set if the node has no gradient rule and needs none. Lists the outputs that are used. */
+  forwardOnly?: readonly string[]
 }
 
 /** A graph input or output. A dynamic dimension is its symbolic name, or '' if it has none. */
@@ -164,8 +188,5 @@ export function quote(text: string): string {
 
 /** Allocates zeros in the typed array that ONNX Runtime expects for this element type. */
 export function allocateZeros(type: ElementType, count: number): TensorData {
-  if (type === 'float32') return new Float32Array(count)
-  if (type === 'float64') return new Float64Array(count)
-  if (type === 'int64') return new BigInt64Array(count)
-  return type === 'int32' ? new Int32Array(count) : new Uint8Array(count)
+  return new TENSOR_ARRAYS[type](count)
 }

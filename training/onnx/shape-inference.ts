@@ -77,17 +77,31 @@ async function inferTopLevel(graph: Graph): Promise<Map<string, InferredType>> {
     for (const { name, type, shape } of graph.inputs)
       values.set(name, { type, shape: toStaticShape(name, shape) })
     for (const [name, { type, shape }] of graph.initializers) values.set(name, { type, shape })
-    const given = new Set(graph.outputs.map(({ name }) => name))
-    for (const value of session.outputMetadata) {
-      // A loop's trip count is unknown, so its scan outputs have no static shape.
-      if (value.isTensor && given.has(value.name) && value.shape.some((size) => typeof size !== 'number'))
-        continue
-      if (value.isTensor)
-        values.set(value.name, { type: value.type, shape: toStaticShape(value.name, value.shape) })
+    // A loop's trip count is unknown, so its scan outputs have no static shape.
+    const optional = new Set([...graph.outputs.map(({ name }) => name), ...listUnshaped(graph)])
+    for (const value of session.outputMetadata.filter((each) => each.isTensor)) {
+      if (optional.has(value.name) && value.shape.some((size) => typeof size !== 'number')) continue
+      values.set(value.name, { type: value.type, shape: toStaticShape(value.name, value.shape) })
     }
+    copyShapesToUnshaped(graph, values)
     return values
   } finally {
     await session.release()
+  }
+}
+
+/** ONNX Runtime may be unable to infer the outputs of a forward-only node. */
+function listUnshaped({ nodes }: Graph): string[] {
+  return nodes.filter(({ forwardOnly }) => forwardOnly).flatMap(({ outputs }) => outputs)
+}
+
+/** Gives those outputs the shape of the Reshape that follows them (operators/forward-only.ts). */
+function copyShapesToUnshaped(graph: Graph, values: Map<string, InferredType>): void {
+  const unshaped = new Set(listUnshaped(graph))
+  for (const { op, inputs, outputs } of graph.nodes) {
+    const [name = ''] = inputs
+    const reshaped = values.get(outputs[0] ?? '')
+    if (op === 'Reshape' && unshaped.has(name) && reshaped) values.set(name, reshaped)
   }
 }
 

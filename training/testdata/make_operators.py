@@ -679,8 +679,19 @@ def draws():
     case("", "RandomNormal", [], lambda: normal(pairs), {"shape": [2, 5]}, uniform=numbers(pairs))
 
 
+def likelihoods():
+    """Losses per sample and position. Class 1 is ignored where the case has weights."""
+    for op, function in [("SoftmaxCrossEntropyLoss", F.cross_entropy), ("NegativeLogLikelihoodLoss", F.nll_loss)]:
+        rows, positions, weights = torch.tensor([2, 0, 1, 2]), torch.tensor([[0, 1, 2], [2, 2, 0]]), [1, 2, 0.5]
+        case("of rows", op, [random(4, 3)], lambda v: function(v, rows, reduction="none"),
+             {"reduction": "none"}, {1: integers(*rows.tolist())})
+        case("of positions, weighted", op, [random(2, 3, 3)],
+             lambda v: function(v, positions, torch.tensor(weights).double(), ignore_index=1, reduction="none"),
+             {"reduction": "none", "ignore_index": 1}, {1: integers(*positions.flatten().tolist(), shape=(2, 3)), 2: weights})
+
+
 GROUPS = (arithmetic, matrices, activations, pointwise, pieces, choices, masks, convolutions, pools, normalizations, layers,
-          shapes, reductions, movers, gathers, products, attentions, circles, draws)
+          shapes, reductions, movers, gathers, products, attentions, circles, draws, likelihoods)
 for group in GROUPS:
     torch.manual_seed(zlib.crc32(group.__name__.encode()))
     group()

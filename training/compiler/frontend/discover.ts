@@ -10,6 +10,7 @@ import { ModelError } from '../../errors.ts'
 import {
   type ElementType,
   quote,
+  TENSOR_ARRAYS,
   type TensorData,
   type TensorValue,
   type ValueInfo,
@@ -183,7 +184,7 @@ function elementTypes(session: ort.InferenceSession, names: readonly string[]): 
     if (!isElementType(type) || type === 'float64') {
       throw new ModelError(
         `value ${quote(name)} has element type ${type}; supported where values depend on the input or on ` +
-          'parameters are float32, int64, int32 and bool',
+          'parameters are float32, int64, int32, bool and integers of 8 or 16 bits',
       )
     }
     types.set(name, type)
@@ -214,16 +215,13 @@ function checkShape(name: string, shape: Shape): void {
 
 function plainTensor(name: string, tensor: ort.Tensor | undefined): TensorValue {
   const { type, dims, data } = tensor ?? { type: 'nothing', dims: [], data: [] }
-  const isArray = TENSOR_ARRAYS.some((array) => data instanceof array)
+  const isArray = Object.values(TENSOR_ARRAYS).some((array) => data instanceof array)
   if (isElementType(type) && isArray) return { type, shape: dims, data: data as TensorData }
   throw new ModelError(
-    `constant ${quote(name)} has element type ${type}; supported are ${ELEMENT_TYPES.join(', ')}`,
+    `constant ${quote(name)} has element type ${type}; supported are ${Object.keys(TENSOR_ARRAYS).join(', ')}`,
   )
 }
 
-const TENSOR_ARRAYS = [Float32Array, Float64Array, BigInt64Array, Int32Array, Uint8Array]
-const ELEMENT_TYPES: readonly ElementType[] = ['float32', 'float64', 'int64', 'int32', 'bool']
-
 function isElementType(type: string): type is ElementType {
-  return ELEMENT_TYPES.some((known) => known === type)
+  return Object.hasOwn(TENSOR_ARRAYS, type)
 }

@@ -4,7 +4,7 @@
  */
 import { findBatchAxes, batchFirst } from '../../onnx/batch-axis.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
-import { type ElementType, int, ints, type Node, quote, type ValueInfo } from '../../graph/graph.ts'
+import { int, ints, NARROW_RANGES, type Node, quote, type ValueInfo } from '../../graph/graph.ts'
 import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import type { Model } from '../../onnx/read.ts'
 import { findUnusedInputs } from '../../onnx/transforms/unused-inputs.ts'
@@ -46,12 +46,9 @@ function validateInputs(inputs: readonly ValueInfo[]): string[] {
   ]
 }
 
-const INPUT_TYPES: readonly ElementType[] = ['float32', 'int64', 'int32', 'bool']
-
 function validateInput({ name, type, shape }: ValueInfo, batchAxis: number): string[] {
-  const problems = INPUT_TYPES.includes(type)
-    ? []
-    : [`input ${quote(name)} is ${type}; supported are ${INPUT_TYPES.join(', ')}`]
+  const problems =
+    type === 'float64' ? [`input ${quote(name)} is ${type}; supported are float32, integers and bool`] : []
   if (shape.length === 0) {
     problems.push(
       `input ${quote(name)} is a single number for the whole batch; export it as a constant, or with the batch as its first ` +
@@ -129,7 +126,7 @@ function permute(shape: Shape, order: readonly number[] = []): number[] {
 }
 
 /** Rebuilds a model input from its slice of the sample row. `order` gives the order of its axes in a sample. */
-function appendInput(
+export function appendInput(
   builder: GraphBuilder,
   { name, type }: ValueInfo,
   { numbers, order }: { numbers: string; order: readonly number[] },
@@ -147,12 +144,13 @@ function appendInput(
 }
 
 /** Returns the valid integer range of an input. Gather indices must be within the bounds of their tables. */
-function getIntegerRange(
+export function getIntegerRange(
   { name, type }: ValueInfo,
   nodes: readonly Node[],
   builder: GraphBuilder,
 ): Pick<IntegerRange, 'minimum' | 'maximum'> {
-  if (type === 'bool') return { minimum: 0, maximum: 1 }
+  const narrow = NARROW_RANGES[type]
+  if (narrow) return { minimum: narrow[0], maximum: narrow[1] }
   const tables = nodes.filter(({ op, inputs }) => op === 'Gather' && inputs[1] === name)
   const sizes = tables.map((node) => {
     const table = builder.shape(node.inputs[0] ?? '')

@@ -36,14 +36,18 @@ export interface FoundParameters {
   frozen: FrozenParameter[]
 }
 
-export function findParameters(
-  model: Model,
-  live: ReadonlySet<number>,
-  patterns: readonly string[],
-): FoundParameters {
+interface Scope {
+  /** Indices of the nodes that any output depends on. */
+  live: ReadonlySet<number>
+  /** The outputs that send a gradient, and the nodes that they depend on. */
+  trained: Model['outputs']
+  trainedNodes: ReadonlySet<number>
+}
+
+export function findParameters(model: Model, scope: Scope, patterns: readonly string[]): FoundParameters {
   const uses = findUses(model)
   const names = new FrameworkNames(model, uses)
-  const all = [...findCandidates(model, live, { uses, names })]
+  const all = [...findCandidates(model, scope, { uses, names })]
   assertMatching(patterns, names, model, all)
   const parameters: ModelParameter[] = []
   const frozen: FrozenParameter[] = []
@@ -73,14 +77,14 @@ interface Candidate extends ModelParameter {
 
 function* findCandidates(
   model: Model,
-  live: ReadonlySet<number>,
+  { live, trained, trainedNodes }: Scope,
   { uses, names }: { uses: ReadonlyMap<string, Use[]>; names: FrameworkNames },
 ): Generator<Candidate> {
   const roles = new RoleClassifier(model)
   const fresh = new FreshNames(listValueNames(model))
   const ownValues = [...uses].filter(([name]) => !isDefaultFill(model.initializers.get(name)))
   const ties = new TieResolver(model, names, ownValues)
-  const differentiated = findDifferentiated(model)
+  const differentiated = findDifferentiated({ nodes: model.nodes, outputs: trained })
   for (const [initializer, value] of model.initializers) {
     if (value.type !== 'float32') continue
     const canTrain = !model.metadata.fixed.has(initializer) && !value.data.some(isUnbounded)
@@ -88,8 +92,9 @@ function* findCandidates(
       if (!live.has(use.node)) return { ...use, role: 'constant' }
       const node = model.nodes[use.node]
       const role = node ? roles.classify(node, use.input, initializer) : 'constant'
-      const isReached = canTrain && differentiated.has(use.node)
-      return { ...use, role: role === 'weight' && !isReached ? 'constant' : role }
+      const follows = !trainedNodes.has(use.node)
+      const isReached = canTrain && (follows || differentiated.has(use.node))
+      return { ...use, follows, role: role === 'weight' && !isReached ? 'constant' : role }
     })
     yield* toCandidates({ initializer, value, uses: found, fresh, ties })
   }
@@ -123,7 +128,7 @@ function findUses(model: Model): Map<string, Use[]> {
 }
 
 /** Returns the nodes that gradients flow through. Non-differentiable nodes, such as masks, block the flow. */
-function findDifferentiated({ nodes, outputs }: Model): Set<number> {
+export function findDifferentiated({ nodes, outputs }: Pick<Model, 'nodes' | 'outputs'>): Set<number> {
   const reached = new Set(outputs.map(({ name }) => name))
   const found = new Set<number>()
   for (const [index, node] of [...nodes.entries()].toReversed()) {
@@ -149,7 +154,8 @@ export function dataInputs({ op, inputs }: Node): readonly string[] {
 interface InitializerUses {
   initializer: string
   value: TensorValue
-  uses: (Use & { role: Role })[]
+  /** A use `follows` if only an untrained output needs it. It reads a parameter, but does not make one. */
+  uses: (Use & { role: Role; follows?: boolean })[]
   fresh: FreshNames
   ties: TieResolver
 }
@@ -158,23 +164,32 @@ function toCandidates({ initializer, value, uses, fresh, ties }: InitializerUses
   const isScalar = value.data.length === 1
   const found = uses.filter(({ role }) => role !== 'constant')
   const variableUses = isScalar ? ties.filterParameterUses(initializer, found) : found
-  const [first] = variableUses
+  const first = variableUses.find(({ follows }) => !follows)
   if (!first) return []
   const parts =
     ties.groupByParameter(initializer, variableUses) ??
-    (isDefaultFill(value) ? ties.splitUses(variableUses) : [variableUses])
+    (isDefaultFill(value) ? joinFollowers(ties.splitUses(variableUses)) : [variableUses])
   const isAlone =
     parts.length === 1 && (variableUses.length === uses.length || !(isScalar || isDefaultFill(value)))
   if (isAlone) {
     const isMixed = variableUses.some(({ role }) => role !== first.role)
     return [{ initializer, name: initializer, value, trainable: first.role === 'weight', isMixed }]
   }
-  return parts.map((part) => {
+  return parts.filter(isLeading).map((part) => {
     const [{ node, input, role } = first] = part
     const name = fresh.from(`${initializer}.${node}.${input}`)
     const own = part.map((use) => ({ node: use.node, input: use.input }))
     return { initializer, name, value, trainable: role === 'weight', uses: own, isMixed: false }
   })
+}
+
+function isLeading(part: InitializerUses['uses']): boolean {
+  return part.some(({ follows }) => !follows)
+}
+
+/** If the trained output has one parameter in an initializer, the untrained outputs read that parameter. */
+function joinFollowers(parts: InitializerUses['uses'][]): InitializerUses['uses'][] {
+  return parts.filter(isLeading).length === 1 ? [parts.flat()] : parts
 }
 
 function mixedUseError({ initializer }: ModelParameter): ModelError {

@@ -7,8 +7,9 @@ import type { AdaptedWeight } from '../../manifest.ts'
 import { ModelError } from '../../errors.ts'
 import { describeNode, type Node, quote, type ValueInfo } from '../../graph/graph.ts'
 import { inputProblems } from './inputs.ts'
+import type { Supervision } from '../labels/supervision.ts'
 import type { Model } from '../../onnx/read.ts'
-import { FOLDABLE_OPERATORS, OPERATORS } from '../../operators/index.ts'
+import { listOperatorProblems, markForwardOnly } from './gradient-paths.ts'
 import { isRandom } from '../../operators/random.ts'
 import {
   findAliases,
@@ -19,7 +20,7 @@ import {
   isNonDifferentiable,
   type ModelParameter,
 } from './parameters.ts'
-import { describeUnreadable, describeNoGradient } from './unsupported.ts'
+import { describeUnreadable } from './unsupported.ts'
 import { upgradeOpset } from '../../onnx/transforms/upgrade-opset.ts'
 
 export interface PreparedModel {
@@ -39,20 +40,32 @@ export interface PreparedModel {
   constants: Set<string>
   /** The output's class axis, for classification losses. */
   classAxis?: number
+  supervision?: Supervision
+}
+
+export interface PrepareOptions {
+  /** Further values to compute. They follow the trained output in `model.outputs`, and send no gradient. */
+  readonly alsoCompute?: readonly string[]
+  /** Prepares the model for evaluation alone: it has no parameters, and every weight is a constant. */
+  readonly forwardOnly?: boolean
 }
 
 /** Throws a ModelError that lists all problems if the model cannot be trained. */
-export function prepareModel(given: Model, frozen: readonly string[] = []): PreparedModel {
-  const { model, problems, analysis } = inspectGraph(given, frozen)
+export function prepareModel(
+  given: Model,
+  frozen: readonly string[] = [],
+  options: PrepareOptions = {},
+): PreparedModel {
+  const { model, problems, analysis } = inspectGraph(given, frozen, options)
   const [output] = model.outputs
   if (problems.length > 0 || !output || !analysis) {
-    throw new ModelError(`the model cannot be trained: ${formatProblems(problems)}`)
+    const verb = options.forwardOnly ? 'evaluated' : 'trained'
+    throw new ModelError(`the model cannot be ${verb}: ${formatProblems(problems)}`)
   }
   const { live, parameters, nodes } = analysis
   const variables = collectVariables(model, parameters, nodes)
-  const constants = new Set(
-    nodes.flatMap(({ inputs }) => inputs).filter((name) => name !== '' && !variables.has(name)),
-  )
+  const read = [...nodes.flatMap(({ inputs }) => inputs), ...model.outputs.map(({ name }) => name)]
+  const constants = new Set(read.filter((name) => name !== '' && !variables.has(name)))
   const liveModel = { ...model, nodes: model.nodes.filter((_, index) => live.has(index)) }
   return {
     model: liveModel,
@@ -95,18 +108,20 @@ function assertInferable({ nodes, outputs }: Model): void {
 
 /** Returns one message per problem that prevents training. This is a static check and runs nothing. */
 export function findProblems(given: Model, frozen: readonly string[] = []): string[] {
-  return inspectGraph(given, frozen).problems
+  return inspectGraph(given, frozen, {}).problems
 }
 
 /** If the analysis fails, the result has no `analysis`, and the error is added to `problems`. */
 function inspectGraph(
   given: Model,
   frozen: readonly string[],
+  { alsoCompute = [], forwardOnly = false }: PrepareOptions,
 ): { model: Model; problems: string[]; analysis?: Analysis } {
-  const model = upgradeOpset(given)
-  const problems = [...inputProblems(model), ...outputProblems(model), ...describeUnreadable(model.nodes)]
+  const further = [...new Set(alsoCompute)].filter((name) => name !== given.outputs[0]?.name)
+  const model = upgradeOpset({ ...given, outputs: [...given.outputs, ...further.map((name) => ({ name }))] })
+  const problems = [...inputProblems(model), ...outputProblems(given), ...describeUnreadable(model.nodes)]
   try {
-    const analysis = analyzeGraph(model, frozen)
+    const analysis = analyzeGraph(model, frozen, forwardOnly ? [] : given.outputs)
     return { model, analysis, problems: [...problems, ...graphProblems(model, analysis)] }
   } catch (error) {
     if (!(error instanceof ModelError)) throw error
@@ -117,7 +132,7 @@ function inspectGraph(
 /** Returns the trainable, state and frozen parameters, or empty lists if the analysis fails. */
 export function listParameters(model: Model, frozen: readonly string[] = []): FoundParameters {
   try {
-    return analyzeGraph(upgradeOpset(model), frozen)
+    return analyzeGraph(upgradeOpset(model), frozen, model.outputs)
   } catch (error) {
     if (error instanceof ModelError) return { parameters: [], frozen: [] }
     throw error
@@ -129,12 +144,17 @@ interface Analysis extends FoundParameters {
   live: Set<number>
   /** The live nodes that depend on the inputs or parameters. */
   nodes: Node[]
+  /** The outputs that send a gradient. */
+  trained: Model['outputs']
 }
 
-function analyzeGraph(model: Model, frozen: readonly string[]): Analysis {
+function analyzeGraph(model: Model, frozen: readonly string[], trained: Model['outputs']): Analysis {
   const live = liveNodes(model)
-  const found = findParameters(model, live, frozen)
-  return { live, ...found, nodes: varyingNodes(model, live, found.parameters) }
+  const scope = { live, trained, trainedNodes: liveNodes({ ...model, outputs: trained }) }
+  const isEvaluated = trained.length === 0
+  const found = isEvaluated ? { parameters: [], frozen: [] } : findParameters(model, scope, frozen)
+  const nodes = varyingNodes(model, live, found.parameters)
+  return { live, trained, ...found, nodes: markForwardOnly(model, { ...found, trained, nodes }) }
 }
 
 function collectVariables(
@@ -150,13 +170,13 @@ function collectVariables(
 }
 
 function graphProblems(model: Model, analysis: Analysis): string[] {
-  const { live, parameters, nodes } = analysis
-  const problems = operatorProblems(model, live, nodes)
-  if (!parameters.some(({ trainable }) => trainable)) {
+  const { parameters, nodes, trained } = analysis
+  const problems = operatorProblems(model, analysis)
+  if (trained.length > 0 && !parameters.some(({ trainable }) => trainable)) {
     problems.push(`the model has no parameter to train: ${explainNoParameter(analysis)}`)
   }
   const variables = collectVariables(model, parameters, nodes)
-  for (const { name } of model.outputs) {
+  for (const { name } of trained.length > 0 ? trained : model.outputs.slice(0, 1)) {
     if (!variables.has(name)) problems.push(`graph output ${quote(name)} does not depend on the input`)
   }
   return problems
@@ -213,30 +233,12 @@ function varyingNodes(
   return found
 }
 
-function operatorProblems(model: Model, live: ReadonlySet<number>, varying: readonly Node[]): string[] {
-  const varyingOutputs = new Set(varying.flatMap(({ outputs }) => outputs.filter((name) => name !== '')))
-  const fixed = model.nodes.filter(
-    ({ outputs }, index) => live.has(index) && !outputs.some((name) => varyingOutputs.has(name)),
+function operatorProblems(model: Model, analysis: Analysis): string[] {
+  const varying = new Set(analysis.nodes.flatMap(({ outputs }) => outputs.filter((name) => name !== '')))
+  const constant = model.nodes.filter(
+    ({ outputs }, index) => analysis.live.has(index) && !outputs.some((name) => varying.has(name)),
   )
-  const unsupported = [
-    ...varying.filter(({ op }) => !OPERATORS.has(op)),
-    ...fixed.filter(({ op }) => !OPERATORS.has(op) && !FOLDABLE_OPERATORS.has(op)),
-  ].filter(({ problem }) => problem === undefined)
-  const used = new Set([...varying.flatMap(({ inputs }) => inputs), ...model.outputs.map(({ name }) => name)])
-  return [...describeNoGradient(unsupported), ...varying.flatMap((node) => validateNode(node, used))]
-}
-
-function validateNode(node: Node, used: ReadonlySet<string>): string[] {
-  const operator = OPERATORS.get(node.op)
-  if (!operator) return []
-  const rejection = operator.validate?.(node)
-  const problems = rejection === undefined ? [] : [`${describeNode(node)}: ${rejection}`]
-  const usable = operator.outputs ?? 1
-  if (node.outputs.slice(usable).some((name) => name !== '' && used.has(name))) {
-    const which = usable === 1 ? 'only its first output' : `only its first ${usable} outputs`
-    problems.push(`${describeNode(node)}: ${which} may be used`)
-  }
-  return problems
+  return listOperatorProblems(model, analysis, constant)
 }
 
 function outputProblems({ outputs }: Model): string[] {

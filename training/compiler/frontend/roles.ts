@@ -9,6 +9,7 @@
 import { isGeneratedName } from '../../onnx/exporter-metadata.ts'
 import type { Node } from '../../graph/graph.ts'
 import type { Model } from '../../onnx/read.ts'
+import { FOLDABLE_OPERATORS, OPERATORS } from '../../operators/index.ts'
 
 export type Role = 'weight' | 'state' | 'constant'
 
@@ -21,6 +22,9 @@ const WEIGHTS: Readonly<Record<string, readonly number[] | 'all'>> = {
   Attention: 'all',
   Conv: 'all',
   ConvTranspose: 'all',
+  // These two have no gradient rule. Their weights must be frozen explicitly, instead of silently staying fixed.
+  DeformConv: [1, 3],
+  QuantizeLinear: [0],
   Gather: [0],
   PRelu: [1],
   BatchNormalization: [0, 1, 2],
@@ -90,9 +94,17 @@ export class RoleClassifier {
   private getDirectRole(node: Node, index: number, subject: InitializerInfo): Role | 'passed on' {
     if (isWeightIn(node, index, subject)) return 'weight'
     if (node.op === 'BatchNormalization') return 'state'
+    if (this.isLearnedWithoutRule(node, subject)) return 'weight'
     if (ARITHMETIC.has(node.op)) return this.isArithmeticWeight(node, index, subject) ? 'weight' : 'constant'
     if (!PASS_THROUGH.has(node.op) || (index > 0 && node.op !== 'Concat')) return 'constant'
     return subject.shape.length > 0 || subject.origin === 'parameter' ? 'passed on' : 'constant'
+  }
+
+  /** Covers a learned STFT window, for example. The older exporter is excluded, as it lists buffers as parameters. */
+  private isLearnedWithoutRule({ op }: Node, { origin }: InitializerInfo): boolean {
+    return (
+      origin === 'parameter' && !this.notes.keepsNames && !OPERATORS.has(op) && !FOLDABLE_OPERATORS.has(op)
+    )
   }
 
   /**

@@ -51,6 +51,18 @@ const ADVICE: Readonly<Record<string, string>> = {
 const DEFAULT_ADVICE =
   'remove it from the trained output, or replace it with operators listed in training/README.md'
 
+/** Compiled graphs have static shapes, and a seed determines all their random numbers. */
+const NEVER_FORWARD: ReadonlySet<string> = new Set(
+  'Compress ConstantOfShape Multinomial NonMaxSuppression NonZero Range Unique'.split(' '),
+)
+
+/** Whether a compiled graph can contain the node unchanged, if it needs no gradient. */
+export function canRunForward({ op, problem }: Pick<Node, 'op' | 'problem'>): boolean {
+  // These operators differ between training and evaluation.
+  if (op === 'Dropout' || op === 'BatchNormalization') return false
+  return problem === undefined && !NEVER_FORWARD.has(op) && !/Sequence|Optional|String|ZipMap/.test(op)
+}
+
 /** @param nodes the nodes that need a gradient but have no gradient rule */
 export function describeNoGradient(nodes: readonly Node[]): string[] {
   return [...groupByOperator(nodes)].map(([op, [first, ...others]]) => {

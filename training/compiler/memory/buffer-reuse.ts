@@ -106,7 +106,15 @@ class Planner {
   }
 }
 
-const ELEMENT_BYTES: Readonly<Record<string, number>> = { float64: 8, int64: 8, int8: 1, bool: 1 }
+const ELEMENT_BYTES: Readonly<Record<string, number>> = {
+  float64: 8,
+  int64: 8,
+  int16: 2,
+  uint16: 2,
+  int8: 1,
+  uint8: 1,
+  bool: 1,
+}
 
 function elementBytes(type: string): number {
   return ELEMENT_BYTES[type] ?? 4

@@ -68,7 +68,7 @@ function traceOrigin(
   known: StaticInfo,
 ): Origin | undefined {
   const node = producers.get(name)
-  if (!node) return undefined
+  if (!node || node.forwardOnly) return undefined
   if (RECURRENT.has(node.op))
     return node.outputs[0] === name ? { layer: node, axes: [0, 1, 2, 3] } : undefined
   if (node.op !== 'Transpose' && node.op !== 'Squeeze') return undefined

@@ -37,6 +37,7 @@ function canSwap(
   const uses = nodes.flatMap(({ inputs }) => inputs).filter((name) => name === between)
   return (
     pool.op === 'MaxPool' &&
+    !pool.forwardOnly &&
     relu.op === 'Relu' &&
     uses.length === 1 &&
     between !== output &&

@@ -17,6 +17,7 @@ import {
 } from 'onnx-buf'
 
 import type { Attribute, Attributes, Graph, Node, ValueInfo } from '../../graph/graph.ts'
+import { ML_DOMAIN } from './node-proto.ts'
 import { toDataType, writeTensor } from './tensor-proto.ts'
 
 const utf8 = new TextEncoder()
@@ -43,8 +44,10 @@ function withoutRepeatedNames(nodes: readonly Node[]): Node[] {
 }
 
 export function writeNode({ op, name, inputs, outputs, attributes }: Node): NodeProto {
+  const isMl = op.startsWith(`${ML_DOMAIN}.`)
   return create(NodeProtoSchema, {
-    opType: op,
+    opType: isMl ? op.slice(ML_DOMAIN.length + 1) : op,
+    domain: isMl ? ML_DOMAIN : '',
     name,
     input: [...inputs],
     output: [...outputs],

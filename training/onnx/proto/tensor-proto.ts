@@ -8,7 +8,13 @@ import {
 } from 'onnx-buf'
 
 import { ModelError } from '../../errors.ts'
-import { type ElementType, quote, type TensorData, type TensorValue } from '../../graph/graph.ts'
+import {
+  type ElementType,
+  quote,
+  TENSOR_ARRAYS,
+  type TensorData,
+  type TensorValue,
+} from '../../graph/graph.ts'
 
 export interface TensorLimits {
   rank: number
@@ -18,6 +24,10 @@ export interface TensorLimits {
 const ELEMENT_TYPES: ReadonlyMap<number, ElementType> = new Map([
   [DataType.FLOAT, 'float32'],
   [DataType.DOUBLE, 'float64'],
+  [DataType.INT8, 'int8'],
+  [DataType.UINT8, 'uint8'],
+  [DataType.INT16, 'int16'],
+  [DataType.UINT16, 'uint16'],
   [DataType.INT32, 'int32'],
   [DataType.INT64, 'int64'],
   [DataType.BOOL, 'bool'],
@@ -26,11 +36,13 @@ const DATA_TYPES = {
   float32: DataType.FLOAT,
   float64: DataType.DOUBLE,
   int8: DataType.INT8,
+  uint8: DataType.UINT8,
+  int16: DataType.INT16,
+  uint16: DataType.UINT16,
   int32: DataType.INT32,
   int64: DataType.INT64,
   bool: DataType.BOOL,
 }
-const BYTES = { float32: 4, float64: 8, int8: 1, int32: 4, int64: 8, bool: 1 }
 
 export function toElementType(dataType: number, what: string): ElementType {
   const type = ELEMENT_TYPES.get(dataType)
@@ -38,7 +50,7 @@ export function toElementType(dataType: number, what: string): ElementType {
   const name = DataType[dataType]?.toLowerCase() ?? String(dataType)
   const remedy = name.includes('float') ? ': export the model in float32' : ''
   throw new ModelError(
-    `${what} has element type ${name}; supported are float (float32), double, int32, int64 and bool${remedy}`,
+    `${what} has element type ${name}; supported are float (float32), double, int32, int64, bool and integers of 8 or 16 bits${remedy}`,
   )
 }
 
@@ -75,7 +87,8 @@ export function externalDataError({ externalData }: TensorProto, what: string): 
 
 export function getByteSize(proto: TensorProto, what: string, limits: TensorLimits): number {
   const shape = readShape(proto, what, limits)
-  return shape.reduce((product, size) => product * size, BYTES[toElementType(proto.dataType, what)])
+  const { BYTES_PER_ELEMENT } = TENSOR_ARRAYS[toElementType(proto.dataType, what)]
+  return shape.reduce((product, size) => product * size, BYTES_PER_ELEMENT)
 }
 
 /** The result shares memory with the tensor's data. */
@@ -100,24 +113,23 @@ function readShape(proto: TensorProto, what: string, limits: TensorLimits): numb
 }
 
 function fromRaw(raw: Uint8Array, type: ElementType, what: string): TensorData {
-  if (raw.length % BYTES[type] !== 0) {
+  const { BYTES_PER_ELEMENT } = TENSOR_ARRAYS[type]
+  if (raw.length % BYTES_PER_ELEMENT !== 0) {
     throw new ModelError(
-      `${what} has ${raw.length} bytes of raw_data; ${type} needs a multiple of ${BYTES[type]}`,
+      `${what} has ${raw.length} bytes of raw_data; ${type} needs a multiple of ${BYTES_PER_ELEMENT}`,
     )
   }
-  const { buffer } = new Uint8Array(raw)
-  if (type === 'float32') return new Float32Array(buffer)
-  if (type === 'float64') return new Float64Array(buffer)
-  if (type === 'int32') return new Int32Array(buffer)
-  if (type === 'int64') return new BigInt64Array(buffer)
-  return new Uint8Array(buffer)
+  const array: new (buffer: ArrayBuffer) => TensorData = TENSOR_ARRAYS[type]
+  return new array(new Uint8Array(raw).buffer)
 }
 
 function fromFields(proto: TensorProto, type: ElementType): TensorData {
   if (type === 'float32') return Float32Array.from(proto.floatData)
   if (type === 'float64') return Float64Array.from(proto.doubleData)
   if (type === 'int64') return BigInt64Array.from(proto.int64Data)
-  return type === 'int32' ? Int32Array.from(proto.int32Data) : Uint8Array.from(proto.int32Data)
+  const data = new TENSOR_ARRAYS[type](proto.int32Data.length)
+  data.set(proto.int32Data)
+  return data
 }
 
 export function describeTensor(name: string): string {

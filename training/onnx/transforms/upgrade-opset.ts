@@ -5,7 +5,9 @@
  *   13  Squeeze, Unsqueeze, ReduceSum and Split take inputs instead of attributes. Resize takes scales or sizes, not
  *       both. Softmax, LogSoftmax and Hardmax no longer flatten the dimensions from their axis onward.
  *   14  BatchNormalization drops its training-only outputs.
+ *   16  RoiAlign shifts its coordinates by half a pixel by default.
  *   18  The other reductions take their axes as an input. Split needs num_outputs if it has no sizes.
+ *   20  DFT takes its axis as an input. GridSample's modes are renamed.
  *   21  GroupNormalization has one scale per channel, not per group. Older models that use it stay at opset 20.
  */
 import type { Shape } from '../../graph/builder.ts'
@@ -18,6 +20,7 @@ import {
   int,
   int64Tensor,
   getInt,
+  getString,
   type Node,
   type TensorValue,
   listValueNames,
@@ -55,7 +58,9 @@ const CHANGES: readonly { opset: number; change: (node: Node, constant: Context[
   { opset: 12, change: withRatioInput },
   { opset: 13, change: upgradeToOpset13 },
   { opset: 14, change: dropTrainingOutputs },
+  { opset: 16, change: upgradeToOpset16 },
   { opset: 18, change: upgradeToOpset18 },
+  { opset: 20, change: upgradeToOpset20 },
 ]
 
 function upgradeNode(node: Node, { opset, constant }: Context): Node {
@@ -91,6 +96,24 @@ function upgradeToOpset13(node: Node, constant: Context['constant']): Node {
 
 function dropTrainingOutputs(node: Node): Node {
   return node.op === 'BatchNormalization' ? { ...node, outputs: node.outputs.slice(0, 1) } : node
+}
+
+function upgradeToOpset16(node: Node): Node {
+  if (node.op !== 'RoiAlign') return node
+  const mode = { kind: 'string', value: 'output_half_pixel' } as const
+  return { ...node, attributes: { ...node.attributes, coordinate_transformation_mode: mode } }
+}
+
+function upgradeToOpset20(node: Node, constant: Context['constant']): Node {
+  if (node.op === 'GridSample') {
+    const value = getString(node, 'mode', 'bilinear').replace(/^bi/, '')
+    return { ...node, attributes: { ...node.attributes, mode: { kind: 'string', value } } }
+  }
+  if (node.op !== 'DFT') return node
+  const [signal = '', length = ''] = node.inputs
+  const axis = constant(int64Tensor([getInt(node, 'axis', 1)], []))
+  const attributes = Object.fromEntries(Object.entries(node.attributes).filter(([name]) => name !== 'axis'))
+  return { ...node, inputs: [signal, length, axis], attributes }
 }
 
 function upgradeToOpset18(node: Node, constant: Context['constant']): Node {

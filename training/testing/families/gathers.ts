@@ -1,4 +1,4 @@
-/* Gradient test cases for gather, scatter and TopK. */
+/* Gradient test cases for gather, scatter, TopK and the losses that gather a class. */
 import fc from 'fast-check'
 
 import { int } from '../../graph/graph.ts'
@@ -97,9 +97,27 @@ const topK = fc.tuple(shaped, fc.boolean()).chain(([[shape, seed], largest]) =>
   ),
 )
 
+/** The label -1 is ignored. */
+const likelihood = fc
+  .tuple(shapes({ minLength: 2, maxLength: 4 }), seeds, fc.boolean())
+  .chain(([shape, seed, isWeighted]) => {
+    const [classes = 1, positions] = [shape[1], shape.toSpliced(1, 1)]
+    const length = { minLength: elementCount(positions), maxLength: elementCount(positions) }
+    const labels = fc.array(fc.integer({ min: -1, max: classes - 1 }), length)
+    const ops = fc.constantFrom('SoftmaxCrossEntropyLoss', 'NegativeLogLikelihoodLoss')
+    const [scores, weights] = tensors([shape, [classes]], seed)
+    return fc.tuple(ops, labels).map(([op, chosen]): NodeCase => ({
+      op,
+      inputs: [scores, integers(chosen, positions), ...(isWeighted ? [weights] : [])],
+      learning: [0],
+      attributes: { reduction: { kind: 'string', value: 'none' }, ignore_index: int(-1) },
+    }))
+  })
+
 export const gathers: readonly Family[] = [
   {
     name: 'gathering and scattering',
     cases: fc.oneof(gather, gatherElements, gatherND, scatterElements, scatterND, topK),
   },
+  { name: 'likelihoods', cases: likelihood },
 ]
