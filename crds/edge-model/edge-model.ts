@@ -90,6 +90,34 @@ const AgentAttention = z.object({
   message: z.string().max(512).describe('Human-readable details.'),
 })
 
+const PersonalizationStatus = z
+  .object({
+    personalized: z.int().min(0).describe('Serving nodes whose loaded version has their own parameters.'),
+    global: z.int().min(0).describe('Serving nodes whose loaded version is the global model.'),
+    rejected: z
+      .int()
+      .min(0)
+      .optional()
+      .describe('Nodes counted in global that trained their own parameters but cannot use them.'),
+    rejections: z
+      .array(
+        AgentAttention.extend({
+          reason: z
+            .string()
+            .max(64)
+            .describe(
+              'Why the node serves the global model; docs/guides/personalization.md lists the reasons.',
+            ),
+        }),
+      )
+      .max(10)
+      .optional()
+      .describe('The first of those nodes.'),
+  })
+  .describe(
+    'The models that nodes serve, as last reported. Present if a campaign has personalization.serve: Personalized.',
+  )
+
 export const EdgeModelStatus = z
   .object({
     observedGeneration: ObservedGeneration,
@@ -120,6 +148,7 @@ export const EdgeModelStatus = z
       .describe(
         'Serving nodes whose agent has not loaded its target version, is held, is disconnected or is not running.',
       ),
+    personalization: PersonalizationStatus.optional(),
     history: HistoryStatus.optional(),
     rollout: RolloutStatus.optional(),
     retraining: RetrainingStatus.optional(),

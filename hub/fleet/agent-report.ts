@@ -23,17 +23,21 @@ const PredictionCount = z
 
 const time = z.int().min(0)
 
+const reason = z
+  .string()
+  .regex(/^([A-Z][A-Za-z0-9]*)?$/, 'must be CamelCase or empty')
+  .max(MAX_REASON_LENGTH)
+
+/** A message is informational, so truncate it instead of rejecting the whole report. */
+const message = z.string().transform((text) => text.slice(0, MAX_MESSAGE_LENGTH))
+
 const ServedModel = z.object({
   namespace: name,
   name,
   version: z.int().min(0),
   digest: z.string().regex(/^(sha256:[0-9a-f]{64})?$/, 'must be sha256:<64 hex> or empty'),
-  failureReason: z
-    .string()
-    .regex(/^([A-Z][A-Za-z0-9]*)?$/, 'must be CamelCase or empty')
-    .max(MAX_REASON_LENGTH),
-  // The message is informational, so truncate it instead of rejecting the whole report.
-  failureMessage: z.string().transform((text) => text.slice(0, MAX_MESSAGE_LENGTH)),
+  failureReason: reason,
+  failureMessage: message,
   failedVersion: z.int().min(0),
   details: z
     .object({
@@ -42,6 +46,7 @@ const ServedModel = z.object({
       preparedVersion: z.int().min(0),
       floorUnixMs: time,
       drift: z.number().min(0).optional(),
+      personal: z.object({ round: z.int().min(0), reason, message }).optional(),
     })
     .optional(),
 })

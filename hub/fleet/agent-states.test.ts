@@ -1,3 +1,6 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { ServedDetails } from '#federation/wire/generated/tributary.ts'
 import { AgentStates } from './agent-states.ts'
@@ -21,4 +24,17 @@ it('does not treat a new drift value as a state change, because the operator pol
   const agents = new AgentStates('/nowhere')
   const report = (drift?: number) => agents.report(loaded('a'), ServedDetails.fromPartial({ drift }))
   expect([undefined, 0.1, 0.3].map(report)).toEqual(['news', 'nothing', 'nothing'])
+})
+
+it('treats a switch to or from a personalized model as a state change, and persists it', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'agents-'))
+  const agents = new AgentStates(folder)
+  const report = (round?: number) =>
+    agents.report(loaded('a'), ServedDetails.fromPartial(round === undefined ? {} : { personal: { round } }))
+  expect([undefined, 3, 3, undefined, 4].map(report)).toEqual(['news', 'news', 'nothing', 'news', 'news'])
+  await agents.save()
+  const restarted = new AgentStates(folder)
+  await restarted.load(0, new Set(['a']))
+  expect(restarted.all()).toMatchObject([{ personal: { round: 4, reason: '' } }])
+  await rm(folder, { recursive: true })
 })

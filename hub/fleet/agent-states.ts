@@ -11,6 +11,8 @@ const AgentRecord = ReportedRecord.extend({
   formatVersion,
   /** The previously loaded version. Set while no version is loaded, for example during an agent restart. */
   lastLoaded: z.object({ version: z.number(), digest: z.string() }).optional(),
+  /** Persisted, so that a disconnected node still counts as personalized after a hub restart. */
+  personal: z.object({ round: z.number(), reason: z.string(), message: z.string() }).optional(),
 })
 type AgentRecord = z.infer<typeof AgentRecord>
 
@@ -97,12 +99,14 @@ export class AgentStates {
     const previous = this.#records.get(record.node)
     const isSame = previous?.version === record.version && previous.digest === record.digest
     const sinceMs = isSame ? (previous.sinceMs ?? previous.lastReportMs) : record.lastReportMs
-    this.#records.set(record.node, { ...record, sinceMs, ...carryLastLoaded(previous, record) })
+    const personal = details?.personal
+    const carried = carryLastLoaded(previous, record)
+    this.#records.set(record.node, { ...record, sinceMs, ...carried, ...(personal && { personal }) })
     const wasStale = !this.#reported.has(record.node)
     this.#reported.add(record.node)
     const before = this.#details.get(record.node)
     if (details) this.#details.set(record.node, details)
-    const hasChanged = !previous || !COMPARED_FIELDS.every((field) => previous[field] === record[field])
+    const hasChanged = !isSameReport(previous, { ...record, personal })
     if (hasChanged) this.#isSaved = false
     if (hasChanged || getWaitKey(before) !== getWaitKey(details)) return 'news'
     // Signal a connection's first report even if it is a duplicate, because a retried rollout waits for it.
@@ -155,6 +159,7 @@ export class AgentStates {
       }
       if (heldSinceUnixMs > 0) state.heldSinceUnixMs = heldSinceUnixMs
       if (preparedVersion > 0) state.preparedVersion = preparedVersion
+      if (record.personal) state.personal = record.personal
       return state
     })
   }
@@ -179,6 +184,13 @@ export class AgentStates {
       throw error
     }
   }
+}
+
+function isSameReport(previous: AgentRecord | undefined, record: AgentRecord): boolean {
+  if (!previous || !COMPARED_FIELDS.every((field) => previous[field] === record[field])) return false
+  return (['round', 'reason', 'message'] as const).every(
+    (field) => previous.personal?.[field] === record.personal?.[field],
+  )
 }
 
 function carryLastLoaded(

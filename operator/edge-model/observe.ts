@@ -1,5 +1,6 @@
 // Gathers the input for an EdgeModel decision from the caches and the hub.
 import { REASON_ANNOTATION } from '#crds/common/names.ts'
+import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
@@ -37,10 +38,20 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     model,
     nodes,
     campaigns,
+    personalizedCampaigns: listPersonalizedCampaigns(sources, model),
     conflictingModels,
     agentPods: indexAgentPods(sources.ownPods),
     hub,
   }
+}
+
+function listPersonalizedCampaigns({ campaigns }: Sources, { namespace, name }: EdgeModel): string[] {
+  return campaigns
+    .list(
+      ({ metadata, spec }) =>
+        metadata.namespace === namespace && spec.modelRef?.name === name && servesPersonalized(spec),
+    )
+    .map((campaign) => toObserved(campaign).uid)
 }
 
 function listCampaigns({ campaigns }: Sources, model: EdgeModel): CampaignView[] {

@@ -9,6 +9,7 @@ import { toStatusMetrics } from '../runtime/status-metrics.ts'
 import { buildConditions, MAX_AGENTS, BENIGN_REASONS, derivePhase } from './conditions.ts'
 import type { Observation } from './types.ts'
 import { buildNameConflictConditions } from './name-conflict.ts'
+import { buildPersonalizationStatus } from './personalization.ts'
 import { buildHistoryStatus, isHubUnconfirmed, evaluateRecovery } from './recovery.ts'
 import { retrainingEvents } from './retraining.ts'
 import type { Retraining } from './retraining.ts'
@@ -40,7 +41,10 @@ export function buildStatus(
   ]
   return {
     ...(state && rollout
-      ? buildHubFields(state, rollout, getStagedRollout(observed))
+      ? {
+          ...buildHubFields(state, rollout, getStagedRollout(observed)),
+          ...buildPersonalizationStatus(observed, state, serving),
+        }
       : keepHubFields(model.status)),
     ...(isRecovering && buildRecoveryStatus(observed, serving)),
     ...(retraining && { retraining: retraining.status }),
@@ -95,6 +99,7 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
       after.agents,
       before?.phase === 'Recovering' ? [...BENIGN_REASONS, 'NoAgent'] : BENIGN_REASONS,
     ),
+    ...nodeEvents(before?.personalization?.rejections, after.personalization?.rejections, []),
     ...conditionEvents(before?.conditions, after.conditions, {
       normalWhenTrue: ['Admitted', 'RolledOut', 'Published'],
       normalReasons: { RolledOut: ['AwaitingConfirmation', 'AwaitingPin', 'Paused'] },

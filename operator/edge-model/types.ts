@@ -21,6 +21,8 @@ export interface Observation {
   nodes: readonly NodeView[]
   /** Campaigns in the model's namespace; empty without spec.retraining. */
   campaigns: readonly CampaignView[]
+  /** UIDs of the model's campaigns whose versions are served with personal parameters. */
+  personalizedCampaigns?: readonly string[]
   /** Other EdgeModels whose serving name collides with this model's short or qualified name. */
   conflictingModels?: readonly EdgeModel[]
   agentPods: AgentPods
