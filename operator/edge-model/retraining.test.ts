@@ -19,6 +19,12 @@ const campaign = (name: string, changes: Partial<CampaignView> = {}): CampaignVi
   ...changes,
 })
 
+function withTask(name: string, type: 'Evaluation' | 'Statistics'): CampaignView {
+  const { spec, ...view } = campaign(name, { hasEnded: false })
+  const modelRef = type === 'Evaluation' ? spec.modelRef : undefined
+  return { ...view, spec: { ...spec, task: { type }, modelRef, rounds: undefined, training: undefined } }
+}
+
 /** Observes an EdgeModel that retrains daily at 02:00, with the given retraining status. */
 function anObservation(
   now: string,
@@ -55,6 +61,12 @@ const deletedCampaigns = (actions: Action[]) =>
   actions.flatMap((action) => (action.kind === 'deleteCampaign' ? [action.name] : []))
 
 describe('scheduled retraining', () => {
+  it('does not wait for campaigns that do not train', () => {
+    const campaigns = [campaign('digits'), withTask('check', 'Evaluation'), withTask('count', 'Statistics')]
+    const { actions } = decide(anObservation(LATE, { campaigns, status: SCHEDULED }))
+    expect(createdCampaigns(actions)).toHaveLength(1)
+  })
+
   it('waits for the next scheduled time, regardless of how old the model is', () => {
     const { actions, status, requeueAfterMs } = decide(anObservation('2026-01-10T01:30:00Z'))
     expect(createdCampaigns(actions)).toEqual([])
@@ -193,6 +205,11 @@ describe('scheduled retraining', () => {
         campaigns: [{ ...campaign('digits'), ...{ spec: aCampaign({ modelRef: { name: 'cars' } }).spec } }],
       },
       says: 'CampaignOfOtherModel: FederatedRound "digits" trains the EdgeModel "cars"',
+    },
+    {
+      name: 'a campaign that does not train',
+      changes: { campaigns: [withTask('digits', 'Statistics')] },
+      says: 'CampaignOfOtherModel: FederatedRound "digits" has task.type Statistics and trains no model',
     },
     {
       name: 'a date that never occurs',

@@ -2,6 +2,7 @@
 // and the status keeps that time until the copy exists. Retries and missed runs thus create no extra copies.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { RetrainingStatus } from '#crds/edge-model/retraining.ts'
+import { getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
 import { validateCronRule, nextRunAfter } from '#lib/cron/cron.ts'
@@ -72,6 +73,10 @@ function evaluateReadiness(spec: Spec, original: CampaignView | undefined, model
     message,
   })
   if (!original) return notReady('CampaignNotFound', `FederatedRound "${name}" not found`)
+  if (!isTrainingSpec(original.spec)) {
+    const message = `FederatedRound "${name}" has task.type ${getTaskType(original.spec)} and trains no model`
+    return notReady('CampaignOfOtherModel', message)
+  }
   const trained = original.spec.modelRef.name
   if (trained !== model)
     return notReady('CampaignOfOtherModel', `FederatedRound "${name}" trains the EdgeModel "${trained}"`)
@@ -91,7 +96,8 @@ function evaluateSchedule(
   const hasCopy = (timeMs: number) =>
     campaigns.some(({ name }) => name === getCopyName(original.name, timeMs))
   const running = campaigns.find(
-    (campaign) => campaign.spec.modelRef.name === model.name && !campaign.hasEnded && !campaign.deleting,
+    ({ spec: each, hasEnded, deleting }) =>
+      isTrainingSpec(each) && each.modelRef.name === model.name && !hasEnded && !deleting,
   )
   const rule = toCronRule(spec)
   const nextMs = rule && nextRunAfter(rule, now)
