@@ -38,7 +38,7 @@ function addOneHotEncoding(
   const size = type?.case === 'tensorType' ? type.value.shape?.dim.at(-1) : undefined
   if (!graph || !input || !size) throw new ModelError('the model has no input to one-hot encode')
   size.value = { case: 'dimValue', value: BigInt(columns) }
-  insertPreprocessing(input.name, graph, `${input.name}.spread`, buildOneHotNodes(input.name, elements))
+  insertPreprocessing(input.name, model, `${input.name}.spread`, buildOneHotNodes(input.name, elements))
   return toBinary(ModelProtoSchema, model)
 }
 

@@ -13,6 +13,8 @@ export const DataDescription = z.object({
     .array(
       z.object({
         name: z.string(),
+        /** Number of values, if the column is an array. */
+        size: z.int().min(1).optional(),
         /** Whether the model imputes missing values, which are passed as NaN. */
         optional: z.boolean().optional(),
         /** Category labels. The input takes the label's index. */
@@ -26,9 +28,18 @@ export const DataDescription = z.object({
   classes: z.array(z.string()).optional(),
   /** A single-output model predicts class 1 when its output exceeds this value. */
   threshold: z.number().optional(),
+  /** Number of consecutive rows that a forecast predicts. */
+  steps: z.int().min(1).optional(),
+  /** Label values that count neither in the loss nor in the metrics. */
+  ignore: z.array(z.union([z.number(), z.string()])).optional(),
+  /** Set if the model has the output `anomaly_score`. A score above the threshold is an anomaly. */
+  anomaly: z.object({ threshold: z.number().optional() }).optional(),
 })
 export type DataDescription = z.infer<typeof DataDescription>
 export type DescribedColumn = NonNullable<DataDescription['columns']>[number]
+
+/** The output [batch] that an autoencoder gains: the mean squared error of its reconstruction. */
+export const ANOMALY_SCORE = 'anomaly_score'
 
 const KEY = 'tributary.data'
 /** Writers omit `formatVersion` while it is 1, so that no digest changes. */
@@ -48,7 +59,12 @@ export function withDescription(model: Uint8Array, description: DataDescription)
 /** Returns undefined if the description is missing or malformed. Throws a ModelError if a newer release wrote it. */
 export function descriptionIn(model: Uint8Array): DataDescription | undefined {
   const entry = decodeMetadata(splitMetadata(model).metadata).find(({ key }) => key === KEY)
-  const stored = entry && parseJson(entry.value)
+  return parseDescription(entry?.value)
+}
+
+/** Like `descriptionIn`, for the value of the metadata entry. */
+export function parseDescription(value: string | undefined): DataDescription | undefined {
+  const stored = value === undefined ? undefined : parseJson(value)
   const version = Versioned.safeParse(stored).data?.formatVersion ?? FORMAT_VERSION
   if (version > FORMAT_VERSION) {
     throw new ModelError(

@@ -1,49 +1,144 @@
 /* Embeds an EdgeModel's data settings in the ONNX file, as preprocessing nodes and as metadata for serving. */
+import { withAnomalyScore } from './anomaly-score.ts'
 import { withCategories } from './categories.ts'
 import { type WindowShape, listWindowValues } from './windows.ts'
-import { type DataDescription, type DescribedColumn, withDescription } from './data-description.ts'
+import {
+  type DataDescription,
+  type DescribedColumn,
+  descriptionIn,
+  withDescription,
+} from './data-description.ts'
 import { ActivationMatcher } from '../onnx/final-activation.ts'
 import { type ColumnStatistics, type LearnedFields, withStatistics } from './learned-scales.ts'
 import { readModel } from '../onnx/read.ts'
 import { type Scale, replaceScales, withScaledInput } from './scaled-input.ts'
+import { replaceLabelScale, withScaledOutput } from './scaled-output.ts'
+import { ModelError } from '../errors.ts'
+import { quote } from '../graph/graph.ts'
+import { elementCount } from '../manifest.ts'
+import { withBatchSize } from '../onnx/batch-axis.ts'
+import { withDetachedLoss } from '../onnx/transforms/detached-loss.ts'
 
 /** The data settings that the operator writes into a model's plan as JSON. */
-export interface PlannedData extends DataDescription {
+export interface PlannedData extends Omit<DataDescription, 'anomaly'> {
   readonly columns?: (DescribedColumn & Partial<Scale> & { readonly learnt?: LearnedFields })[]
+  /** Scales the labels. With `learnt`, center and width are placeholders until the survey completes. */
+  readonly labelScale?: { readonly center?: number; readonly width?: number; readonly learnt?: boolean }
+  /** The model's preprocessed input is its target. */
+  readonly reconstruct?: boolean
+}
+
+type PlannedColumn = NonNullable<PlannedData['columns']>[number]
+
+/** Limits the constants that one scale per input value adds to the file. */
+const MAX_SAMPLE_VALUES = 2 ** 22
+
+/**
+ * Turns the user's file into version 1: sets its own loss aside, then applies the data settings, which may be ''.
+ * Returns the same array if nothing changes.
+ */
+export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
+  const servable = withDetachedLoss(model)
+  return data === '' ? servable : applyDataSettings(servable, data)
 }
 
 /** @param data a PlannedData as JSON */
 export function applyDataSettings(model: Uint8Array, data: string): Uint8Array {
-  const planned = JSON.parse(data) as PlannedData
-  const { columns = [], window } = planned
+  const planned = readPlannedData(model, data)
+  const { columns = [], window, reconstruct } = planned
   const isScaled = columns.some(
     ({ width, substitute, learnt }) => (width ?? substitute ?? learnt) !== undefined,
   )
-  const encoded = withCategories(model, columns)
+  const extended = withOutputSettings(model, planned)
+  const encoded = withCategories(extended, expandArrays(columns))
+  if (reconstruct) assertNoIndices(columns, encoded !== extended)
   return withDescription(isScaled ? withScaledInput(encoded, expandScales(columns, window)) : encoded, {
     ...planned,
-    ...(planned.classes?.length === 2 && endsInProbability(model) && { threshold: 0.5 }),
+    ...describeThresholds(model, planned),
   })
 }
 
-/** Applies survey statistics, one entry per column, to a model produced by `applyDataSettings`. */
+/** Applies survey statistics to a model produced by `applyDataSettings`. All label values share one entry. */
 export function withLearnedScales(
   model: Uint8Array,
   data: string,
   statistics: readonly ColumnStatistics[],
+  [labels]: readonly ColumnStatistics[] = [],
 ): Uint8Array {
-  const { columns = [], window } = JSON.parse(data) as PlannedData
+  const { columns = [], window, labelScale } = readPlannedData(model, data)
   const learnt = columns.map((column, index) => {
     const found = statistics[index]
     return found ? withStatistics(column, found) : column
   })
-  return replaceScales(model, expandScales(learnt, window))
+  const scaled = columns.some((column) => column.learnt)
+    ? replaceScales(model, expandScales(learnt, window))
+    : model
+  if (!labelScale?.learnt) return scaled
+  if (!labels?.count) {
+    throw new ModelError(
+      'outputs[0].scale is Standard, but the survey found no labels: upgrade the nodes, or declare a Fixed scale',
+    )
+  }
+  return replaceLabelScale(scaled, withStatistics({ center: 0, width: 1, learnt: { scale: true } }, labels))
+}
+
+/** A single numeric column without a size is an array if the model takes more than one value per row. */
+function readPlannedData(model: Uint8Array, data: string): PlannedData {
+  const planned = JSON.parse(data) as PlannedData
+  const { columns: [only, ...others] = [], window = { rows: 1 } } = planned
+  if (!only || others.length > 0 || only.size !== undefined || only.categories) return planned
+  const size = countSampleValues(model) / window.rows
+  return Number.isInteger(size) && size > 1 ? { ...planned, columns: [{ ...only, size }] } : planned
+}
+
+/** Returns NaN if the size varies, or if only a runtime can read the model. */
+function countSampleValues(model: Uint8Array): number {
+  try {
+    const { inputs } = readModel(model)
+    return withBatchSize(inputs, 1).reduce((sum, { shape }) => sum + elementCount(shape), 0)
+  } catch (error) {
+    if (error instanceof ModelError) return NaN
+    throw error
+  }
+}
+
+function withOutputSettings(model: Uint8Array, { reconstruct, labelScale }: PlannedData): Uint8Array {
+  if (reconstruct) return withAnomalyScore(model)
+  return labelScale ? withScaledOutput(model, { center: 0, width: 1, ...labelScale }) : model
+}
+
+function assertNoIndices(columns: readonly PlannedColumn[], isOneHot: boolean): void {
+  const column = columns.find(({ categories }) => categories)
+  if (!column || isOneHot) return
+  throw new ModelError(
+    `column ${quote(column.name)}: reconstruct needs an input for each category, and the model takes an index`,
+  )
+}
+
+/** A published version that becomes another EdgeModel's source keeps its anomaly threshold, as its weights stay. */
+function describeThresholds(model: Uint8Array, { classes, reconstruct }: PlannedData): DataDescription {
+  if (reconstruct) return { anomaly: descriptionIn(model)?.anomaly ?? {} }
+  return classes?.length === 2 && endsInProbability(model) ? { threshold: 0.5 } : {}
+}
+
+function expandArrays<Column extends PlannedColumn>(columns: readonly Column[]): Column[] {
+  assertWithinLimit(columns.reduce((sum, { size = 1 }) => sum + size, 0))
+  return columns.flatMap((column) => Array<Column>(column.size ?? 1).fill(column))
 }
 
 /** Returns one scale per value of a sample. */
-function expandScales(columns: readonly Partial<Scale>[], window: WindowShape | undefined): Scale[] {
-  const scales = columns.map((column) => ({ center: 0, width: 1, ...column }))
-  return window ? listWindowValues(scales, window).map(({ column }) => column) : scales
+function expandScales(columns: readonly PlannedColumn[], window: WindowShape | undefined): Scale[] {
+  const scales = expandArrays(columns.map((column) => ({ center: 0, width: 1, ...column })))
+  if (!window) return scales
+  assertWithinLimit(scales.length * window.rows)
+  return listWindowValues(scales, window).map(({ column }) => column)
+}
+
+function assertWithinLimit(values: number): void {
+  if (values > MAX_SAMPLE_VALUES)
+    throw new ModelError(
+      `spec.inputs describes ${values} values per sample; the limit is ${MAX_SAMPLE_VALUES}`,
+    )
 }
 
 function endsInProbability(model: Uint8Array): boolean {

@@ -26,7 +26,14 @@ interface Scaled {
 
 /** Returns `data` if it still has placeholders that need a survey. `data` is a plan's data JSON, or ''. */
 export function getDataNeedingSurvey(data: string): string | undefined {
-  return listSurveyedColumns(data).length > 0 ? data : undefined
+  return listSurveyedColumns(data).length > 0 || needsLabelSurvey(data) ? data : undefined
+}
+
+/** Whether the labels' scale is learned from the survey. */
+export function needsLabelSurvey(data: string): boolean {
+  return (
+    data !== '' && (JSON.parse(data) as { labelScale?: { learnt?: boolean } }).labelScale?.learnt === true
+  )
 }
 
 /** Returns the columns that need a survey, with their indices. */

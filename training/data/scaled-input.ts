@@ -7,12 +7,11 @@ import { ModelProtoSchema } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
 import { floatTensor, type Node, type ValueInfo } from '../graph/graph.ts'
-import { writeNode } from '../onnx/proto/graph-proto.ts'
 import { listDefinedValues } from '../onnx/proto/graph-values.ts'
-import { constant, findInput, operator, insertPreprocessing } from './preprocessing.ts'
+import { constant, findInput, operator, insertPreprocessing, replaceConstants } from './preprocessing.ts'
 import { decodeModel, readModel } from '../onnx/read.ts'
 import { elementCount } from '../manifest.ts'
-import { CENTERS, isScale, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
+import { CENTERS, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
 
 /** Normalizes one input value. A model has one Scale for each value of a sample, in input order. */
 export interface Scale {
@@ -29,24 +28,17 @@ export function withScaledInput(bytes: Uint8Array, scales: readonly Scale[]): Ui
   const { graph } = model
   const name = graph && findInput(graph)?.name
   if (!graph || name === undefined) throw new ModelError('the model has no input to scale')
-  if (listDefinedValues(graph).some(isScale))
+  if (listDefinedValues(graph).includes(CENTERS))
     throw new ModelError("the model's input is already scaled; do not declare another scale")
   const scaled = `${name}.scaled`
-  insertPreprocessing(name, graph, scaled, buildScalingNodes(name, scaled, scales, shape))
+  insertPreprocessing(name, model, scaled, buildScalingNodes(name, scaled, scales, shape))
   return toBinary(ModelProtoSchema, model)
 }
 
 /** Replaces the scales in a model produced by `withScaledInput`. */
 export function replaceScales(bytes: Uint8Array, scales: readonly Scale[]): Uint8Array {
-  const model = decodeModel(bytes)
-  const nodes = buildScalingNodes('', '', scales, getScaleShape(readModel(bytes).inputs, scales.length)).map(
-    writeNode,
-  )
-  for (const node of model.graph?.node ?? []) {
-    const other = nodes.find(({ output }) => output[0] === node.output[0])
-    if (node.opType === 'Constant' && other) node.attribute = other.attribute
-  }
-  return toBinary(ModelProtoSchema, model)
+  const shape = getScaleShape(readModel(bytes).inputs, scales.length)
+  return replaceConstants(bytes, buildScalingNodes('', '', scales, shape))
 }
 
 function buildScalingNodes(
@@ -78,13 +70,16 @@ function buildScalingNodes(
 function getScaleShape(inputs: readonly ValueInfo[], count: number): number[] {
   const [input] = inputs
   if (!input || inputs.length > 1)
-    throw new ModelError(`the model has ${inputs.length} inputs; scaled columns require exactly one`)
+    throw new ModelError(
+      `the model has ${inputs.length} inputs; scaled columns require exactly one. Label inputs do not count if only the output "loss" needs them`,
+    )
   if (input.type !== 'float32')
     throw new ModelError(`cannot scale columns: the input has type ${input.type}, expected float32`)
   const sample = input.shape.slice(1).map(Number)
   const expected = elementCount(sample)
   if (expected === count) return [1, ...sample]
   const takes = Number.isNaN(expected) ? 'a variable number of values' : `${expected} values`
+  const remedy = expected > count ? '; set size on columns that are arrays' : ''
   const columns = count === 1 ? '1 column' : `${count} columns`
-  throw new ModelError(`spec.inputs names ${columns}; the model takes ${takes} per sample`)
+  throw new ModelError(`spec.inputs names ${columns}; the model takes ${takes} per sample${remedy}`)
 }
