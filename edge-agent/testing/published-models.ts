@@ -3,6 +3,7 @@
 import { type KeyObject, generateKeyPairSync } from 'node:crypto'
 
 import { type ModelVersionManifest, signManifest } from '#federation/artifact/manifest.ts'
+import { ANOMALY_SCORE, withDescription } from '#training/data/data-description.ts'
 import { floatTensor } from '#training/graph/graph.ts'
 import { modelBytes, node, someNumbers, x } from '#training/testdata/models.ts'
 import { computeDigest } from '#lib/digest.ts'
@@ -23,6 +24,19 @@ export function scalingModel(factor: number): Uint8Array {
     nodes: [node('Mul', ['x', 'f'], 'y')],
     initializers: { f: floatTensor([factor], [1]) },
     inputs: [x('batch', 3)],
+  })
+}
+
+/** An anomaly detector for the columns a, b and c, whose score is the value of c. */
+export function anomalyModel(threshold: number | undefined): Uint8Array {
+  const model = modelBytes({
+    nodes: [node('Identity', ['x'], 'y'), node('MatMul', ['x', 'w'], ANOMALY_SCORE)],
+    initializers: { w: floatTensor([0, 0, 1], [3]) },
+    outputs: ['y', ANOMALY_SCORE],
+  })
+  return withDescription(model, {
+    columns: ['a', 'b', 'c'].map((name) => ({ name })),
+    anomaly: { threshold },
   })
 }
 

@@ -5,6 +5,7 @@ import { memoryLimit } from '#lib/process/memory.ts'
 
 import type { BearerTokens } from './bearer-tokens.ts'
 import type { Catalog, ActiveModel } from '../install/catalog.ts'
+import { getClassNames } from './class-names.ts'
 import { Feedback, scoreFeedback } from './feedback.ts'
 import { HttpError } from './errors.ts'
 import { infer } from './inference.ts'
@@ -124,15 +125,22 @@ function resolveModel(c: Context, { catalog, started }: OpenInferenceOptions): A
   return lookup.serving
 }
 
-function toModelMetadata({ manifest, thread }: ActiveModel) {
-  const { inputs, outputs, data } = thread.description
+function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
+  const { inputs, outputs, data = {} } = thread.description
+  const parameters = {
+    classes: getClassNames(data),
+    anomaly: data.anomaly && true,
+    anomaly_threshold: data.anomaly?.threshold,
+    steps: data.steps,
+    personalized: personal && personal.round > 0,
+  }
   return {
     name: manifest.name,
     versions: [String(manifest.version)],
     platform: 'onnxruntime_onnx',
     inputs: inputs.map(tensorMetadata),
     outputs: outputs.map(tensorMetadata),
-    ...(data?.classes && { parameters: { classes: data.classes } }),
+    ...(Object.values(parameters).some((value) => value !== undefined) && { parameters }),
   }
 }
 

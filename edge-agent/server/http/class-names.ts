@@ -1,40 +1,59 @@
 // Provides the virtual output `predict`. As in scikit-learn, it gives the name of each sample's top class.
-import type { DataDescription } from '#training/data/data-description.ts'
+import { ANOMALY_SCORE, type DataDescription } from '#training/data/data-description.ts'
 
+import { splitSteps } from '../monitoring/predictions.ts'
 import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
 import { InvalidOutputError, InvalidTensorError } from './json-tensors.ts'
 
 export const PREDICT = 'predict'
 
+const ANOMALY_CLASSES = ['normal', 'anomaly']
+
+export const NO_THRESHOLD =
+  'this version has no anomaly threshold, because no campaign has measured one on held-out samples'
+
+export function getClassNames(data: DataDescription | undefined): readonly string[] | undefined {
+  return data?.anomaly ? ANOMALY_CLASSES : data?.classes
+}
+
 /** Whether `predict` is available. A real model output with that name takes precedence. */
 export function hasClassNames({ data, outputs }: Pick<ModelDescription, 'data' | 'outputs'>): boolean {
-  return data?.classes !== undefined && !outputs.some(({ name }) => name === PREDICT)
+  return getClassNames(data) !== undefined && !outputs.some(({ name }) => name === PREDICT)
 }
 
-/** Returns the requested outputs in request order, including `predict`. `outputs` must be all model outputs. */
-export function withClassNames(
+/** Returns the requested outputs in request order. An anomaly detector's `predict` is followed by its score. */
+export function selectOutputs(
   outputs: readonly TensorValue[],
   names: readonly string[],
-  { data = {} }: ModelDescription,
-): TensorValue[] {
-  const all = [...outputs, predictClassNames(outputs, data)]
-  return names.flatMap((name) => all.filter((output) => output.name === name))
+  description: ModelDescription,
+): readonly TensorValue[] {
+  if (names.length === 0) return outputs
+  const { data = {} } = description
+  const predicts = names.includes(PREDICT) && hasClassNames(description)
+  const all = predicts ? [...outputs, predictClassNames(outputs, data)] : outputs
+  const selected = predicts && data.anomaly ? new Set([...names, ANOMALY_SCORE]) : names
+  return [...selected].flatMap((name) => all.filter((output) => output.name === name))
 }
 
-/** Finds the first output that holds either one score per class or the probability of the positive class. */
+/** Finds the first output that holds one score per class, the probability of the positive class, or anomaly scores. */
 export function findClassOutput(
   outputs: readonly TensorValue[],
-  { classes = [], threshold }: DataDescription,
+  data: DataDescription,
 ): TensorValue | undefined {
-  return outputs.find(({ type, shape }) => {
-    const [, width = 1, ...others] = shape
-    const isProbability = width === 1 && threshold !== undefined
-    return type.startsWith('float') && others.length === 0 && (width === classes.length || isProbability)
-  })
+  if (data.anomaly) return outputs.find(({ name }) => name === ANOMALY_SCORE)
+  const { classes = [], threshold } = data
+  return outputs
+    .map((output) => splitSteps(output, data))
+    .find(({ type, shape }) => {
+      const [, width = 1, ...others] = shape
+      const isProbability = width === 1 && threshold !== undefined
+      return type.startsWith('float') && others.length === 0 && (width === classes.length || isProbability)
+    })
 }
 
 function predictClassNames(outputs: readonly TensorValue[], data: DataDescription): TensorValue {
-  const { classes = [], threshold } = data
+  const { threshold = 0 } = data.anomaly ?? data
+  const classes = getClassNames(data) ?? []
   const found = findClassOutput(outputs, data)
   if (!found) {
     const binaryHint = 'or one that ends in Sigmoid for two classes'
@@ -48,8 +67,9 @@ function predictClassNames(outputs: readonly TensorValue[], data: DataDescriptio
     const row = numbers.subarray(sample * width, (sample + 1) * width)
     if (row.some(Number.isNaN))
       throw new InvalidOutputError(`output ${found.name} is NaN for sample ${sample}`)
-    const best = width === 1 ? Number((row[0] ?? 0) > (threshold ?? 0)) : row.indexOf(Math.max(...row))
+    const best = width === 1 ? Number((row[0] ?? 0) > threshold) : row.indexOf(Math.max(...row))
     return classes[best] ?? ''
   })
-  return { name: PREDICT, type: 'string', shape: [samples, 1], data: names }
+  const batch = outputs.find(({ name }) => name === found.name)?.shape[0] ?? samples
+  return { name: PREDICT, type: 'string', shape: [batch, batch === 0 ? 1 : samples / batch], data: names }
 }

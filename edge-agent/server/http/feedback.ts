@@ -1,7 +1,7 @@
 // Scores a cached prediction against labels that arrive later: true class names or expected output values.
 import { z } from 'zod'
 
-import { PREDICT } from './class-names.ts'
+import { NO_THRESHOLD, PREDICT } from './class-names.ts'
 import { HttpError } from './errors.ts'
 import { type Prediction, type BadRatio, countDifferences, toPrediction } from '../monitoring/predictions.ts'
 import type { CachedPrediction } from './prediction-cache.ts'
@@ -25,6 +25,8 @@ export type Feedback = z.infer<typeof Feedback>
 
 /** Counts the wrongly predicted samples. Throws HttpError for invalid labels. */
 export function scoreFeedback(cached: CachedPrediction, { outputs }: Feedback): BadRatio {
+  if (cached.predictions.length === 0)
+    throw new HttpError(400, `the prediction cannot be scored: ${NO_THRESHOLD}`)
   const labels = outputs.map((label, index) => {
     const field = `outputs.${index}`
     const data = flattenLabel(label, field)

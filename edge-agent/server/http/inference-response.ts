@@ -16,12 +16,13 @@ const BYTES_PER_BINARY_STRING = 256
 interface Result extends Pick<ActiveModel, 'manifest'> {
   readonly outputs: readonly TensorValue[]
   readonly memory: Reservation
+  readonly anomalyThreshold?: number | undefined
 }
 
 export function respond(
   c: Context,
   request: Omit<InferenceRequest, 'inputs'>,
-  { manifest, outputs, memory }: Result,
+  { manifest, outputs, memory, anomalyThreshold }: Result,
 ): Response {
   const before = memory.bytes
   const json: Uint8Array[] = []
@@ -31,7 +32,8 @@ export function respond(
     json.push(Buffer.from(text))
   }
   const head = { model_name: manifest.name, model_version: String(manifest.version), id: request.id }
-  write(`${toOpenJsonObject(head)},"outputs":[`)
+  const parameters = anomalyThreshold === undefined ? undefined : { anomaly_threshold: anomalyThreshold }
+  write(`${toOpenJsonObject({ ...head, parameters })},"outputs":[`)
   for (const [index, output] of outputs.entries()) {
     const { name, type, shape, data } = output
     write(`${index > 0 ? ',' : ''}${toOpenJsonObject({ name, datatype: DATATYPES[type], shape })}`)

@@ -2,10 +2,12 @@
 // bodies, non-finite inputs and overload rejections do not.
 import type { Context } from 'hono'
 
+import { ANOMALY_SCORE } from '#training/data/data-description.ts'
+
 import type { InferenceStats } from '../monitoring/inference-stats.ts'
 import { fromBinary } from './binary-tensors.ts'
 import type { ActiveModel } from '../install/catalog.ts'
-import { hasClassNames, PREDICT, withClassNames } from './class-names.ts'
+import { hasClassNames, NO_THRESHOLD, PREDICT, selectOutputs } from './class-names.ts'
 import { HttpError } from './errors.ts'
 import { type RequestTensor, type InferenceRequest, parseInferenceRequest } from './inference-request.ts'
 import { respond } from './inference-response.ts'
@@ -85,7 +87,9 @@ async function compute(c: Context, request: Decoded, context: InferenceContext) 
   const { description } = thread
   const { inputs, names } = request
   const needsClassNames = names.includes(PREDICT) && hasClassNames(description)
-  const requested = needsClassNames ? [] : names
+  const { anomaly } = description.data ?? {}
+  // Feedback, drift and agreement need an anomaly detector's score, whichever outputs the client wants.
+  const requested = needsClassNames || anomaly ? [] : names
   const working = estimateWorkingBytes(inputs, description)
   memory.assertPossible(working)
   const before = memory.bytes
@@ -99,8 +103,8 @@ async function compute(c: Context, request: Decoded, context: InferenceContext) 
     estimateTensorBytes(results) +
       results.reduce((sum, { shape }) => sum + (shape[0] ?? 1) * BYTES_PER_PREDICTION, 0),
   )
-  const outputs = needsClassNames ? withClassNames(results, names, description) : results
-  const response = respond(c, request, { manifest, outputs, memory })
+  const outputs = selectOutputs(results, names, description)
+  const response = respond(c, request, { manifest, outputs, memory, anomalyThreshold: anomaly?.threshold })
   const prediction = toCachedPrediction(manifest, results, description)
   cache.add(request.id, prediction)
   return { response, answered: { ...prediction, thread, inputs, names: requested } }
@@ -153,6 +157,11 @@ function resolveOutputNames({ outputs }: InferenceRequest, description: ModelDes
   const names = [...outputs.keys()]
   const known = description.outputs.map(({ name }) => name)
   if (hasClassNames(description)) known.push(PREDICT)
+  const { anomaly } = description.data ?? {}
+  if (anomaly && anomaly.threshold === undefined && names.includes(PREDICT) && hasClassNames(description))
+    throw new InvalidTensorError(
+      `output ${PREDICT}: ${NO_THRESHOLD}; request ${ANOMALY_SCORE}, or train the model`,
+    )
   const unknown = names.find((name) => !known.includes(name))
   if (unknown === undefined) return names
   throw new InvalidTensorError(`output ${unknown} is not one of the model's: ${known.join(', ')}`)

@@ -1,7 +1,7 @@
 // Caches predictions by request ID for up to a day, in bounded memory. Request data is never cached.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
-import { findClassOutput } from './class-names.ts'
+import { findClassOutput, getClassNames } from './class-names.ts'
 import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
 import { type Prediction, toPredictions } from '../monitoring/predictions.ts'
 import { type ModelName, modelKey } from '../store/verify.ts'
@@ -21,7 +21,7 @@ export function toCachedPrediction(
   outputs: readonly TensorValue[],
   { data = {} }: ModelDescription,
 ): CachedPrediction {
-  const { classes } = data
+  const classes = getClassNames(data)
   const classOutput = classes && findClassOutput(outputs, data)?.name
   return { manifest, classes, classOutput, predictions: toPredictions(outputs, data) }
 }

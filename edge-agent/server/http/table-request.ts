@@ -1,6 +1,5 @@
 // Converts a table request to model inputs. KServe and MLServer clients send tables as one tensor per column.
 import type { DescribedColumn } from '#training/data/data-description.ts'
-import { listWindowValues } from '#training/data/windows.ts'
 
 import { Classes } from '#datasets/table/classes.ts'
 import { isMissing } from '#datasets/table/missing.ts'
@@ -13,12 +12,9 @@ import {
   type TensorValue,
 } from '../runtime/messages.ts'
 import { InvalidTensorError, DATATYPES, flatten, fromJson } from './json-tensors.ts'
+import { resolveColumnSizes, type TableInput } from './table-columns.ts'
 
 type Cell = number | bigint | string | boolean
-
-export interface TableInput extends TensorDescription {
-  readonly columns: readonly DescribedColumn[]
-}
 
 /** Returns undefined if the request uses the model's own inputs instead of columns. */
 export function detectTableInputs(
@@ -38,37 +34,61 @@ export function detectTableInputs(
 
 export function fromTable(given: readonly RequestTensor[], inputs: readonly TableInput[]): TensorValue[] {
   const tensors = indexByColumn(given, inputs)
-  const columns = inputs.flatMap((input) => input.columns)
-  const values = new Map(
-    columns.map((column) => [column, encodeColumn(tensors.get(column.name) as RequestTensor, column)]),
-  )
-  const [[first, { length: rows }] = [undefined, []], ...others] = values
-  const mismatch = others.find(([, { length }]) => length !== rows)
-  if (mismatch)
-    throw new InvalidTensorError(
-      `column ${quoteName(mismatch[0])} has ${mismatch[1].length} values, ${quoteName(first)} has ${rows}`,
-    )
-  return inputs.map((input) => buildInput(input, { values, rows }))
+  const tables = inputs.map((input) => {
+    const sizes = resolveColumnSizes(input, tensors)
+    return input.columns.map((column, index) => {
+      const values = encodeColumn(tensors.get(column.name) as RequestTensor, column)
+      return { column, values, size: sizes[index] ?? 1 }
+    })
+  })
+  const rows = countRows(tables.flat())
+  return inputs.map((input, index) => buildInput(input, tables[index] ?? [], rows))
 }
 
-interface Table {
-  readonly values: ReadonlyMap<DescribedColumn, readonly number[]>
-  readonly rows: number
+interface EncodedColumn {
+  readonly column: DescribedColumn
+  readonly values: readonly number[]
+  /** Values per row. */
+  readonly size: number
+}
+
+function countRows(columns: readonly EncodedColumn[]): number {
+  const partial = columns.find(({ values, size }) => values.length % size !== 0)
+  if (partial)
+    throw new InvalidTensorError(
+      `column ${quoteName(partial.column)} has ${partial.values.length} values, expected ${partial.size} per row`,
+    )
+  const [first] = columns
+  if (!first) return 0
+  const getRows = ({ values, size }: EncodedColumn) => values.length / size
+  const mismatch = columns.find((column) => getRows(column) !== getRows(first))
+  if (!mismatch) return getRows(first)
+  const unit = mismatch.size === 1 && first.size === 1 ? 'values' : 'rows'
+  throw new InvalidTensorError(
+    `column ${quoteName(mismatch.column)} has ${getRows(mismatch)} ${unit}, ${quoteName(first.column)} has ${getRows(first)}`,
+  )
 }
 
 /** Builds one model input. A windowed sample spans several consecutive rows. */
-function buildInput(input: TableInput, { values, rows }: Table): TensorValue {
-  const { columns, window = { rows: 1, order: 'RowsFirst' } } = input
+function buildInput(input: TableInput, columns: readonly EncodedColumn[], rows: number): TensorValue {
+  const { window = { rows: 1, order: 'RowsFirst' } } = input
   if (rows % window.rows !== 0)
     throw new InvalidTensorError(
       `the columns have ${rows} rows; a sample has ${window.rows}, so send a multiple`,
     )
-  const samples = rows / window.rows
-  const places = listWindowValues(columns, window)
-  const data = Array.from({ length: samples }, (_, sample) =>
-    places.map(({ column, before }) => values.get(column)?.[(sample + 1) * window.rows - 1 - before]),
-  ).flat()
-  const shape = [samples, ...input.shape.slice(1)]
+  const width = columns.reduce((sum, { size }) => sum + size, 0)
+  const [rowStride, valueStride] = window.order === 'RowsFirst' ? [width, 1] : [1, window.rows]
+  const data = new Array<number>(rows * width)
+  let first = 0
+  for (const { values, size } of columns) {
+    for (const [index, value] of values.entries()) {
+      const row = Math.floor(index / size)
+      const step = row % window.rows
+      data[(row - step) * width + step * rowStride + (first + (index % size)) * valueStride] = value
+    }
+    first += size
+  }
+  const shape = [rows / window.rows, ...input.shape.slice(1)]
   return fromJson({ ...input, datatype: DATATYPES[input.type], shape, data }, input)
 }
 

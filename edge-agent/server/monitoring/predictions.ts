@@ -1,5 +1,5 @@
 // Reduces model outputs to one comparable value per sample: a class, a number or a string.
-import type { DataDescription } from '#training/data/data-description.ts'
+import { ANOMALY_SCORE, type DataDescription } from '#training/data/data-description.ts'
 
 import type { TensorValue } from '../runtime/messages.ts'
 
@@ -80,6 +80,33 @@ function joinRows(texts: readonly string[], width: number): readonly string[] {
   return samples.map((start) => JSON.stringify(texts.slice(start, start + width)))
 }
 
-export function toPredictions(outputs: readonly TensorValue[], data?: DataDescription): Prediction[] {
-  return outputs.map((output) => toPrediction(output, data?.threshold))
+/** An anomaly detector predicts only its class, or nothing if it has no threshold. A forecast predicts every step. */
+export function toPredictions(outputs: readonly TensorValue[], data: DataDescription = {}): Prediction[] {
+  if (!data.anomaly) return outputs.map((output) => toPrediction(splitSteps(output, data), data.threshold))
+  const { threshold } = data.anomaly
+  const scores = threshold === undefined ? [] : outputs.filter(({ name }) => name === ANOMALY_SCORE)
+  return scores.map((output) => toPrediction(output, threshold))
+}
+
+/** Gives each step of a forecast its own row: one number, or one score per class. Other outputs stay as they are. */
+export function splitSteps(
+  output: TensorValue,
+  { steps = 1, classes, threshold }: DataDescription,
+): TensorValue {
+  const { type, shape, data } = output
+  if (steps === 1 || !type.startsWith('float')) return output
+  if (!classes || threshold !== undefined) return { ...output, shape: [data.length, 1] }
+  const { length } = classes
+  const rows = { ...output, shape: [data.length / length, length] }
+  const axes = shape.slice(1).join()
+  // With as many steps as classes, the shape does not tell which axis has the classes.
+  if (steps === length) return output
+  if (axes === [steps, length].join()) return rows
+  if (axes !== [length, steps].join()) return output
+  const scores = data as Float32Array
+  const transposed = scores.map((_, index) => {
+    const within = index % (steps * length)
+    return scores[index - within + (within % length) * steps + Math.floor(within / length)] ?? NaN
+  })
+  return { ...rows, data: transposed }
 }

@@ -130,6 +130,8 @@ export class ShadowRunner {
       memory?.shrinkTo(0),
     )
     const others = toPredictions(outputs, thread.description.data)
+    // An anomaly detector without a threshold has no class to compare.
+    if (predictions.length === 0 || others.length === 0) return
     const evaluated = isNext ? manifest : completed.manifest
     this.#options.counts.add(evaluated, 'agreement', countDifferences(predictions, others))
   }

@@ -5,6 +5,7 @@ import * as ort from '#training/onnx/onnx-runtime.ts'
 import {
   ELEMENT_ARRAYS,
   type ElementType,
+  listRowColumns,
   type ModelDescription,
   type TensorDescription,
   type TensorValue,
@@ -131,11 +132,19 @@ function withColumns(
   if (inputs.length === 1) return inputs.map((input) => ({ ...input, columns, window }))
   const widths = inputs.map(({ shape }) => shape.slice(1).reduce((product, size) => product * size, 1))
   const ends = widths.map((_, index) => widths.slice(0, index + 1).reduce((sum, width) => sum + width))
-  if (columns?.length !== ends.at(-1)) return inputs
-  return inputs.map((input, index) => ({
-    ...input,
-    columns: columns?.slice(ends[index - 1] ?? 0, ends[index]),
-  }))
+  if (!columns) return inputs
+  const row = listRowColumns(columns)
+  const isAligned = row.length === ends.at(-1) && ends.every((end) => row[end - 1] !== row[end])
+  if (isAligned)
+    return inputs.map((input, index) => ({
+      ...input,
+      columns: [...new Set(row.slice(ends[index - 1] ?? 0, ends[index]))],
+    }))
+  // Arrays of unknown size: each is one input.
+  const isOnePerInput = columns.length === inputs.length && columns.every(({ size }) => size === undefined)
+  return isOnePerInput
+    ? inputs.map((input, index) => ({ ...input, columns: columns.slice(index, index + 1) }))
+    : inputs
 }
 
 function zeros({ name, type, shape }: TensorDescription, batchSize = 1): TensorValue {
