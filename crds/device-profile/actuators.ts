@@ -10,17 +10,34 @@ import { ShortName } from './sensors.ts'
 const Payload = z.string().max(4096).describe('Payload to send.')
 const Level = z.number().min(-1e15).max(1e15)
 
+const Class = z.string().min(1).max(256).optional()
+const exactlyOne = (level: string) =>
+  validations(rule(`has(self.${level}) != has(self.class)`, `set exactly one of ${level} and class`))
+
 // The fields are not named `on` and `off`, because kubectl's YAML 1.1 parser reads those words as booleans.
 const On = z
   .object({
-    atLeast: Level.describe('Threshold: a class index (from 0), or the value of a single-output model.'),
+    atLeast: Level.optional().describe(
+      "Threshold: a class index (from 0), the value of a single-output model, or a forecast's first step.",
+    ),
+    class: Class.describe(
+      "Instead of atLeast: one of the EdgeModel's classes, or normal or anomaly for a model with reconstruct.",
+    ),
     payload: Payload,
   })
-  .describe('Sent when the prediction reaches the threshold.')
+  .meta(exactlyOne('atLeast'))
+  .describe('Sent when the prediction reaches the threshold or is the class.')
 
 const Off = z
-  .object({ below: Level.describe('Threshold, as in switchOn.'), payload: Payload })
-  .describe('Sent when the prediction falls below the threshold. Between the thresholds the state is kept.')
+  .object({
+    below: Level.optional().describe('Threshold, as in switchOn.'),
+    class: Class.describe('Instead of below: another class, as in switchOn.'),
+    payload: Payload,
+  })
+  .meta(exactlyOne('below'))
+  .describe(
+    'Sent when the prediction falls below the threshold or is the class. Between the thresholds, and for other classes, the state is kept.',
+  )
 
 const SetPoint = z
   .object({
@@ -46,6 +63,8 @@ const FailSafe = z
   .describe(
     'Sent when predictions for a device time out because readings, the model or the agent are missing.',
   )
+
+const BOTH = '(has(self.switchOn) && has(self.switchOff))'
 
 const Actuator = z
   .object({
@@ -79,8 +98,13 @@ const Actuator = z
         'switchOn and switchOff require failSafe, which is sent when predictions stop',
       ),
       rule(
-        '!has(self.switchOn) || !has(self.switchOff) || self.switchOff.below <= self.switchOn.atLeast',
+        `!${BOTH} || !has(self.switchOff.below) || !has(self.switchOn.atLeast) || self.switchOff.below <= self.switchOn.atLeast`,
         'below must not be greater than switchOn.atLeast',
+        { fieldPath: '.switchOff' },
+      ),
+      rule(
+        `!${BOTH} || (has(self.switchOn.class) ? has(self.switchOff.class) && self.switchOff.class != self.switchOn.class : !has(self.switchOff.class))`,
+        'switchOn and switchOff must have either thresholds or two different classes',
         { fieldPath: '.switchOff' },
       ),
       rule('!has(self.holdSeconds) || has(self.switchOn)', 'requires switchOn and switchOff', {

@@ -18,7 +18,7 @@ export const PROFILE_REASONS = {
   ModelMismatch: {
     conditions: ['Collecting'],
     meaning:
-      "An actuator's EdgeModel has no `inputs`, needs columns that the sensor lacks, or rejects the inference requests.",
+      "An actuator's EdgeModel has no `inputs`, needs columns that the sensor lacks, lacks a class that the actuator names, has no anomaly threshold yet, or rejects the inference requests.",
   },
   CollectorsFailing: {
     conditions: ['Collecting'],

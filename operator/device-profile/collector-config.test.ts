@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { CollectionConfiguration } from '#edge-agent/collector/configuration.ts'
 import { findConfigError, buildCollectorConfig } from './collector-config.ts'
 import { profileWithSensor } from '#crds/testing/manifests.ts'
+import { findClassProblem } from './model-outputs.ts'
 import { aSensorProfile, aModelSpec } from './testing/builders.ts'
 
 const models = new Map([['traffic', aModelSpec('speed', 'service')]])
@@ -81,4 +82,38 @@ it.each([
     sensors: [{ name: 'segments', mqtt, properties: names.map((name) => ({ name })) }],
   })
   expect(findConfigError(profile, buildCollectorConfig(profile, models))).toEqual(trouble)
+})
+
+describe('an actuator that switches on classes', () => {
+  const [actuator] = profileWithSensor().spec['actuators'] as object[]
+  const switches = {
+    switchOn: { class: 'anomaly', payload: 'stop' },
+    switchOff: { class: 'normal', payload: 'run' },
+  }
+  const spec = { actuators: [{ ...actuator, ...switches }] }
+  const withOutput = (output: object) => ({ ...aModelSpec('speed', 'service'), outputs: [output] })
+
+  it.each([
+    { output: { reconstruct: true }, kind: 'Anomaly' },
+    { output: { classes: ['normal', 'anomaly'], ahead: 1, steps: 2 }, kind: 'Forecast' },
+    { output: { classes: ['normal', 'anomaly'] }, kind: undefined },
+  ])('is configured for the output $output', ({ output, kind }) => {
+    const [config] = parseConfig(spec, new Map([['traffic', withOutput(output)]])).actuators
+    expect(config).toMatchObject({ input: {}, on: switches.switchOn, off: switches.switchOff })
+    expect(config?.output).toBe(kind)
+  })
+
+  it.each([
+    {
+      output: { classes: ['ok', 'anomaly'] },
+      says: 'switchOff.class is "normal", but EdgeModel traffic has the classes ok, anomaly',
+    },
+    { output: {}, says: 'switchOn.class is "anomaly", but EdgeModel traffic has no classes' },
+  ])('makes no predictions if $says', ({ output, says }) => {
+    const model = withOutput(output)
+    expect(parseConfig(spec, new Map([['traffic', model]])).actuators[0]?.input).toBeUndefined()
+    expect(aSensorProfile(spec).spec.actuators?.map((each) => findClassProblem(each, model))).toEqual([
+      expect.stringContaining(says),
+    ])
+  })
 })

@@ -1,5 +1,6 @@
 // Builds the sensor and actuator configuration that collectors read from TRIBUTARY_COLLECTION.
 import type { Actuator } from '#crds/device-profile/actuators.ts'
+import { findClassProblem, getOutputKind } from './model-outputs.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
 import type { Sensor } from '#crds/device-profile/sensors.ts'
@@ -8,7 +9,7 @@ import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
 
 /** EdgeModels in the profile's namespace, by name. */
-export type Models = ReadonlyMap<string, Pick<EdgeModelSpec, 'inputs'>>
+export type Models = ReadonlyMap<string, Pick<EdgeModelSpec, 'inputs' | 'outputs'>>
 
 /** Linux fails to start a process if a single environment variable exceeds 128 KiB. */
 const MAX_CONFIG_BYTES = 130_000
@@ -66,20 +67,23 @@ function toSensorConfig({ mqtt, opcua, maximumSize, ...others }: Sensor): object
 interface ActuatorContext {
   readonly namespace: string
   readonly sensor: Sensor | undefined
-  readonly model: Pick<EdgeModelSpec, 'inputs'> | undefined
+  readonly model: Pick<EdgeModelSpec, 'inputs' | 'outputs'> | undefined
 }
 
 function toActuatorConfig(actuator: Actuator, { namespace, sensor, model }: ActuatorContext): object {
   const { name, mqtt, opcua, switchOn, switchOff, setPoint, holdSeconds, repeatSeconds, failSafe } = actuator
   const [input] = model?.inputs ?? []
+  // Without an input, the actuator makes no predictions and its fail-safe triggers.
+  const isUsable = input !== undefined && findClassProblem(actuator, model) === undefined
   return {
     name,
     ...toConnectionConfig({ mqtt, opcua }),
     model: `${namespace}.${actuator.model}`,
     sensor: sensor?.name,
-    input: input && toInputConfig(input, sensor?.stepSeconds),
-    on: switchOn && { level: switchOn.atLeast, payload: switchOn.payload },
-    off: switchOff && { level: switchOff.below, payload: switchOff.payload },
+    input: isUsable ? toInputConfig(input, sensor?.stepSeconds) : undefined,
+    output: getOutputKind(model),
+    on: switchOn && { level: switchOn.atLeast, class: switchOn.class, payload: switchOn.payload },
+    off: switchOff && { level: switchOff.below, class: switchOff.class, payload: switchOff.payload },
     setPoint,
     holdSeconds,
     repeatSeconds,

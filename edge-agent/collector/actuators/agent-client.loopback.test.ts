@@ -9,7 +9,7 @@ import { applyDataSettings } from '#training/data/data.ts'
 import { floatTensor } from '#training/graph/graph.ts'
 import { modelBytes, node } from '#training/testdata/models.ts'
 
-import { scalingModel } from '../../testing/published-models.ts'
+import { anomalyModel, scalingModel } from '../../testing/published-models.ts'
 import { ServedModels } from '../../testing/served-models.ts'
 import { AgentClient } from './agent-client.ts'
 
@@ -34,6 +34,8 @@ beforeAll(async () => {
   await served.add('value', described(endingIn('Identity')))
   await served.add('logarithm', described(endingIn('Log')))
   await served.add('probability', described(endingIn('Sigmoid'), { classes: ['quiet', 'loud'] }))
+  await served.add('detector', anomalyModel(2))
+  await served.add('untrained', anomalyModel(undefined))
   server = createAdaptorServer({ fetch: served.app.fetch })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -84,6 +86,29 @@ it.each([
   },
 ])('returns a problem when $what', async ({ asked, want }) => {
   expect(await agent.predict(asked)).toEqual(want)
+})
+
+it.each([
+  {
+    model: 'detector',
+    output: 'Anomaly',
+    want: { level: 1, name: 'anomaly', details: { score: 5, threshold: 2 } },
+  },
+  { model: 'plain', output: 'Forecast', want: { level: 0.5, details: { forecast: [0.5, -6, 10] } } },
+] as const)('returns the details of the output kind $output', async ({ model, output, want }) => {
+  expect(await agent.predict({ ...makeRequest(model), output })).toEqual(want)
+})
+
+it.each([
+  { model: 'untrained', says: 'version 1 of city.untrained has no anomaly threshold yet' },
+  // An older agent describes an anomaly detector like any other model.
+  { model: 'plain', says: 'upgrade the agent' },
+])('returns no class for an anomaly detector, but "$says"', async ({ model, says }) => {
+  const message = expect.stringContaining(says) as string
+  expect(await agent.predict({ ...makeRequest(model), output: 'Anomaly' })).toEqual({
+    reason: 'ModelMismatch',
+    message,
+  })
 })
 
 it.each([-1, 0])('returns no prediction if the output is not finite (logarithm of %d)', async (value) => {

@@ -8,11 +8,13 @@ import type { RequestTensor } from '../../server/http/inference-request.ts'
 import type { ProblemReason, Problem } from '../problems.ts'
 import { AgentAccessError, AgentConnection, type AgentProtection } from './agent-connection.ts'
 import type { Prediction } from './decide.ts'
+import type { Actuator } from './settings.ts'
 import type { SampleRow } from './sample-buffer.ts'
 
 export interface PredictionRequest {
   /** <namespace>.<name> */
   readonly model: string
+  readonly output?: Actuator['output']
   readonly columns: readonly string[]
   /** Oldest row first. */
   readonly sample: readonly SampleRow[]
@@ -32,10 +34,17 @@ class PredictionError extends Error {
 
 const ModelMetadata = z.object({
   versions: z.tuple([z.string()]),
-  parameters: z.object({ classes: z.array(z.string()).optional() }).optional(),
+  parameters: z
+    .object({
+      classes: z.array(z.string()).optional(),
+      anomaly: z.boolean().optional(),
+      anomaly_threshold: z.number().optional(),
+    })
+    .optional(),
 })
 const InferenceResponse = z.object({
   model_version: z.string(),
+  parameters: z.object({ anomaly_threshold: z.number().optional() }).optional(),
   outputs: z.array(z.object({ data: z.array(z.unknown()) })).min(1),
 })
 
@@ -49,6 +58,7 @@ interface Classes {
   readonly version: string
   /** Undefined if the model's classes have no names. */
   readonly names: readonly string[] | undefined
+  readonly parameters: z.infer<typeof ModelMetadata>['parameters']
 }
 
 export class AgentClient {
@@ -87,16 +97,17 @@ export class AgentClient {
     const { model, columns, sample } = request
     const path = `/v2/models/${encodeURIComponent(model)}`
     const classes = this.#classes.get(model) ?? (await this.#fetchClasses(request, path, signal))
+    if (request.output === 'Anomaly') assertClassifies(model, classes)
     const inputs = toInputTensors(columns, sample)
     const body = JSON.stringify({ inputs, ...(classes.names && { outputs: [{ name: PREDICT }] }) })
     const result = InferenceResponse.parse(await this.#send(`${path}/infer`, request, { body, signal }))
     if (result.model_version !== classes.version) this.#classes.delete(model)
-    return parsePrediction(result.outputs[0]?.data ?? [], classes.names)
+    return toPrediction(result, classes.names, request.output)
   }
 
   async #fetchClasses(request: PredictionRequest, path: string, signal: AbortSignal): Promise<Classes> {
     const { versions, parameters } = ModelMetadata.parse(await this.#send(path, request, { signal }))
-    const classes = { version: versions[0], names: parameters?.classes }
+    const classes = { version: versions[0], names: parameters?.classes, parameters }
     this.#classes.set(request.model, classes)
     return classes
   }
@@ -139,6 +150,33 @@ function describeRejection({ model, columns, sample }: PredictionRequest): strin
     return `${model} does not accept the sensor's data: compare the sensor's properties with the inputs of the EdgeModel`
   const remedies = 'give the property a default, or configure missing values in the EdgeModel'
   return `${model} requires ${missing}, which is missing from a row: ${remedies}`
+}
+
+function assertClassifies(model: string, { version, parameters }: Classes): void {
+  if (!parameters?.anomaly)
+    throw new PredictionError(
+      'ModelMismatch',
+      `the node's agent cannot classify the anomaly scores of ${model}: upgrade the agent`,
+    )
+  if (parameters.anomaly_threshold === undefined)
+    throw new PredictionError(
+      'ModelMismatch',
+      `version ${version} of ${model} has no anomaly threshold yet: train it in a campaign with held-out samples`,
+    )
+}
+
+/** A forecast's level is its first step. */
+function toPrediction(
+  { outputs: [first, second], parameters }: z.infer<typeof InferenceResponse>,
+  names: readonly string[] | undefined,
+  output: Actuator['output'],
+): Prediction {
+  const data = first?.data ?? []
+  if (output === 'Forecast')
+    return { ...parsePrediction(data.slice(0, 1), names), details: { forecast: data } }
+  const prediction = parsePrediction(data, names)
+  if (output !== 'Anomaly') return prediction
+  return { ...prediction, details: { score: second?.data[0], threshold: parameters?.anomaly_threshold } }
 }
 
 /** @param data the model's output for a single sample */

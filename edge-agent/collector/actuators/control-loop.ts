@@ -225,12 +225,13 @@ export class ActuatorLoop {
 
   async #predict(name: string, sample: Sample): Promise<void> {
     const { actuator, agent, clock } = this.#options
-    const { model, input, failSafe } = actuator
+    const { model, input, output, failSafe } = actuator
     if (this.#rejectOutdated(sample.overMs)) return
     const allowedMs = (failSafe?.afterSeconds ?? Infinity) * 1000
     const timeoutMs = Math.min(MAX_TIMEOUT_MS, allowedMs * TIMEOUT_SHARE)
     const prediction = await agent.predict({
       model,
+      ...(output && { output }),
       columns: input?.columns ?? [],
       sample: sample.rows,
       patienceMs: timeoutMs,

@@ -96,3 +96,22 @@ describe('a device without thresholds', () => {
     )
   })
 })
+
+describe('a device that switches on classes', () => {
+  const rules = { on: { class: 'normal', payload: 'run' }, off: { class: 'anomaly', payload: 'stop' } }
+  const prediction = { device: 'a', timeMs: 0, level: 1 }
+
+  it.each([
+    { name: 'normal', want: 'run' },
+    { name: 'anomaly', want: 'stop' },
+    { name: 'other', want: undefined },
+  ])('gets the payload $want for the class $name', ({ name, want }) => {
+    expect(applyPrediction(rules, initialState(0), { ...prediction, name }, 0).message?.payload).toBe(want)
+  })
+
+  it("gets an anomaly's score and threshold in an event", () => {
+    const details = { score: 3, threshold: 2 }
+    const { message } = applyPrediction({}, initialState(0), { ...prediction, name: 'anomaly', details }, 0)
+    expect(JSON.parse(message?.payload ?? '')).toMatchObject({ value: 1, class: 'anomaly', ...details })
+  })
+})

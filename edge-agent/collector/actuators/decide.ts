@@ -5,6 +5,8 @@ export interface Prediction {
   /** Zero-based class index, or the value of a single-output model. Always finite. */
   readonly level: number
   readonly name?: string | undefined
+  /** Further fields of an event: an anomaly's score and threshold, or all steps of a forecast. */
+  readonly details?: Readonly<Record<string, unknown>>
 }
 
 export interface DevicePrediction extends Prediction {
@@ -51,17 +53,27 @@ export function applyTimeout({ failSafe }: Rules, state: DeviceState, nowMs: num
   return { ...state, isSilent: true, message: { payload: failSafe.payload, kind: 'failSafe' } }
 }
 
-/** Returns undefined between the two thresholds. */
+/** Returns undefined between the two thresholds, and for a class that neither command names. */
 function toCommand({ on, off, setPoint }: Rules, prediction: DevicePrediction): Command | undefined {
-  const { level, name, device, timeMs } = prediction
+  const { level, name, device, timeMs, details } = prediction
   if (setPoint) {
     const { minimum = -Infinity, maximum = Infinity } = setPoint
     return { payload: String(Math.min(maximum, Math.max(minimum, level))), kind: 'state' }
   }
   if (!on || !off) {
     const time = new Date(timeMs).toISOString()
-    return { payload: JSON.stringify({ device, time, value: level, class: name }), kind: 'event' }
+    return { payload: JSON.stringify({ device, time, value: level, class: name, ...details }), kind: 'event' }
   }
-  if (level >= on.level) return { payload: on.payload, kind: 'state' }
-  return level < off.level ? { payload: off.payload, kind: 'state' } : undefined
+  const payload = choosePayload({ on, off }, prediction)
+  return payload === undefined ? undefined : { payload, kind: 'state' }
+}
+
+type Switch = NonNullable<Rules['on']>
+
+function choosePayload(
+  { on, off }: { on: Switch; off: Switch },
+  { level, name }: Prediction,
+): string | undefined {
+  if ('class' in on ? name === on.class : level >= on.level) return on.payload
+  return ('class' in off ? name === off.class : level < off.level) ? off.payload : undefined
 }

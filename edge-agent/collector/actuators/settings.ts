@@ -4,7 +4,10 @@ import { z } from 'zod'
 import { MqttSettings } from '../sources/mqtt/settings.ts'
 import { OpcUaTargetSettings } from '../sources/opcua/settings.ts'
 
-const Level = z.strictObject({ level: z.number(), payload: z.string() })
+const Level = z.union([
+  z.strictObject({ level: z.number(), payload: z.string() }),
+  z.strictObject({ class: z.string(), payload: z.string() }),
+])
 
 export const Actuator = z.strictObject({
   name: z.string().min(1).max(63),
@@ -23,9 +26,11 @@ export const Actuator = z.strictObject({
       maximumGapSeconds: z.number().gt(0).optional(),
     })
     .optional(),
-  /** The `on` command is sent at or above this level. */
+  /** Set if the output has neither one number nor a score per class. An older agent's metadata does not tell. */
+  output: z.enum(['Anomaly', 'Forecast']).optional(),
+  /** The `on` command is sent at or above this level, or for this class. */
   on: Level.optional(),
-  /** The `off` command is sent below this level. */
+  /** The `off` command is sent below this level, or for this class. */
   off: Level.optional(),
   setPoint: z.strictObject({ minimum: z.number().optional(), maximum: z.number().optional() }).optional(),
   holdSeconds: z.int().min(0).default(0),
