@@ -7,6 +7,8 @@ import { z } from 'zod'
 import { choiceSchema, type Row, type Table, listTypes } from './choice.ts'
 import { ModelError } from './errors.ts'
 
+const valueName = z.string().min(1).max(512)
+
 /** Supported losses. compiler/step/losses.ts builds their graphs. */
 export const LOSSES = {
   SoftmaxCrossEntropy: {
@@ -26,6 +28,23 @@ export const LOSSES = {
       delta: z.number().gt(0).max(1e6).default(1).describe('Residual above which the loss is linear.'),
     },
   },
+  Model: {
+    meaning:
+      'the model computes a loss for each sample itself, from labels that are further inputs, or from none',
+    parameters: {
+      output: valueName
+        .optional()
+        .describe('The output with one loss per sample. Default: the output named loss, or the only output.'),
+      labels: z
+        .array(valueName)
+        .max(16)
+        .meta({ 'x-kubernetes-list-type': 'atomic' })
+        .optional()
+        .describe(
+          'The inputs that take labels, filled in this order from the label columns. Default: the inputs that only the loss needs.',
+        ),
+    },
+  },
 } as const satisfies Readonly<Record<string, LossRow>>
 
 interface LossRow extends Row {
@@ -39,9 +58,11 @@ export type Loss = z.infer<typeof Loss>
 export const getLossActivation = ({ type }: Pick<Loss, 'type'>): LossRow['activation'] =>
   (LOSSES[type] as LossRow).activation
 
-/** Lists the classification losses ('Classes') or the regression losses ('Numbers'). */
+/** Lists the classification losses ('Classes') or the regression losses ('Numbers'). Model is in neither. */
 export const listLosses = (what: 'Classes' | 'Numbers'): Loss['type'][] =>
-  listTypes(LOSSES).filter((type) => (getLossActivation({ type }) !== undefined) === (what === 'Classes'))
+  listTypes(LOSSES).filter(
+    (type) => type !== 'Model' && (getLossActivation({ type }) !== undefined) === (what === 'Classes'),
+  )
 
 const decay = (value: number, what: string) => z.number().min(0).lt(1).default(value).describe(what)
 const beta1 = decay(0.9, 'Decay of the first moment.')
@@ -247,8 +268,8 @@ const fields = z.strictObject({
   threads: Threads.default(1),
   /** Training memory limit. Excludes samples and the process's base memory. A model that cannot fit is rejected. */
   memoryLimitBytes: z.int().min(1).optional(),
-  /** The model output to train. Optional if the model has only one. */
-  output: z.string().min(1).max(512).optional(),
+  /** The model output to train. Optional if the model has only one. With loss Model: the output for metrics. */
+  output: valueName.optional(),
   /** Loss weight per class. Before compiling, replace Balanced with weights computed from the class counts. */
   classWeights: z.union([z.literal('Balanced'), ClassWeights]).optional(),
   /** Initializers that are not trained: exact names, or patterns in which `*` matches any characters. */

@@ -4,6 +4,7 @@
  * readModel → compileTraining → LocalTrainer.load → trainEpochs, evaluate → publishModel
  */
 export { compileTraining, type CompiledModel } from './compiler/compile.ts'
+export { compileEvaluation } from './compiler/evaluation/compile.ts'
 export {
   type GradientClipping,
   type Loss,
@@ -19,10 +20,13 @@ export { assertTrainable } from './compiler/trainability.ts'
 export {
   type Constant,
   type ConstantRole,
+  getScoring,
+  hasLabels,
   type Label,
   type Metric,
   type Parameter,
   readManifest,
+  type Scoring,
   type StateTensor,
   type TrainingManifest,
 } from './manifest.ts'
@@ -32,6 +36,7 @@ export { compilePersonalized, type PersonalizedModel } from './compiler/personal
 export { publishModel } from './onnx/publish.ts'
 export type { CompileReport, OperatorCount, ParameterKind, ReportedParameter } from './compiler/report.ts'
 export type {
+  EvaluatedBatch,
   EvaluateRequest,
   EvaluateResult,
   EvaluationSums,

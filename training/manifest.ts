@@ -77,13 +77,22 @@ export type ConstantRole = z.infer<typeof ConstantRole>
 export const Constant = z.strictObject({ name, role: ConstantRole, parameter: name, shape })
 export type Constant = z.infer<typeof Constant>
 
+/** Elements [first, first + count) of a sample are integers in [minimum, maximum], such as token IDs. */
+const Integers = z.array(
+  z.strictObject({ first: z.int().min(0), count: z.int().min(1), minimum: z.int(), maximum: z.int() }),
+)
+
 export const Label = z.strictObject({
   name,
-  /** The first axis is the batch. */
+  /** The first axis is the batch. [batch, 0] if the model takes no labels; the graphs then lack this input. */
   shape,
   type: z.enum(['float32', 'int32']),
   /** With SoftmaxCrossEntropy: labels are the integers 0 … classes - 1. */
   classes: z.int().min(1).optional(),
+  /** Labels of -1 (int32) or NaN (float32) do not count. See runtime/sample-weights.ts. */
+  ignores: z.literal(true).optional(),
+  /** Loss Model: the valid values of integer label inputs. Several inputs are concatenated into one float32 row. */
+  integers: Integers.optional(),
 })
 export type Label = z.infer<typeof Label>
 
@@ -95,18 +104,18 @@ const Input = z.strictObject({
   name,
   shape,
   type: z.literal('float32'),
-  /** Elements [first, first + count) of a sample are integers in [minimum, maximum], such as token IDs. */
-  integers: z
-    .array(
-      z.strictObject({
-        first: z.int().min(0),
-        count: z.int().min(1),
-        minimum: z.int(),
-        maximum: z.int(),
-      }),
-    )
-    .optional(),
+  integers: Integers.optional(),
 })
+
+/** How metrics read the predictions: as the output of a model with this loss and these labels. */
+const Scoring = z.strictObject({ loss: Loss, label: Label.pick({ shape: true, type: true, classes: true }) })
+export type Scoring = z.infer<typeof Scoring>
+
+/** Outputs of the evaluation graph that the descriptor does not list, because older nodes reject unknown keys. */
+export const PREDICTIONS = 'tributary.predictions'
+export const SCORES = 'tributary.scores'
+/** Loss Model with ignored labels: the number of labels that the metrics' sums cover. */
+export const COUNTED = 'tributary.counted'
 
 export const Metric = z.enum(['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError'])
 export type Metric = z.infer<typeof Metric>
@@ -128,6 +137,10 @@ const Common = z.strictObject({
   evaluationBatchSize: z.int().min(1),
   input: Input,
   label: Label,
+  /** Loss Model only. Absent if no output is compared with labels. Read it through `getScoring`. */
+  scoring: Scoring.optional(),
+  /** Loss Model only: inputs of the evaluation graph to fill with uniform numbers in [0, 1). */
+  evaluationUniforms: z.array(z.strictObject({ name, shape })).optional(),
   /** Applied only to the training loss; evaluation weights all samples equally. */
   classWeights: ClassWeights.optional(),
   /** Training graph input [stepsPerCall, batch], int32: the sample indices of each step's batch. */
@@ -226,6 +239,20 @@ export function readManifest(value: unknown): TrainingManifest {
     )
   }
   return manifest
+}
+
+/** Returns undefined if the model has no labels, or computes its own loss and has no prediction to score. */
+export function getScoring({
+  loss,
+  label,
+  scoring,
+}: Pick<TrainingManifest, 'loss' | 'label' | 'scoring'>): Scoring | undefined {
+  if (loss.type === 'Model') return scoring
+  return hasLabels(label) ? { loss, label } : undefined
+}
+
+export function hasLabels({ shape }: Pick<Label, 'shape'>): boolean {
+  return elementCount(shape.slice(1)) > 0
 }
 
 /** Rows that the training graph takes: the whole batch, or one shard of it. */

@@ -17,6 +17,8 @@ export function resolveClassWeights(
   if (!classWeights) return {}
   if (classWeights === 'Balanced')
     throw new ModelError('classWeights Balanced needs the number of samples in each class')
+  if (loss.type === 'Model')
+    throw new ModelError('classWeights do not apply to loss Model: weight the classes in the model')
   if (!getLossActivation(loss) || elementCount(shape.slice(1)) !== 1)
     throw new ModelError(
       `classWeights need one class per sample, but the labels of loss ${loss.type} have another form here`,

@@ -321,7 +321,7 @@ describe('untrainable models', () => {
       nodes: [node('NonZero', ['x'], 'h'), node('Add', ['h', 'second'], 'y')],
     }
     expect(findProblems(readModel(modelBytes(parts)))).toEqual([
-      'input "x" is float64; supported are float32, int64, int32, bool',
+      'input "x" is float64; supported are float32, integers and bool',
       expect.stringMatching(/^input "x": dimension 1 is "length", and only the batch may vary; fix it/),
       'inputs "x" and "second" have first dimensions of "batch" and 3; both must be the batch',
       expect.stringMatching(/^operator without a gradient: NonZero "h"/),

@@ -4,32 +4,26 @@
  * bytes.
  */
 import { computeBaseLayout, writeBase } from './frontend/base-weights.ts'
-import { addBaseInputs } from './adapters/base-inputs.ts'
 import { insertAdapters } from './adapters/insert.ts'
 import { resolveClassWeights } from './class-weights.ts'
-import {
-  readConfiguration,
-  type TrainingConfiguration,
-  type TrainingConfigurationInput,
-} from '../configuration.ts'
+import { readConfiguration, type TrainingConfigurationInput } from '../configuration.ts'
 import { chooseShardCount } from './sharding.ts'
-import { discover, type Discovered } from './frontend/discover.ts'
-import { emitForward } from './step/forward.ts'
+import { discover } from './frontend/discover.ts'
+import { buildEvaluation, type CompiledEvaluation, shrinkEvaluation } from './evaluation/sizing.ts'
 import { ModelError } from '../errors.ts'
-import type { Graph, ValueInfo } from '../graph/graph.ts'
-import { listMetrics, type SampleMetric } from './step/losses.ts'
+import { collectWarnings, describeBuffers } from './hints.ts'
+import { withDivergenceNote } from '../onnx/divergence-note.ts'
+import { warnAboutLossWeights } from './labels/own-loss.ts'
+import { prepareSupervised } from './labels/resolve.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
-import { estimateArenaBytes, countHeldElements, estimateTrainingBytes } from './memory/estimate.ts'
+import { countHeldElements, estimateTrainingBytes } from './memory/estimate.ts'
 import { memoryLimitError, type MemoryPlan, listMemoryPlans, UNLIMITED } from './memory/plan.ts'
 import type { Model } from '../onnx/read.ts'
 import { getFrameworkNames, type ModelParameter } from './frontend/parameters.ts'
-import { prepareModel, type PreparedModel, selectOutput } from './frontend/prepare.ts'
-import { prune } from '../graph/prune.ts'
+import type { PreparedModel } from './frontend/prepare.ts'
 import { type CompileReport, buildReport } from './report.ts'
-import { addLoss } from './step/batch-gradients.ts'
 import { analyzeModel, type AnalyzedModel } from './analyze.ts'
 import { type CompiledStep, compileGpuStep, compileStep } from './step/training-step.ts'
-import { COMPILED_OPSET, writeModel } from '../onnx/write.ts'
 
 export interface CompiledModel {
   trainingStep: Uint8Array
@@ -48,13 +42,17 @@ export interface CompiledModel {
 }
 
 export async function compileTraining(
-  model: Model,
+  given: Model,
   configuration: TrainingConfigurationInput,
 ): Promise<CompiledModel> {
-  const settings = readConfiguration(configuration)
-  const plain = prepareModel(selectOutput(model, settings.output), settings.frozen)
+  const { model, prepared: plain, settings } = prepareSupervised(given, readConfiguration(configuration))
   const whole = settings.adapters ? insertAdapters(plain, settings.adapters, getFrameworkNames(model)) : plain
-  const { warnings, ...analyzed } = await analyzeModel(whole, settings)
+  const analyzed = await analyzeModel(whole, settings)
+  const warnings = [
+    ...analyzed.warnings,
+    ...warnAboutLossWeights(plain),
+    ...collectWarnings(model, plain, whole.parameters),
+  ]
   const { prepared, discovered } = analyzed
   const unsharded = await compileWithinLimit(settings.memoryLimitBytes, analyzed)
   const graphs = (await compileInShards(analyzed, unsharded)) ?? { ...unsharded, shards: 1 }
@@ -67,7 +65,6 @@ export async function compileTraining(
     optimizer: settings.optimizer,
     objective: settings.objective,
     ...(settings.privacy && { privacy: settings.privacy }),
-    metrics: listMetrics(settings.loss),
     batchSize: settings.batchSize,
     threads: settings.threads,
     shards,
@@ -77,11 +74,11 @@ export async function compileTraining(
     ...(settings.adapters && { adapted: prepared.adapted, base: computeBaseLayout(prepared.base) }),
     parameterCount: sum(counts),
     trainableCount: sum(counts.filter((_, index) => prepared.parameters[index]?.trainable)),
-    evaluation: evaluation.outputs,
+    ...evaluation.described,
     ...(gpu && { gpu: gpu.described }),
   }
   return {
-    trainingStep: training.bytes,
+    trainingStep: withDivergenceNote(training.bytes, describeBuffers(model, whole.parameters)),
     evaluation: evaluation.bytes,
     ...(settings.adapters && { base: writeBase(prepared.base) }),
     ...(gpu && { gpuStep: gpu.bytes }),
@@ -98,7 +95,8 @@ export async function compileTraining(
       manifest,
       trainingStep: training,
       evaluation,
-      isActivationInLoss: prepared.nodes.some((node, index) => node !== whole.nodes[index]),
+      isActivationInLoss:
+        settings.loss.type !== 'Model' && prepared.nodes.some((node, index) => node !== whole.nodes[index]),
       memory,
       memoryLimit: settings.memoryLimitBytes,
     }),
@@ -195,71 +193,6 @@ async function compileForGpu(
 /** Running statistics, such as those of BatchNormalization, depend on the whole batch. */
 function mixesRows({ parameters }: PreparedModel): boolean {
   return parameters.some(({ trainable }) => !trainable)
-}
-
-/** Fraction of the memory limit that evaluation may use, unless evaluationBatchSize is set. */
-const EVALUATION_SHARE = 0.1
-
-/** Halves the evaluation batch until it fits its memory budget. The batch size does not affect the results. */
-async function shrinkEvaluation(
-  limit: number,
-  baseline: CompiledEvaluation,
-  analyzed: AnalyzedModel,
-): Promise<CompiledEvaluation> {
-  let found = baseline
-  if (analyzed.settings.evaluationBatchSize !== undefined) return found
-  while (found.arenaBytes > EVALUATION_SHARE * limit && found.batchSize > 1) {
-    found = await buildEvaluation(analyzed, Math.ceil(found.batchSize / 2))
-  }
-  return found
-}
-
-async function buildEvaluation(
-  { whole, prepared, discovered, settings }: AnalyzedModel,
-  defaultBatchSize: number,
-): Promise<CompiledEvaluation> {
-  const batchSize = settings.evaluationBatchSize ?? defaultBatchSize
-  const found = batchSize === settings.batchSize ? discovered : await discover(whole, batchSize)
-  const evaluation = compileEvaluation(prepared, found, settings)
-  return { ...evaluation, batchSize, arenaBytes: await estimateArenaBytes(evaluation.graph, batchSize) }
-}
-
-type SumOutputs = TrainingManifest['evaluation']
-
-interface CompiledEvaluation {
-  graph: Graph
-  bytes: Uint8Array
-  outputs: SumOutputs
-  batchSize: number
-  arenaBytes: number
-}
-
-function compileEvaluation(
-  prepared: PreparedModel,
-  discovered: Discovered,
-  settings: TrainingConfiguration,
-): Pick<CompiledEvaluation, 'graph' | 'bytes' | 'outputs'> {
-  const forward = emitForward(prepared, discovered, 'evaluation')
-  const { builder, sampleWeight } = forward
-  const { loss } = addLoss(prepared, forward, settings)
-  const weightedSum = (perSample: string, base: string): string => {
-    const weighted = builder.add('Mul', [perSample, sampleWeight])
-    return builder.add('ReduceSum', [weighted], { keepdims: { kind: 'int', value: 0 } }, base)
-  }
-  const outputs: SumOutputs = {
-    loss: weightedSum(loss.perSample, 'loss_sum'),
-    weight: builder.sumAll(sampleWeight),
-  }
-  for (const [metric, perSample] of Object.entries(loss.metrics())) {
-    outputs[metric as SampleMetric] = weightedSum(perSample, `${metric}_sum`)
-  }
-  const names = Object.values(outputs).filter((name) => name !== undefined)
-  const graph = addBaseInputs(prune(builder, names.map(scalarOutput)), prepared.base)
-  return { graph, bytes: writeModel(graph, 'evaluation', COMPILED_OPSET), outputs }
-}
-
-function scalarOutput(name: string): ValueInfo {
-  return { name, type: 'float32', shape: [] }
 }
 
 function flattenParameters(parameters: readonly ModelParameter[]): Uint8Array {

@@ -10,6 +10,7 @@ import { quote } from '../graph/graph.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import type { Model } from '../onnx/read.ts'
 import { getFrameworkNames } from './frontend/parameters.ts'
+import { selectSource } from './labels/resolve.ts'
 
 export interface PersonalizedModel {
   /** The model that nodes train together. With LocalParameters, its graph descriptor marks the local parameters. */
@@ -29,7 +30,8 @@ export async function compilePersonalized(
     case undefined:
       return { shared }
     case 'LocalParameters': {
-      const manifest = withLocalParameters(shared.manifest, personalization.names, getFrameworkNames(model))
+      const names = getFrameworkNames(selectSource(model, configuration.loss))
+      const manifest = withLocalParameters(shared.manifest, personalization.names, names)
       return { shared: { ...shared, manifest } }
     }
     case 'Ditto': {

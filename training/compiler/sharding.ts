@@ -23,7 +23,7 @@ export function chooseShardCount(
   { mixesRows, microseconds, parameters }: StepProfile,
 ): number {
   const { update, stepsPerCall } = others
-  // Shards are weighted by row count, which is incorrect with class weights.
+  // Shards do not apply class weights.
   if (classWeights) return 1
   if (mixesRows || privacy || gradientClipping || update === 'Graph' || (stepsPerCall ?? 1) > 1) return 1
   // With explicit host updates every call runs a single step anyway, so even short steps are sharded.

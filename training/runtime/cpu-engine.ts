@@ -6,7 +6,7 @@ import { baseTensors, prepareBaseWeights } from './base-weights.ts'
 import { ShardPool } from './data-parallel/shard-pool.ts'
 import { DataParallelRun } from './data-parallel/run.ts'
 import type { Engine, TrainingArtifacts } from './engine.ts'
-import { loadOnCpu } from './loaded-graph.ts'
+import { fetchAllBut, loadOnCpu } from './loaded-graph.ts'
 import { TrainingRun } from './cpu-run.ts'
 import type { Host } from './training-state.ts'
 
@@ -27,7 +27,8 @@ export async function loadCpuEngine(artifacts: TrainingArtifacts, options: Train
   return {
     manifest,
     begin: training.begin,
-    evaluate: evaluation.run,
+    evaluate: async (feeds, skipped) =>
+      await evaluation.run(feeds, fetchAllBut(evaluation.outputNames, skipped)),
     close: async () => {
       await training.close()
       await evaluation.release()

@@ -19,8 +19,8 @@ export interface Engine {
   /** Describes the step that this engine runs. */
   manifest: TrainingManifest
   begin: (request: TrainRequest) => Run
-  /** Runs the evaluation graph on one batch. */
-  evaluate: (feeds: Tensors) => Promise<InferenceSession.ReturnType>
+  /** Runs the evaluation graph on one batch, and returns all outputs but the `skipped` ones. */
+  evaluate: (feeds: Tensors, skipped: readonly string[]) => Promise<InferenceSession.ReturnType>
   /** GPU only, valid after the first step: the operators that fell back to the CPU. */
   operatorsOnCpu?: () => readonly string[]
   close: () => Promise<void>

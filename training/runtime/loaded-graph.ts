@@ -9,9 +9,19 @@ export interface LoadedGraph {
   release: () => Promise<void>
 }
 
-export async function loadOnCpu(file: Uint8Array, threads: number, fixed: Tensors): Promise<LoadedGraph> {
+/** Returns the fetches that request all outputs except the `skipped` ones. */
+export function fetchAllBut(outputs: readonly string[], skipped: readonly string[]): Record<string, null> {
+  return Object.fromEntries(outputs.filter((name) => !skipped.includes(name)).map((name) => [name, null]))
+}
+
+export async function loadOnCpu(
+  file: Uint8Array,
+  threads: number,
+  fixed: Tensors,
+): Promise<LoadedGraph & { outputNames: readonly string[] }> {
   const session = await InferenceSession.create(file, sessionOptions(threads))
   return {
+    outputNames: session.outputNames,
     run: async (feeds, fetches) => {
       const all = { ...fixed, ...feeds }
       return await (fetches ? session.run(all, fetches) : session.run(all))

@@ -5,22 +5,17 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
-import type * as ort from '../onnx/onnx-runtime.ts'
-
 import { loadGpuEngine } from './gpu/engine.ts'
 import { loadCpuEngine, type TrainerOptions } from './cpu-engine.ts'
 import type { Engine, TrainingArtifacts } from './engine.ts'
-import { batchTensors, parameterTensors, type Tensors } from './feeds.ts'
-import type { Metric, TrainingManifest } from '../manifest.ts'
+import { evaluateSamples } from './evaluation.ts'
+import type { TrainingManifest } from '../manifest.ts'
+import { TrainingDiverged } from '../errors.ts'
+import { readDivergenceNote } from '../onnx/divergence-note.ts'
 import { Random } from '../random.ts'
-import type {
-  EvaluateRequest,
-  EvaluateResult,
-  EvaluationSums,
-  TrainRequest,
-  TrainResult,
-} from './requests.ts'
-import { sequentialIndices, checkSamples, fillBatch, newBatch } from './samples.ts'
+import type { EvaluateRequest, EvaluateResult, TrainRequest, TrainResult } from './requests.ts'
+import { listCountingSamples } from './sample-weights.ts'
+import { checkSamples } from './samples.ts'
 import type { Run } from './run.ts'
 
 const SHUFFLE_STREAM = 0
@@ -28,19 +23,22 @@ const SHUFFLE_STREAM = 0
 export class LocalTrainer {
   readonly manifest: TrainingManifest
   private readonly engine: Engine
+  /** The compiler's explanation of why this model might diverge. */
+  private readonly divergenceNote: ReturnType<typeof readDivergenceNote>
 
-  private constructor(engine: Engine) {
+  private constructor(engine: Engine, { trainingStep }: TrainingArtifacts) {
+    this.divergenceNote = readDivergenceNote(trainingStep)
     this.manifest = engine.manifest
     this.engine = engine
   }
 
   static async load(artifacts: TrainingArtifacts, options: TrainerOptions = {}): Promise<LocalTrainer> {
-    return new LocalTrainer(await loadCpuEngine(artifacts, options))
+    return new LocalTrainer(await loadCpuEngine(artifacts, options), artifacts)
   }
 
   /** Only one thread per process may use the GPU. `scratchDir` holds a profile until the first step ends. */
   static async loadOnGpu(artifacts: TrainingArtifacts, scratchDir: string): Promise<LocalTrainer> {
-    return new LocalTrainer(await loadGpuEngine(artifacts, scratchDir))
+    return new LocalTrainer(await loadGpuEngine(artifacts, scratchDir), artifacts)
   }
 
   /** GPU only, valid after the first step: the operators that fell back to the CPU. */
@@ -54,6 +52,8 @@ export class LocalTrainer {
     const run = this.engine.begin(request)
     try {
       return { ...(await this.runEpochs(run, request)), ...(initialLoss !== undefined && { initialLoss }) }
+    } catch (error) {
+      throw error instanceof TrainingDiverged ? error.withNote(this.divergenceNote) : error
     } finally {
       run.release?.()
     }
@@ -62,14 +62,14 @@ export class LocalTrainer {
   private async runEpochs(run: Run, request: TrainRequest): Promise<TrainResult> {
     const { samples, epochs, seed } = request
     const shuffle = new Random(seed, SHUFFLE_STREAM)
-    const order = sequentialIndices(samples.count)
-    const stepsPerEpoch = Math.ceil(samples.count / this.manifest.batchSize)
+    const order = listCountingSamples(samples, this.manifest)
+    const stepsPerEpoch = Math.ceil(order.length / this.manifest.batchSize)
     const epochLosses: number[] = []
     for (let epoch = 1; epoch <= epochs; epoch++) {
       shuffle.shuffle(order)
       let lossSum = 0
       const { batchSize, stepsPerCall } = this.manifest
-      for (let first = 0; first < samples.count; first += batchSize * stepsPerCall) {
+      for (let first = 0; first < order.length; first += batchSize * stepsPerCall) {
         let step = run.steps
         for (const { rows, loss } of await run.call(order, first)) {
           lossSum += loss * rows
@@ -78,14 +78,14 @@ export class LocalTrainer {
         }
         await nextTurn()
       }
-      epochLosses.push(lossSum / samples.count)
+      epochLosses.push(lossSum / order.length)
     }
     const parameters = await run.finish()
     return {
       parameters,
       loss: epochLosses.at(-1) ?? 0,
       epochLosses,
-      samples: samples.count,
+      samples: order.length,
       steps: run.steps,
     }
   }
@@ -94,20 +94,7 @@ export class LocalTrainer {
     const { manifest } = this
     checkParameters(request.parameters, manifest)
     checkSamples(request.samples, manifest)
-    const batch = newBatch(manifest, manifest.evaluationBatchSize)
-    const feeds: Tensors = {
-      ...batchTensors(manifest, batch),
-      ...parameterTensors(manifest, request.parameters, 'name'),
-    }
-    const sums: EvaluationSums = { loss: 0, weight: 0 }
-    const order = sequentialIndices(request.samples.count)
-    for (let first = 0; first < order.length; first += manifest.evaluationBatchSize) {
-      request.signal?.throwIfAborted()
-      fillBatch(batch, request.samples, order, first)
-      addSums(sums, await this.engine.evaluate(feeds), manifest)
-      await nextTurn()
-    }
-    return { samples: request.samples.count, sums, metrics: computeMetrics(sums) }
+    return await evaluateSamples(this.engine, request)
   }
 
   /** Releases the ONNX Runtime sessions. The trainer cannot be used afterwards. */
@@ -130,28 +117,5 @@ function checkTrainRequest(request: TrainRequest, manifest: TrainingManifest): v
 function checkParameters(parameters: Float32Array, manifest: TrainingManifest): void {
   if (parameters.length !== manifest.parameterCount) {
     throw new RangeError(`parameters has ${parameters.length} elements, expected ${manifest.parameterCount}`)
-  }
-}
-
-function addSums(
-  sums: EvaluationSums,
-  outputs: ort.InferenceSession.ReturnType,
-  manifest: TrainingManifest,
-): void {
-  for (const [key, output] of Object.entries(manifest.evaluation)) {
-    if (output === undefined) continue
-    const sum = key as keyof EvaluationSums
-    sums[sum] = (sums[sum] ?? 0) + Number(outputs[output]?.data[0])
-  }
-}
-
-/** Derives the metrics from sums, which may have been accumulated over several evaluations. */
-function computeMetrics(sums: EvaluationSums): Partial<Record<Metric, number>> {
-  const { loss, weight, correct, absoluteError, squaredError } = sums
-  return {
-    loss: loss / weight,
-    ...(correct !== undefined && { accuracy: correct / weight }),
-    ...(absoluteError !== undefined && { meanAbsoluteError: absoluteError / weight }),
-    ...(squaredError !== undefined && { meanSquaredError: squaredError / weight }),
   }
 }

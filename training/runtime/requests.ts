@@ -39,6 +39,7 @@ export interface TrainResult {
   epochLosses: number[]
   /** Mean loss of the initial parameters in inference mode. Set only if `measureInitialLoss` was requested. */
   initialLoss?: number
+  /** The samples trained on. Excludes those whose labels are all ignored. */
   samples: number
   steps: number
 }
@@ -46,11 +47,26 @@ export interface TrainResult {
 export interface EvaluateRequest {
   parameters: Float32Array
   samples: Samples
+  /** Receives every sample once, in order. Never called if an older hub compiled the graph. */
+  onBatch?: (batch: EvaluatedBatch) => void
   signal?: AbortSignal
+}
+
+/** The samples [first, first + rows), without padding. The arrays are valid only during the call. */
+export interface EvaluatedBatch {
+  first: number
+  rows: number
+  /** Logits with the class axis last, or numbers in raw units. Empty if `getScoring` returns undefined. */
+  predictions: Float32Array
+  /** The labels that `predictions` are compared with, as `getScoring` describes them. Ignored ones are -1 or NaN. */
+  labels: Samples['y']
+  /** One anomaly score per sample, if the model reconstructs its input. */
+  scores?: Float32Array
 }
 
 export interface EvaluationSums {
   loss: number
+  /** The number of samples. If labels are ignored, each sample adds the share of its labels that count. */
   weight: number
   correct?: number
   absoluteError?: number

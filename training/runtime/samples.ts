@@ -1,8 +1,8 @@
 /*
- * In-memory samples and batching. Short batches are padded with rows of weight 0. Labels are validated up front,
- * because an out-of-range class would silently give zero loss.
+ * In-memory samples and batching. Short batches are padded with a real row of weight 0, because a model may compute
+ * NaN from zeros. Labels are validated up front, because an out-of-range class would silently give zero loss.
  */
-import { elementCount, type TrainingManifest, findNonFinite } from '../manifest.ts'
+import { elementCount, type Label, type TrainingManifest, findNonFinite } from '../manifest.ts'
 
 type IntegerRange = NonNullable<TrainingManifest['input']['integers']>[number]
 
@@ -32,10 +32,23 @@ export function checkSamples(samples: Samples, manifest: TrainingManifest): void
   }
   // NaN is allowed in x: it marks a missing value, which the model may impute.
   for (const infinite of [Infinity, -Infinity]) throwIfNonFinite(x.indexOf(infinite), 'samples.x', x)
-  throwIfNonFinite(findNonFinite(y), 'samples.y', y)
-  for (const range of manifest.input.integers ?? []) checkIntegers(samples, range)
-  const { classes } = manifest.label
-  if (classes !== undefined) checkClasses(y, classes)
+  for (const range of manifest.input.integers ?? []) checkIntegers(samples, 'x', range)
+  checkLabels(samples, manifest.label)
+}
+
+export function isIgnored(value: number, { ignores, type }: Pick<Label, 'ignores' | 'type'>): boolean {
+  return ignores === true && (type === 'int32' ? value === -1 : Number.isNaN(value))
+}
+
+function checkLabels(samples: Samples, label: Label): void {
+  const { y } = samples
+  const nonFinite = label.ignores ? [y.indexOf(Infinity), y.indexOf(-Infinity)] : [findNonFinite(y)]
+  for (const at of nonFinite) throwIfNonFinite(at, 'samples.y', y)
+  for (const range of label.integers ?? []) checkIntegers(samples, 'y', range, label)
+  const { classes } = label
+  if (classes === undefined) return
+  const at = y.findIndex((value) => (value < 0 || value >= classes) && !isIgnored(value, label))
+  if (at >= 0) throw new RangeError(`samples.y[${at}] is ${y[at]}, expected a class from 0 to ${classes - 1}`)
 }
 
 const ELEMENT_BYTES = 4
@@ -59,14 +72,12 @@ export function fillBatch(batch: Batch, samples: Samples, order: Uint32Array, fr
   const rows = Math.min(batch.weight.length, order.length - from)
   const xSize = samples.x.length / samples.count
   const ySize = samples.y.length / samples.count
-  for (let row = 0; row < rows; row++) {
-    const sample = order[from + row] ?? 0
+  for (let row = 0; row < batch.weight.length; row++) {
+    const sample = order[row < rows ? from + row : from] ?? 0
     batch.x.set(samples.x.subarray(sample * xSize, (sample + 1) * xSize), row * xSize)
     batch.y.set(samples.y.subarray(sample * ySize, (sample + 1) * ySize), row * ySize)
   }
   batch.weight.fill(1, 0, rows).fill(0, rows)
-  batch.x.fill(0, rows * xSize)
-  batch.y.fill(0, rows * ySize)
   return rows
 }
 
@@ -88,24 +99,18 @@ function throwIfNonFinite(at: number, field: string, values: Float32Array | Int3
 }
 
 /** Validates the values of an integer input, such as token IDs. */
-function checkIntegers({ x, count }: Samples, range: IntegerRange): void {
-  const size = x.length / count
+function checkIntegers(samples: Samples, field: 'x' | 'y', range: IntegerRange, label?: Label): void {
+  const { [field]: values, count } = samples
+  const size = values.length / count
   for (let sample = 0; sample < count; sample++) {
     const start = sample * size + range.first
     for (let index = start; index < start + range.count; index++) {
-      const value = x[index] ?? NaN
+      const value = values[index] ?? NaN
       if (Number.isInteger(value) && value >= range.minimum && value <= range.maximum) continue
+      if (label && isIgnored(value, label)) continue
       throw new RangeError(
-        `samples.x[${index}] is ${value}, expected an integer from ${range.minimum} to ${range.maximum}`,
+        `samples.${field}[${index}] is ${value}, expected an integer from ${range.minimum} to ${range.maximum}`,
       )
-    }
-  }
-}
-
-function checkClasses(y: Float32Array | Int32Array, classes: number): void {
-  for (const [index, label] of y.entries()) {
-    if (label < 0 || label >= classes) {
-      throw new RangeError(`samples.y[${index}] is ${label}, expected a class from 0 to ${classes - 1}`)
     }
   }
 }

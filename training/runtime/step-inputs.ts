@@ -5,6 +5,7 @@ import { computeBiasCorrections } from '../compiler/optimizers/host-step.ts'
 import { Random } from '../random.ts'
 import type { TrainRequest } from './requests.ts'
 import { DROPOUT_STREAM, resolveNoiseSeed } from './run.ts'
+import { applySampleWeights, computeSampleWeights } from './sample-weights.ts'
 
 const NOISE_STREAM = 2
 
@@ -15,6 +16,7 @@ export class StepInputs {
   readonly feeds: Tensors = {}
   private readonly manifest: TrainingManifest
   private readonly labels: TrainRequest['samples']['y']
+  private readonly sampleWeights: Float32Array | undefined
   private readonly dropout: Random
   private readonly noise: Random
   private readonly weight: Float32Array
@@ -31,6 +33,7 @@ export class StepInputs {
     }
     this.manifest = manifest
     this.labels = request.samples.y
+    this.sampleWeights = computeSampleWeights(request.samples, manifest)
     this.dropout = new Random(request.seed, DROPOUT_STREAM)
     this.noise = new Random(resolveNoiseSeed(request, manifest), NOISE_STREAM)
     this.rows = new Int32Array(stepsPerCall * batchSize)
@@ -51,6 +54,8 @@ export class StepInputs {
     const start = index * batchSize
     this.rows.fill(batch[0] ?? 0, start, start + batchSize).set(batch, start)
     const weight = sliceStep(this.weight).fill(1).fill(0, batch.length)
+    applySampleWeights(weight, batch, this.sampleWeights)
+    // Class weights need one label per sample, so the weights they replace are all 1.
     if (classWeights) weight.set(Array.from(batch, (sample) => classWeights[this.labels[sample] ?? 0] ?? 1))
     const { first, second } = computeBiasCorrections(optimizer, step)
     this.corrections.first[index] = first

@@ -1,13 +1,13 @@
 /* Emits forward pass, loss and backward pass: for a whole batch, in micro-batches, or per example with DP-SGD. */
+import { addLoss } from './add-loss.ts'
 import { emitBackward } from './backward.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import type { TrainingConfiguration } from '../../configuration.ts'
 import { discover, type Discovered } from '../frontend/discover.ts'
-import { emitForward, type Forward } from './forward.ts'
+import { emitForward } from './forward.ts'
 import { ModelError } from '../../errors.ts'
 import { int, quote } from '../../graph/graph.ts'
 import { listFeatureMaps, inferShapes } from '../../onnx/shape-inference.ts'
-import { emitLoss, describeLabel, type LossGraph } from './losses.ts'
 import type { Label, TrainingManifest } from '../../manifest.ts'
 import type { MemoryPlan } from '../memory/plan.ts'
 import { emitMicroBatches } from './micro-batches.ts'
@@ -140,18 +140,4 @@ function listTrainable({ parameters }: PreparedModel): { name: string; shape: Sh
   return parameters
     .filter(({ trainable }) => trainable)
     .map(({ name, value }) => ({ name, shape: value.shape }))
-}
-
-export function addLoss(
-  { output, classAxis = 1 }: PreparedModel,
-  { builder }: Forward,
-  { loss }: TrainingConfiguration,
-): { loss: LossGraph; label: Label } {
-  const shape = builder.shape(output)
-  const label = describeLabel(loss, shape, classAxis)
-  const name = builder.input('label', label.shape, label.type)
-  return {
-    loss: emitLoss(loss, { builder, z: output, shape, y: name, classAxis }),
-    label: { name, ...label },
-  }
 }

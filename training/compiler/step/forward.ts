@@ -3,9 +3,12 @@ import { GraphBuilder, type Shape } from '../../graph/builder.ts'
 import type { Discovered } from '../frontend/discover.ts'
 import { type ElementType, type Node, listValueNames } from '../../graph/graph.ts'
 import { emitInputs } from '../frontend/inputs.ts'
+import { emitLabelInputs, type LabelInputs } from '../labels/label-inputs.ts'
+import { findScoredPrediction, type ScoredPrediction } from '../labels/scoring.ts'
 import type { TrainingManifest } from '../../manifest.ts'
-import { OPERATORS } from '../../operators/index.ts'
+import { findOperator } from '../../operators/index.ts'
 import type { Backward, Emitter } from '../../operators/common/operator.ts'
+import { isRandom } from '../../operators/random.ts'
 import { rewriteLastSteps } from '../passes/last-step.ts'
 import { moveReluAfterPooling } from '../passes/relu-after-pooling.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
@@ -25,10 +28,15 @@ export interface Forward {
   /** Maps each state parameter to its new value. */
   newState: Map<string, string>
   uniforms: { name: string; shape: Shape }[]
+  /** Loss Model only: the labels, which the forward pass itself reads. */
+  labelInputs?: LabelInputs
+  /** Loss Model only: the output that metrics compare with the labels. */
+  scored?: ScoredPrediction | undefined
 }
 
 export function emitForward(prepared: PreparedModel, discovered: Discovered, mode: Emitter['mode']): Forward {
   const { model, inputs } = prepared
+  const ownLoss = prepared.supervision?.ownLoss
   const parameters = [...prepared.parameters, ...prepared.base]
   const pooled = moveReluAfterPooling(prepared.nodes, discovered.shapes, prepared.output)
   const builder = new GraphBuilder([...listValueNames(model), ...parameters.map(({ name }) => name)])
@@ -36,7 +44,11 @@ export function emitForward(prepared: PreparedModel, discovered: Discovered, mod
   builder.recordFusion('ReluAfterPooling', pooled.count)
   builder.recordFusion('LastStepAsState', shapes.size)
   for (const [name, shape] of [...pooled.shapes, ...shapes]) builder.setShape(name, shape)
-  const input = emitInputs(builder, inputs, nodes)
+  const input = emitInputs(
+    builder,
+    inputs.filter(({ name }) => !ownLoss?.labels.includes(name)),
+    nodes,
+  )
   const batchSize = input.shape[0] ?? 1
   const sampleWeight = builder.input('sample_weight', [batchSize])
   for (const { name, value } of parameters) {
@@ -55,14 +67,28 @@ export function emitForward(prepared: PreparedModel, discovered: Discovered, mod
     types: new Map([...discovered.types, ...[...shapes.keys()].map((name) => [name, 'float32'] as const)]),
     newState: new Map(),
     uniforms: [],
+    ...(ownLoss && emitOwnLabels(builder, prepared, discovered, batchSize)),
   }
   const emitter = createEmitter(prepared, discovered, forward)
+  // Sampling is part of a model's own loss, so evaluation also takes seeded numbers from the host.
+  const sampler: Emitter = ownLoss ? { ...emitter, mode: 'training' } : emitter
   for (const node of nodes) {
-    const operator = OPERATORS.get(node.op)
+    const operator = findOperator(node)
     if (!operator) throw new Error(`unreachable: unsupported operator ${node.op} passed validation`)
-    forward.steps.push({ node, backward: operator.emit(node, emitter) })
+    forward.steps.push({ node, backward: operator.emit(node, isRandom(node) ? sampler : emitter) })
   }
   return forward
+}
+
+function emitOwnLabels(
+  builder: GraphBuilder,
+  prepared: PreparedModel,
+  discovered: Discovered,
+  batchSize: number,
+): Pick<Forward, 'labelInputs' | 'scored'> {
+  const scored = findScoredPrediction(prepared, discovered)
+  const classes = scored?.scoring.label.classes
+  return { scored, labelInputs: emitLabelInputs(builder, prepared, { batchSize, classes }) }
 }
 
 function createEmitter(prepared: PreparedModel, discovered: Discovered, forward: Forward): Emitter {

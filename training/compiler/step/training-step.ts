@@ -10,7 +10,13 @@ import { requireGradient } from '../optimizers/gradient.ts'
 import type { Graph, ValueInfo } from '../../graph/graph.ts'
 import { buildHostStep } from '../optimizers/host-step.ts'
 import { listFeatureMaps, inferShapes } from '../../onnx/shape-inference.ts'
-import { elementCount, type GpuStep, type Parameter, type TrainingManifest } from '../../manifest.ts'
+import {
+  elementCount,
+  type GpuStep,
+  hasLabels,
+  type Parameter,
+  type TrainingManifest,
+} from '../../manifest.ts'
 import { estimateArenaBytes } from '../memory/estimate.ts'
 import type { MemoryPlan } from '../memory/plan.ts'
 import { emitObjective } from '../objectives/index.ts'
@@ -154,7 +160,7 @@ async function compileStepWith(
   const { refined, fusions, described } = single
   const { input, label, sampleWeight, learningRate, corrections, uniforms, normals } = described
   const roles: StepRoles = {
-    samples: [input.name, label.name],
+    samples: hasLabels(label) ? [input.name, label.name] : [input.name],
     perStep: [
       sampleWeight,
       ...(learningRate === undefined ? [] : [learningRate]),

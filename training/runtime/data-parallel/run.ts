@@ -1,5 +1,5 @@
 /*
- * Splits each batch across threads. Shard gradients are weighted by row count and summed in a fixed order, so results
+ * Splits each batch across threads. Shard gradients are weighted by their samples' weights and summed in a fixed order, so results
  * are bit-identical for a given number of shards.
  */
 import { checkConstants } from '../objective-constants.ts'
@@ -9,6 +9,7 @@ import { BufferPool } from '../buffer-pool.ts'
 import type { TrainingManifest } from '../../manifest.ts'
 import { Random } from '../../random.ts'
 import type { TrainRequest } from '../requests.ts'
+import { applySampleWeights, computeSampleWeights } from '../sample-weights.ts'
 import { fillBatch } from '../samples.ts'
 import { checkFinite, DROPOUT_STREAM, resolveNoiseSeed, type Run, type Step } from '../run.ts'
 import type { Host } from '../training-state.ts'
@@ -21,6 +22,7 @@ export class DataParallelRun implements Run {
   private readonly request: TrainRequest
   private readonly pool: ShardPool
   private readonly host: Host
+  private readonly sampleWeights: Float32Array | undefined
   private readonly dropout: Random
   private readonly optimizer: HostStep
   private readonly parameters: Float32Array
@@ -34,6 +36,7 @@ export class DataParallelRun implements Run {
     this.request = request
     this.pool = pool
     this.host = host
+    this.sampleWeights = computeSampleWeights(request.samples, manifest)
     this.dropout = new Random(request.seed, DROPOUT_STREAM)
     this.optimizer = buildHostStep(manifest.optimizer, manifest.shards)
     const [first] = pool.memories
@@ -74,11 +77,11 @@ export class DataParallelRun implements Run {
     return this.result
   }
 
-  /** Copies each shard's rows into its batch and returns each shard's fraction of the rows. */
+  /** Copies each shard's rows into its batch and returns each shard's fraction of the total weight. */
   private fill(batch: Uint32Array, rows: readonly number[]): number[] {
     const { samples } = this.request
     let from = 0
-    return rows.map((count, index) => {
+    const weights = rows.map((count, index) => {
       const memory = this.pool.memories[index]
       if (!memory) throw new Error('unreachable: each shard has its memory')
       if (count === 0) {
@@ -86,10 +89,14 @@ export class DataParallelRun implements Run {
         memory.gradients.fill(0)
         return 0
       }
-      fillBatch(memory.batch, samples, batch.subarray(from, from + count), 0)
+      const own = batch.subarray(from, from + count)
+      fillBatch(memory.batch, samples, own, 0)
+      applySampleWeights(memory.batch.weight, own, this.sampleWeights)
       for (const numbers of memory.uniforms) this.dropout.fillUniform(numbers)
       from += count
-      return count / batch.length
+      return memory.batch.weight.reduce((sum, weight) => sum + weight, 0)
     })
+    const total = weights.reduce((sum, weight) => sum + weight, 0)
+    return weights.map((weight) => weight / total)
   }
 }

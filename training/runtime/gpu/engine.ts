@@ -4,6 +4,7 @@ import { InferenceSession } from '../../onnx/onnx-runtime.ts'
 import type { TrainingManifest } from '../../manifest.ts'
 import { baseTensors, prepareBaseWeights } from '../base-weights.ts'
 import type { Engine, TrainingArtifacts } from '../engine.ts'
+import { fetchAllBut } from '../loaded-graph.ts'
 import { createCopier } from './copier.ts'
 import { specializeForGpu } from './specialize.ts'
 import { loadProfiled } from './placement.ts'
@@ -39,7 +40,8 @@ export async function loadGpuEngine(artifacts: TrainingArtifacts, scratchDir: st
     return {
       manifest,
       begin: (request) => new GpuRun(manifest, parts, request),
-      evaluate: async (feeds) => await evaluation.run(feeds),
+      evaluate: async (feeds, skipped) =>
+        await evaluation.run(feeds, fetchAllBut(evaluation.outputNames, skipped)),
       operatorsOnCpu: parts.step.operatorsOnCpu,
       close,
     }

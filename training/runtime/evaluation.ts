@@ -1,0 +1,119 @@
+/* Runs the evaluation graph over a set of samples. The same inputs give the same results. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+
+import {
+  COUNTED,
+  elementCount,
+  getScoring,
+  type Metric,
+  PREDICTIONS,
+  SCORES,
+  type TrainingManifest,
+} from '../manifest.ts'
+import type { InferenceSession } from '../onnx/onnx-runtime.ts'
+import { Random } from '../random.ts'
+import type { Engine } from './engine.ts'
+import { batchTensors, parameterTensors, tensor } from './feeds.ts'
+import type { EvaluatedBatch, EvaluateRequest, EvaluateResult, EvaluationSums } from './requests.ts'
+import { applySampleWeights, computeSampleWeights, listCountingSamples } from './sample-weights.ts'
+import { type Batch, fillBatch, isIgnored, newBatch, type Samples, sequentialIndices } from './samples.ts'
+
+type Outputs = InferenceSession.ReturnType
+
+/** Fixed, so that the losses of a sampling model differ between rounds only through its parameters. */
+const SAMPLING_SEED = 1
+
+export async function evaluateSamples(engine: Engine, request: EvaluateRequest): Promise<EvaluateResult> {
+  const { manifest } = engine
+  const { samples, onBatch } = request
+  const { evaluationBatchSize: batchSize, evaluationUniforms = [] } = manifest
+  // Throws if no label counts, as every metric would be 0 / 0.
+  listCountingSamples(samples, manifest)
+  const batch = newBatch(manifest, batchSize)
+  const uniforms = evaluationUniforms.map((each) => ({
+    ...each,
+    data: new Float32Array(elementCount(each.shape)),
+  }))
+  const feeds = {
+    ...batchTensors(manifest, batch),
+    ...parameterTensors(manifest, request.parameters, 'name'),
+    ...Object.fromEntries(uniforms.map(({ name, data, shape }) => [name, tensor(data, shape)])),
+  }
+  const [random, weights] = [new Random(SAMPLING_SEED), computeSampleWeights(samples, manifest)]
+  const totals = new Map<string, number>()
+  const order = sequentialIndices(samples.count)
+  for (let first = 0; first < order.length; first += batchSize) {
+    request.signal?.throwIfAborted()
+    const rows = fillBatch(batch, samples, order, first)
+    applySampleWeights(batch.weight, order.subarray(first, first + rows), weights)
+    for (const { data } of uniforms) random.fillUniform(data)
+    const outputs = await engine.evaluate(feeds, onBatch ? [] : [PREDICTIONS, SCORES])
+    addTotals(totals, outputs)
+    const observed = onBatch && readBatch(manifest, outputs, batch, rows)
+    if (observed) onBatch({ first, rows, ...observed })
+    await nextTurn()
+  }
+  const sums = toSums(totals, manifest)
+  return { samples: samples.count, sums, metrics: computeMetrics(sums) }
+}
+
+function addTotals(totals: Map<string, number>, outputs: Outputs): void {
+  for (const [name, { data }] of Object.entries(outputs))
+    if (name !== PREDICTIONS && name !== SCORES) totals.set(name, (totals.get(name) ?? 0) + Number(data[0]))
+}
+
+/** Rescales metrics that cover other labels than the loss, so that every sum is divided by `weight`. */
+function toSums(totals: ReadonlyMap<string, number>, { evaluation }: TrainingManifest): EvaluationSums {
+  const { loss, weight, ...metrics } = evaluation
+  const getTotal = (name: string): number => totals.get(name) ?? NaN
+  const sums: EvaluationSums = { loss: getTotal(loss), weight: getTotal(weight) }
+  const counted = totals.get(COUNTED) ?? sums.weight
+  if (counted === 0) return sums
+  for (const [key, name] of Object.entries(metrics))
+    if (name !== undefined) sums[key as keyof typeof metrics] = getTotal(name) * (sums.weight / counted)
+  return sums
+}
+
+/** Returns undefined if the graph outputs neither predictions nor scores. */
+function readBatch(
+  manifest: TrainingManifest,
+  outputs: Outputs,
+  batch: Batch,
+  rows: number,
+): Omit<EvaluatedBatch, 'first' | 'rows'> | undefined {
+  const [predictions, scores] = [PREDICTIONS, SCORES].map((name) => {
+    const data = outputs[name]?.data as Float32Array | undefined
+    return data?.subarray(0, (data.length / batch.weight.length) * rows)
+  })
+  if (!predictions && !scores) return undefined
+  return {
+    predictions: predictions ?? new Float32Array(),
+    labels: readScoredLabels(manifest, batch, rows),
+    ...(scores && { scores }),
+  }
+}
+
+/** With several label inputs, the scored labels are the start of each row. */
+function readScoredLabels(manifest: TrainingManifest, { y, weight }: Batch, rows: number): Samples['y'] {
+  const scored = getScoring(manifest)?.label
+  if (!scored) return new Float32Array()
+  const [size, count] = [y.length / weight.length, elementCount(scored.shape.slice(1))]
+  if (size === count && scored.type === manifest.label.type) return y.subarray(0, rows * size)
+  const [labels, ignored] =
+    scored.type === 'int32' ? [new Int32Array(rows * count), -1] : [new Float32Array(rows * count), NaN]
+  for (let index = 0; index < labels.length; index++) {
+    const value = y[Math.floor(index / count) * size + (index % count)] ?? 0
+    labels[index] = isIgnored(value, manifest.label) ? ignored : value
+  }
+  return labels
+}
+
+function computeMetrics(sums: EvaluationSums): Partial<Record<Metric, number>> {
+  const { loss, weight, correct, absoluteError, squaredError } = sums
+  return {
+    loss: loss / weight,
+    ...(correct !== undefined && { accuracy: correct / weight }),
+    ...(absoluteError !== undefined && { meanAbsoluteError: absoluteError / weight }),
+    ...(squaredError !== undefined && { meanSquaredError: squaredError / weight }),
+  }
+}
