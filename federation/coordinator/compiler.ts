@@ -43,8 +43,17 @@ export interface CompileSettings {
   readonly configuration: string
   /** JSON of a Personalization. */
   readonly personalization?: string | undefined
-  /** Survey statistics from which the model's input scales are computed. */
-  readonly survey?: { readonly data: string; readonly columns: readonly ColumnStatistics[] } | undefined
+  /** Survey statistics from which the model's input and label scales are computed. */
+  readonly survey?: SurveyedScales | undefined
+  /** Compiles for an Evaluation task. `configuration` may then be '' or lack any field, and nothing can be published. */
+  readonly evaluationOnly?: boolean | undefined
+}
+
+interface SurveyedScales {
+  readonly data: string
+  readonly columns: readonly ColumnStatistics[]
+  /** One entry per label column, or a single entry for all of them. */
+  readonly labels?: readonly ColumnStatistics[] | undefined
 }
 
 export interface AdmissionResult {
@@ -113,6 +122,8 @@ export interface PublishParts {
   /** Graph descriptor produced by compiling the model. */
   readonly manifest: string
   readonly parameters: string
+  /** For a model with an anomaly score. If absent, the version has no threshold, even if `model` has one. */
+  readonly anomalyThreshold?: number | undefined
 }
 
 /** The model itself is at fault, not the machine, so a retry will not help. */

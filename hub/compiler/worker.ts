@@ -3,6 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises'
 import {
   assertLoadable,
   assertServable,
+  type CompiledModel,
+  compileEvaluation,
   compilePersonalized,
   countParameters,
   ModelError,
@@ -19,8 +21,9 @@ import { getQuantization } from '#federation/codecs/codec.ts'
 import { encodeParameterDelta } from '#federation/codecs/deltas/lossless-delta.ts'
 import { encodeQuantizedDelta } from '#federation/codecs/deltas/quantized-delta.ts'
 import { openFile } from '#federation/codecs/source.ts'
+import { withAnomalyThreshold } from '#training/data/anomaly-score.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
-import { applyDataSettings, withLearnedScales } from '#training/data/data.ts'
+import { prepareForServing, withLearnedScales } from '#training/data/data.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
@@ -50,7 +53,8 @@ async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[k
     case 'publish': {
       const manifest = readManifest(JSON.parse(await readFile(job.manifest, 'utf8')))
       const parameters = await readFile(job.parameters)
-      return output(await publishModel(await readFile(job.model), manifest, parameters))
+      const published = await publishModel(await readFile(job.model), manifest, parameters)
+      return output(withAnomalyThreshold(published, job.anomalyThreshold))
     }
     case 'delta': {
       const parameters = [await readFloats(job.base), await readFloats(job.next)] as const
@@ -113,9 +117,20 @@ async function admit(
   { model, data }: CompilerJob & { kind: 'admit' },
   output: WriteOutput,
 ): Promise<CompilerResults['admit']> {
-  if (data === '') return { parameterCount: await checkServable(model) }
-  const described = await output(applyDataSettings(await readFile(model), data))
-  return { parameterCount: await checkServable(described.path), described }
+  const described = await rewriteForServing(model, data, output)
+  globalThis.gc?.()
+  return { parameterCount: await checkServable(described?.path ?? model), ...(described && { described }) }
+}
+
+/** Returns undefined if the file is served as it is. */
+async function rewriteForServing(
+  path: string,
+  data: string,
+  output: WriteOutput,
+): Promise<OutputFile | undefined> {
+  const given = await readFile(path)
+  const rewritten = prepareForServing(given, data)
+  return rewritten === given ? undefined : output(rewritten)
 }
 
 /** Admission checks only that nodes can serve the model. Compilation reports whether a campaign can train it. */
@@ -154,20 +169,20 @@ async function compile(
 ): Promise<CompiledTraining> {
   const { survey, ...others } = settings
   if (!survey) return compileFile(path, others, output)
-  const scaled = await output(withLearnedScales(await readFile(path), survey.data, survey.columns))
+  const scaled = await output(
+    withLearnedScales(await readFile(path), survey.data, survey.columns, survey.labels),
+  )
   return { ...(await compileFile(scaled.path, others, output)), model: scaled }
 }
 
 async function compileFile(
   path: string,
-  { configuration, personalization }: CompileSettings,
+  settings: CompileSettings,
   output: WriteOutput,
 ): Promise<CompiledTraining> {
-  const training = JSON.parse(configuration) as TrainingConfigurationInput
   const model = await loadModel(path)
   globalThis.gc?.()
-  const own = personalization === undefined ? undefined : Personalization.parse(JSON.parse(personalization))
-  const { shared, personal } = await compilePersonalized(model, training, own)
+  const { shared, personal } = await compileModels(model, settings)
   return {
     manifest: await output(toJsonBytes(shared.manifest)),
     trainingStep: await output(shared.trainingStep),
@@ -187,6 +202,15 @@ async function compileFile(
       },
     }),
   }
+}
+
+async function compileModels(
+  model: Model,
+  { configuration, personalization, evaluationOnly }: CompileSettings,
+): Promise<{ shared: Omit<CompiledModel, 'report'>; personal?: CompiledModel }> {
+  if (evaluationOnly) return { shared: await compileEvaluation(model, JSON.parse(configuration || '{}')) }
+  const own = personalization === undefined ? undefined : Personalization.parse(JSON.parse(personalization))
+  return compilePersonalized(model, JSON.parse(configuration) as TrainingConfigurationInput, own)
 }
 
 function toJsonBytes(value: object): Buffer {
