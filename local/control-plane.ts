@@ -30,7 +30,6 @@ export interface ControlPlaneOptions {
   /** Directory that stands in for the hub's volume. */
   readonly directory: string
   readonly compilerEntry: URL
-  readonly onCompilerWarning?: ((warning: string) => void) | undefined
   readonly fetch: Fetch
   /** Local model files, keyed by the HTTPS URL that they replace. */
   readonly downloads: ReadonlyMap<string, string>
@@ -123,16 +122,7 @@ interface StartedHub {
 }
 
 async function startHub(
-  {
-    directory,
-    compilerEntry,
-    onCompilerWarning,
-    fetch,
-    downloads,
-    clock,
-    log,
-    registry,
-  }: ControlPlaneOptions,
+  { directory, compilerEntry, fetch, downloads, clock, log, registry }: ControlPlaneOptions,
   client: KubeClient,
   { keys }: TokenIssuer,
 ): Promise<StartedHub> {
@@ -152,7 +142,7 @@ async function startHub(
       readConfigMap: (...names) => readConfigMap(client, ...names),
       fetch: withLocalFiles(downloads, fetch),
     }),
-    compiler: startModelCompiler({ entry: compilerEntry, folder: directory, onWarning: onCompilerWarning }),
+    compiler: startModelCompiler({ entry: compilerEntry, folder: directory }),
     kernels: loadKernels().kernels,
     clock,
     logger: log,

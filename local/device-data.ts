@@ -13,10 +13,6 @@ function findLocalPath(dir: string, { hostPath, files }: DatasetLocation): strin
   return [...candidates, ...(files === undefined ? [] : [dir])].find(existsSync)
 }
 
-/** Name of the test set file next to data/. Sensor readings are stored in SQLite, as on the devices. */
-export const getTestFileName = ({ collected }: Pick<FileDataset, 'collected'>): string =>
-  collected ? 'test.sqlite' : 'test.csv'
-
 /** Returns the path of a data set in a device's data directory, in the form that readTable accepts. */
 export function resolveDatasetPath(dir: string, dataset: DatasetLocation): string {
   const found = findLocalPath(dir, dataset) ?? join(dir, basename(dataset.hostPath))

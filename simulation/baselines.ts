@@ -1,5 +1,5 @@
-// Simulates baselines. A baseline has its own data but keeps the campaign's rounds, epochs, loss and optimizer. It uses
-// the CPU, plain FedAvg, a constant learning rate and equal class weights, without delays or outages.
+// Simulates baselines. A baseline has its own data but keeps the campaign's rounds, training settings and patience. It
+// uses the CPU and plain FedAvg, without delays or outages. Balanced class weights come from its own labels.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -8,13 +8,17 @@ import { API_VERSION } from '#crds/common/names.ts'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { toTrainingSpec, type TrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { Table } from '#datasets/read.ts'
+import type { CompiledTraining } from '#federation/coordinator/compiler.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
+import { balancedWeights } from '#training/compiler/class-weights.ts'
 import type { CompiledModel } from '#training/index.ts'
+import { compileCampaign } from './compile.ts'
 import { simulateCampaign, type RunPlan } from './engine/engine.ts'
 import { TrainerPool } from './engine/trainer-pool.ts'
 import { NO_OUTAGE } from './fleet/speeds-and-outages.ts'
@@ -32,13 +36,16 @@ export interface BaselineResult {
   readonly name: string
   /** The test set accuracy after each round. For a model that is not a classifier, this is the loss. */
   readonly metrics: readonly number[]
+  /** All test set metrics of the round that would be published. */
+  readonly test: Readonly<Record<string, number>>
+  /** The parameters of that round. */
   readonly parameters: Uint8Array
 }
 
 export interface BaselineInput {
   readonly spec: FederatedRoundSpec
   readonly model: Uint8Array
-  /** The result of `compileCampaign`, which all baselines share. */
+  /** The result of `compileCampaign`, which all baselines share unless they have class weights. */
   readonly compiled: CompiledModel
   readonly tables: ReadonlyMap<string, Table>
   readonly test: Table
@@ -57,33 +64,23 @@ export async function* simulateBaselines(
   baselines: readonly Baseline[],
   input: BaselineInput,
 ): AsyncGenerator<BaselineResult | { readonly name: string; readonly error: string }> {
-  const { spec, model, compiled, tables, entry, signal } = input
+  const { spec, model, tables, entry, signal } = input
   const { spans: _unsplit, ...test } = input.test
   const scratch = await chooseScratchDir(estimateModelCopies(spec, tables.size), model.length)
   const root = await mkdtemp(join(scratch, 'tributary-'))
-  const { manifest, trainingStep, evaluation, base, initialParameters } = compiled
-  const graphs = {
-    ...{ trainingStep, evaluation, ...(base && { base }), parameters: initialParameters },
-    manifest: Buffer.from(JSON.stringify(manifest)),
-    trainableCount: manifest.trainableCount,
-    tensors: manifest.parameters,
-  }
-  const compiler = {
-    ...startModelCompiler({ folder: root, ...(entry && { entry }) }),
-    compile: () => Promise.resolve(graphs),
-  }
+  const compiler = startModelCompiler({ folder: root, ...(entry && { entry }) })
   const threads = Math.min(MAX_THREADS, availableParallelism(), baselines.length)
   const pool = new TrainerPool(
     { entry: entry ?? new URL('./engine/thread.ts', import.meta.url), shardEntry: entry, threads },
     new Map([...tables].map(([name, table]) => [name, { table }])),
-    { table: test },
+    test,
   )
   const shared = { modelBytes: model, seed: 1, pool, compiler, kernels: loadKernels().kernels, signal }
   try {
     for (let first = 0; first < baselines.length; first += threads) {
       const batch = baselines.slice(first, first + threads)
       const runs = batch.map((one) =>
-        runBaseline(one, spec, { ...shared, directory: join(root, one.name) }).catch((error: unknown) => ({
+        runBaseline(one, input, { ...shared, directory: join(root, one.name) }).catch((error: unknown) => ({
           name: one.name,
           error: getErrorMessage(error),
         })),
@@ -101,26 +98,67 @@ export async function* simulateBaselines(
 
 type Shared = Omit<RunPlan, keyof ReturnType<typeof buildObjects> | 'log' | 'onRound'>
 
-async function runBaseline(baseline: Baseline, spec: FederatedRoundSpec, shared: Shared) {
-  const plan = { ...shared, ...buildObjects(spec, baseline), log: pino({ level: 'silent' }) }
-  const { round, rounds, events } = await simulateCampaign({ ...plan, onRound: () => undefined })
-  const last = rounds.at(-1)
-  if (!last || round.status?.phase !== 'Completed')
-    throw new Error(events.find(({ type }) => type === 'Warning')?.note ?? 'no round completed')
-  const parameters = await readFile(new BlobStore(join(plan.directory, 'hub')).path(last.parameters))
-  await rm(plan.directory, { recursive: true })
+async function runBaseline(
+  baseline: Baseline,
+  input: BaselineInput,
+  shared: Shared,
+): Promise<BaselineResult> {
+  const graphs = toGraphs(await compileBaseline(baseline, input))
+  const { round, rounds, failures, final } = await simulateCampaign({
+    ...shared,
+    ...buildObjects(toTrainingSpec(input.spec), baseline),
+    compiler: { ...shared.compiler, compile: () => Promise.resolve(graphs) },
+    log: pino({ level: 'silent' }),
+    onRound: () => undefined,
+  })
+  const failed = round.status?.conditions?.find(({ type }) => type === 'Failed')
+  if (!final) throw new Error((failures[0] ?? failed)?.message ?? 'no round completed')
+  const parameters = await readFile(new BlobStore(join(shared.directory, 'hub')).path(final.parameters))
+  await rm(shared.directory, { recursive: true })
   const metrics = rounds.map(({ test }) => test?.['accuracy'] ?? test?.['loss'] ?? NaN)
-  return { name: baseline.name, metrics, parameters }
+  return { name: baseline.name, metrics, test: final.test ?? {}, parameters }
+}
+
+async function compileBaseline(
+  { devices }: Baseline,
+  { spec, model, compiled, tables }: BaselineInput,
+): Promise<CompiledModel> {
+  if (spec.training?.classWeights !== 'Balanced') return compiled
+  const counts = new Array<number>(compiled.manifest.label.classes ?? 2).fill(0)
+  for (const device of devices)
+    for (const label of tables.get(device)?.labels ?? [])
+      if (label in counts) counts[label] = (counts[label] ?? 0) + 1
+  return await compileCampaign(spec, model, balancedWeights(counts))
+}
+
+function toGraphs({
+  manifest,
+  trainingStep,
+  evaluation,
+  base,
+  initialParameters,
+}: CompiledModel): CompiledTraining {
+  return {
+    ...{ trainingStep, evaluation, ...(base && { base }), parameters: initialParameters },
+    manifest: Buffer.from(JSON.stringify(manifest)),
+    trainableCount: manifest.trainableCount,
+    tensors: manifest.parameters,
+  }
 }
 
 /** The model and the samples are already in memory, so the manifests' locations are placeholders. */
-function buildObjects({ rounds, training, evaluation }: FederatedRoundSpec, { devices, ...own }: Baseline) {
+function buildObjects(
+  { rounds, training, evaluation, until, publish }: TrainingSpec,
+  { devices, ...own }: Baseline,
+) {
   const datasets = [{ name: NAME, hostPath: '/simulated', labelColumns: ['label'] }]
   const profile = toManifest('DeviceProfile', DeviceProfileSpec.parse({ nodeSelector: {}, datasets }))
   const source = { storageUri: 'configmap://simulated/model.onnx' }
   const spec = FederatedRoundSpec.parse({
     ...{ modelRef: { name: NAME }, dataset: NAME, participants: { profiles: [NAME] }, rounds },
-    training: { ...training, schedule: undefined, classWeights: undefined, memoryLimit: undefined },
+    training: { ...training, classWeights: undefined, memoryLimit: undefined },
+    ...(until?.patience !== undefined && { until }),
+    publish,
     evaluation: { ...evaluation, ...own.evaluation },
     completion: { maxAttempts: 1 },
   })

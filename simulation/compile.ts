@@ -11,9 +11,15 @@ import {
 } from '#training/index.ts'
 
 const EVALUATION_BATCH = 200
+const SPLITS = { Tail: HoldoutSplit.TAIL, Random: HoldoutSplit.RANDOM, Stratified: HoldoutSplit.STRATIFIED }
 
-export async function compileCampaign(spec: FederatedRoundSpec, model: Uint8Array): Promise<CompiledModel> {
-  // Baselines have no global model and no survey, so drop the strategy's loss term and the class weights.
+/** Without `classWeights`, all classes weigh the same. */
+export async function compileCampaign(
+  spec: FederatedRoundSpec,
+  model: Uint8Array,
+  classWeights?: number[],
+): Promise<CompiledModel> {
+  // Baselines have no global model and no survey, so drop the strategy's loss term and the surveyed weights.
   const {
     objective: _ofStrategy,
     classWeights: _ofSurvey,
@@ -22,6 +28,7 @@ export async function compileCampaign(spec: FederatedRoundSpec, model: Uint8Arra
   const compile = (evaluationBatchSize: number): Promise<CompiledModel> =>
     compileTraining(readModel(model), {
       ...(configuration as TrainingConfigurationInput),
+      ...(classWeights && { classWeights }),
       evaluationBatchSize,
     })
   return await compile(EVALUATION_BATCH).catch((error: unknown) => {
@@ -31,6 +38,5 @@ export async function compileCampaign(spec: FederatedRoundSpec, model: Uint8Arra
 }
 
 export function getHoldout({ evaluation }: FederatedRoundSpec): { fraction: number; kind: HoldoutSplit } {
-  const kind = evaluation.split === 'Tail' ? HoldoutSplit.TAIL : HoldoutSplit.RANDOM
-  return { fraction: evaluation.holdoutFraction, kind }
+  return { fraction: evaluation.holdoutFraction, kind: SPLITS[evaluation.split] }
 }

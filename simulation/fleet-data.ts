@@ -1,9 +1,7 @@
 // Builds a fleet's devices and their data. Campaigns on the same data set get the same devices and rows.
-import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { Random } from '#training/random.ts'
-import { getTestFileName } from '#local/device-data.ts'
 import { readCampaignFolder, readFolderManifests } from '#local/folder/campaign-folder.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { getCandidates } from './candidates.ts'
@@ -21,8 +19,6 @@ import {
   type DeviceData,
 } from './fleet/tables.ts'
 
-/** The test set is evaluated after every round, so its size is capped. More rows would add little precision. */
-const MAX_TEST_ROWS = 5000
 const SPLIT_STREAM = 0x73_70_6c_69
 
 /** Returns the device names if the devices share a data set. Returns undefined if each has its own directory. */
@@ -119,18 +115,6 @@ async function rethrowAsFleetError<Result>(reading: Promise<Result>): Promise<Re
     if (error instanceof TrainingFailure) throw new FleetError(error.message)
     throw error
   }
-}
-
-export async function loadTestSet(
-  { folder }: SimulationInput,
-  candidates: Candidates,
-): Promise<DeviceData | undefined> {
-  const [first] = candidates.values()
-  if (!first) return undefined
-  const path = resolve(folder, getTestFileName(first.dataset))
-  if (!existsSync(path)) return undefined
-  const table = await rethrowAsFleetError(readSharedTable(path, first.dataset))
-  return { table, rows: Uint32Array.from({ length: Math.min(MAX_TEST_ROWS, table.rows) }, (_, row) => row) }
 }
 
 /** Returns the devices that have data, sorted by name. Other devices never affect a device's speed or outages. */

@@ -2,7 +2,7 @@
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { readBounded } from '#lib/files/bounded.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
-import { applyDataSettings } from '#training/data/data.ts'
+import { prepareForServing } from '#training/data/data.ts'
 import { computeDigest } from '#lib/digest.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
@@ -31,6 +31,5 @@ export async function loadModelBytes(
   const found = computeDigest(bytes)
   if (digest !== undefined && found !== digest)
     fail('digest', `expected ${digest}, but the local file has ${found}`)
-  const data = serializeDataSpec(spec)
-  return data === '' ? bytes : applyDataSettings(bytes, data)
+  return prepareForServing(bytes, serializeDataSpec(spec))
 }

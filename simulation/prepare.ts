@@ -8,6 +8,7 @@ import { FLEET_FILE, readCampaignFolder } from '#local/folder/campaign-folder.ts
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
+import { validateCandidates } from './candidates.ts'
 import { listVirtualDevices } from './fleet-data.ts'
 import { MAX_FLEET_BYTES, readFleet } from './fleet/fleet.ts'
 import { loadModelBytes } from './model-bytes.ts'
@@ -19,7 +20,10 @@ export async function prepareSimulation(folder: string): Promise<SimulationInput
   const source = existsSync(file) ? await readBounded(file, MAX_FLEET_BYTES) : undefined
   const fleet = readFleet(source && Buffer.from(source).toString())
   const campaign = await readCampaignFolder(folder, { virtual: await listVirtualDevices(folder, fleet) })
-  const errors = campaign.rounds.flatMap(findUnsupportedFeatures)
+  const errors = campaign.rounds.flatMap((round) => [
+    ...findUnsupportedFeatures(round),
+    ...validateCandidates(campaign, round),
+  ])
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const models = new Map<Manifest<EdgeModelSpec>, Uint8Array>()
   for (const model of campaign.models) models.set(model, await loadModelBytes(campaign, model))
@@ -32,7 +36,9 @@ function findUnsupportedFeatures(round: Manifest<FederatedRoundSpec>): string[] 
   const toError = (field: string, text: string): string =>
     `FederatedRound ${JSON.stringify(metadata.name)}: ${field}: ${text}`
   const zones = 'Zones cannot be simulated; remove spec.hierarchy or run the campaign on a cluster'
+  const version = 'a simulation has only version 1, the model file; remove the field or use `tributary run`'
   return [
+    ...((spec.task?.evaluation?.version ?? 1) > 1 ? [toError('spec.task.evaluation.version', version)] : []),
     ...(spec.hierarchy.type === 'Zones' ? [toError('spec.hierarchy.type', zones)] : []),
     ...validateNotSuspended(round),
   ]

@@ -9,14 +9,16 @@ import { loadKernels } from '#kernels/native-kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
-import { getCampaignModel } from '#local/folder/campaign-model.ts'
+import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { FinishedRound } from './engine/simulation-run.ts'
 import { TrainerPool, type TrainerPoolOptions } from './engine/trainer-pool.ts'
 import { getCandidates } from './candidates.ts'
-import { loadDeviceData, buildDevices, loadTestSet } from './fleet-data.ts'
+import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import type { SimulationInput } from './input.ts'
 import { simulateCampaign, type RunResult, type RunPlan } from './engine/engine.ts'
 import { estimateModelCopies, chooseScratchDir } from './scratch.ts'
+import { readTestSet, type TestSet } from './test-set.ts'
 import type { DeviceData } from './fleet/tables.ts'
 
 export interface SimulationOptions {
@@ -27,14 +29,16 @@ export interface SimulationOptions {
   readonly onRound: (campaign: string, round: FinishedRound) => void
   /** Receives warnings about the devices' data. */
   readonly onWarning?: (warning: string) => void
+  /** Whether the results include the models that the campaigns would publish. */
+  readonly buildsModel?: boolean
   readonly signal: AbortSignal
 }
 
 /** Rejects with the signal's reason if aborted, or with a FleetError if the data does not fit the fleet. */
 export async function simulate(prepared: SimulationInput, options: SimulationOptions): Promise<RunResult[]> {
   const { fleet, campaign, models } = prepared
-  const { log, signal, startCompiler, onRound } = options
-  const largest = Math.max(...[...models.values()].map(({ length }) => length))
+  const { log, signal, startCompiler, onRound, buildsModel } = options
+  const largest = Math.max(0, ...[...models.values()].map(({ length }) => length))
   const copies = Math.max(
     ...campaign.rounds.map(({ spec }) => estimateModelCopies(spec, campaign.nodes.length)),
   )
@@ -52,9 +56,10 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
         ...shared,
         ...own,
         directory,
+        buildsModel,
         onRound: (finished) => onRound(name, finished),
       })
-      outcomes.push(outcome)
+      outcomes.push({ ...outcome, notes: pools.dropKnownNotes(outcome.notes) })
       await rm(directory, { recursive: true, force: true })
     }
     return outcomes
@@ -76,6 +81,7 @@ function collectDataWarnings(data: readonly DeviceData[]): string[] {
 interface LoadedPool {
   readonly data: ReadonlyMap<string, DeviceData>
   readonly pool: TrainerPool
+  readonly test: TestSet | undefined
 }
 
 /** Reuses the trainer pool and its loaded data for consecutive campaigns on the same data set. */
@@ -89,22 +95,34 @@ class TrainerPoolCache {
     this.#options = options
   }
 
-  async acquire(round: Round): Promise<Pick<RunPlan, 'pool' | 'devices'>> {
+  async acquire(round: Round): Promise<Pick<RunPlan, 'pool' | 'devices' | 'test'>> {
     const candidates = getCandidates(this.#prepared.campaign, round)
     const dataset = JSON.stringify([...candidates].map(([name, candidate]) => [name, candidate.dataset]))
     if (this.#last?.dataset !== dataset) {
       await this.close()
       const { signal } = this.#options
       const data = await raceAbort(loadDeviceData(this.#prepared, candidates), signal)
-      const test = await raceAbort(loadTestSet(this.#prepared, candidates), signal)
-      for (const warning of collectDataWarnings([...data.values(), ...(test ? [test] : [])]))
+      const test = await raceAbort(this.#readTestSet(round, [...candidates.values()][0]?.dataset), signal)
+      for (const warning of [...collectDataWarnings([...data.values()]), ...(test?.warnings ?? [])])
         this.#options.onWarning?.(warning)
-      for (const [name, own] of data)
-        if ('reason' in own) this.#options.onWarning?.(`${name}: ${own.reason}: ${own.message}`)
-      this.#last = { dataset, data, pool: new TrainerPool(this.#options.pool, data, test) }
+      this.#last = { dataset, data, test, pool: new TrainerPool(this.#options.pool, data, test?.table) }
     }
-    const { data, pool } = this.#last
-    return { pool, devices: buildDevices(this.#prepared, candidates, data) }
+    const { data, pool, test } = this.#last
+    return { pool, test, devices: buildDevices(this.#prepared, candidates, data) }
+  }
+
+  async #readTestSet(round: Round, dataset: NodeDataset | undefined): Promise<TestSet | undefined> {
+    const { folder, campaign } = this.#prepared
+    const model = findCampaignModel(campaign, round)
+    return model && dataset && (await readTestSet(folder, dataset, model.spec))
+  }
+
+  /** Drops the notes that `acquire` has already reported for a device's file. */
+  dropKnownNotes(notes: RunResult['notes']): RunResult['notes'] {
+    return notes.filter(({ device, message }) => {
+      const own = this.#last?.data.get(device)
+      return !(own && 'table' in own && own.table.notes?.includes(message))
+    })
   }
 
   async close(): Promise<void> {
@@ -116,7 +134,8 @@ class TrainerPoolCache {
 type Round = Manifest<FederatedRoundSpec>
 
 function getModelAndBytes({ campaign, models }: SimulationInput, round: Round) {
-  const model = getCampaignModel(campaign, round)
+  const model = findCampaignModel(campaign, round)
+  if (!model) return {}
   const modelBytes = models.get(model)
   if (!modelBytes) throw new Error('unreachable: the campaign references a model that was not loaded')
   return { model, modelBytes }

@@ -5,7 +5,10 @@ import {
   type NodeDataset,
   buildNodeDataset,
   getModelDataConfig,
+  type ModelDataConfig,
+  withCampaignSettings,
 } from '#operator/federated-round/training-pod/dataset-config.ts'
+import { getStatisticsDataConfig } from '#operator/federated-round/training-pod/statistics-config.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
 import { getCampaignModel } from './campaign-model.ts'
 
@@ -25,5 +28,14 @@ export function resolveDataset(
     .filter((profileDatasets) => profileDatasets.some(({ name }) => name === spec.dataset))
   const found = datasets?.find(({ name }) => name === spec.dataset)
   if (!found) throw new Error(`no profile has data set ${spec.dataset}`)
-  return buildNodeDataset(found, getModelDataConfig(getCampaignModel(folder, round).spec), datasets)
+  return buildNodeDataset(found, getCampaignDataConfig(folder, round), datasets)
+}
+
+export function getCampaignDataConfig(
+  folder: Pick<CampaignFolder, 'models'>,
+  round: Manifest<FederatedRoundSpec>,
+): ModelDataConfig {
+  const statistics = round.spec.task?.statistics
+  if (statistics) return getStatisticsDataConfig(statistics)
+  return withCampaignSettings(getModelDataConfig(getCampaignModel(folder, round).spec), round.spec)
 }

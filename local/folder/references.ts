@@ -2,6 +2,7 @@
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { hasLabels } from '#operator/federated-round/participants/profile-errors.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
@@ -38,7 +39,7 @@ function validateRetrainingRefs(
     const name = spec.retraining?.federatedRoundRef.name
     const campaignNames = rounds
       .filter((round) => round.metadata.namespace === metadata.namespace)
-      .filter((round) => round.spec.modelRef.name === metadata.name)
+      .filter((round) => isTrainingSpec(round.spec) && round.spec.modelRef.name === metadata.name)
       .map((round) => round.metadata.name)
     if (name === undefined || campaignNames.includes(name)) return []
     const text = `no FederatedRound ${JSON.stringify(name)} in ${folder} trains this model; ${formatAvailable(campaignNames)}`
@@ -57,7 +58,7 @@ export function validateCampaignRefs(folder: string, { profiles, models, rounds 
 
     const errors: string[] = []
     const named = inNamespace(models).map(({ metadata: { name } }) => name)
-    if (!named.includes(spec.modelRef.name))
+    if (spec.modelRef && !named.includes(spec.modelRef.name))
       errors.push(
         toError('spec.modelRef.name', missing('EdgeModel', spec.modelRef.name, inNamespace(models))),
       )
@@ -74,7 +75,7 @@ export function validateCampaignRefs(folder: string, { profiles, models, rounds 
       const text = `none of its profiles has data set ${JSON.stringify(spec.dataset)}; ${formatAvailable(datasets)}`
       errors.push(toError('spec.dataset', text))
     }
-    const model = inNamespace(models).find((object) => object.metadata.name === spec.modelRef.name)
+    const model = inNamespace(models).find((object) => object.metadata.name === spec.modelRef?.name)
     const source = model?.spec.outputs?.[0]?.later?.dataset
     const files = known.map((profile) => toDataProfile(profile))
     if (errors.length === 0 && source !== undefined && !hasLabels(files, spec.dataset, source)) {

@@ -1,12 +1,17 @@
 // Turns an assignment into the job that a training pod would create, and runs it on the trainer pool.
 import type { GraphWork, Work } from '#edge-agent/trainer/participant/assignments.ts'
 import type { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
-import { getSplitSettings, getTrainSettings } from '#edge-agent/trainer/participant/job-settings.ts'
+import {
+  getEvaluationSettings,
+  getSplitSettings,
+  getTrainSettings,
+} from '#edge-agent/trainer/participant/job-settings.ts'
 import type { EvaluateJobResult, GraphFiles, TrainJobResult } from '#edge-agent/trainer/jobs.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import type { CompiledGraphs } from '#federation/wire/generated/tributary.ts'
+import type { CompiledGraphs, InitialEvaluation } from '#federation/wire/generated/tributary.ts'
 import { resolveGraphFiles as filesOf } from '#edge-agent/trainer/participant/graph-files.ts'
+import { evaluateInitial } from '#edge-agent/trainer/participant/initial-evaluation.ts'
 import type { TrainerPool } from './trainer-pool.ts'
 
 export interface WorkContext {
@@ -17,6 +22,8 @@ export interface WorkContext {
   readonly state: ClientState
   /** Directory of finished updates that have not been sent yet. */
   readonly updateFolder: string
+  /** The device's evaluation from before round 1, until it is sent with the first regular evaluation. */
+  readonly unsent: { initial?: InitialEvaluation | undefined }
 }
 
 export type WorkAnswer = TrainJobResult | EvaluateJobResult | SurveyAnswer
@@ -31,16 +38,21 @@ export async function executeWork(
   signal: AbortSignal,
 ): Promise<WorkAnswer> {
   signal.throwIfAborted()
+  if (work.kind === 'statistics')
+    return context.pool.computeStatistics(
+      { kind: work.kind, device: context.device, request: work.value.request },
+      signal,
+    )
   if (work.kind !== 'survey') return runGraphs(work, context, signal)
-  const { training, minimumSamples, columns } = work.value
-  const settings = { minimumSamples, columns, ...getSplitSettings(required(training)) }
+  const { training, minimumSamples, columns, labels } = work.value
+  const settings = { minimumSamples, columns, labels, ...getSplitSettings(required(training)) }
   const job = { kind: work.kind, device: context.device, ...settings }
   return { summary: await context.pool.survey(job, signal) }
 }
 
 async function runGraphs(
   { kind, value }: GraphWork,
-  { device, pool, blobs, state, updateFolder }: WorkContext,
+  { device, pool, blobs, state, updateFolder, unsent }: WorkContext,
   signal: AbortSignal,
 ): Promise<TrainJobResult | EvaluateJobResult> {
   const training = required(value.training)
@@ -55,7 +67,15 @@ async function runGraphs(
     ...getSplitSettings(training),
     state: await state.vectors(),
   }
-  if (kind === 'evaluate') return pool.evaluate({ kind, ...parts }, signal)
+  const settings = getEvaluationSettings(training)
+  if (kind === 'evaluate') {
+    const result = {
+      ...(await pool.evaluate({ kind, ...parts, ...settings }, signal)),
+      initial: unsent.initial,
+    }
+    unsent.initial = undefined
+    return result
+  }
   const job = {
     kind,
     ...parts,
@@ -65,6 +85,8 @@ async function runGraphs(
     outputFolder: updateFolder,
     outputName: getUpdateFileName(device, value.round),
   }
+  // As on a pod, a failure of this evaluation does not fail training.
+  unsent.initial ??= await evaluateInitial(pool, job, settings.evaluation, signal).catch(() => undefined)
   return pool.train(job, signal)
 }
 

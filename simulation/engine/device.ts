@@ -12,8 +12,9 @@ import type { Assignment, ParticipantMessage } from '#federation/wire/generated/
 import type { EventQueue } from './event-queue.ts'
 import { submitUpdate, type Upload, type Destination } from './upload.ts'
 import type { TrainerPool } from './trainer-pool.ts'
-import { executeWork, getUpdateFileName, type WorkAnswer } from './device-jobs.ts'
+import { executeWork, getUpdateFileName, type WorkAnswer, type WorkContext } from './device-jobs.ts'
 import { getTransferEnd, type OutageSchedule, type DeviceSpeed } from '../fleet/speeds-and-outages.ts'
+import type { DeviceReports } from './device-reports.ts'
 import { planDownload } from './download.ts'
 
 export interface DeviceContext {
@@ -28,6 +29,7 @@ export interface DeviceContext {
   readonly uid: string
   readonly batchSize: number
   readonly traffic: Traffic
+  readonly reports: DeviceReports
   /** Called after any change that the hub must process. */
   readonly onChange: (device: Device) => Promise<void>
 }
@@ -59,6 +61,7 @@ export class Device {
   readonly #parts: DeviceParts
   readonly #context: DeviceContext
   readonly #state: ClientState
+  readonly #unsentEvaluation: WorkContext['unsent'] = {}
   #cachedBlobs: ReadonlySet<string> = new Set()
   #running: Running | undefined
   #answered: WorkOutcome | undefined
@@ -141,7 +144,7 @@ export class Device {
 
   /** Returns how many batches the job processes. Evaluation and training batches are assumed equally slow. */
   #countSteps({ kind, value }: Work): number {
-    if (kind === 'survey') return 0
+    if (kind === 'survey' || kind === 'statistics') return 0
     const { rows } = this.#parts
     const { epochs = 1, holdoutFraction = 0 } = value.training ?? {}
     const heldOut = countHeldOut(rows, holdoutFraction)
@@ -159,7 +162,7 @@ export class Device {
       return this.#finishWork(running, {
         kind: { $case: 'summary', value: { round, ...outcome.answer.summary } },
       })
-    const parameters = work.kind === 'survey' ? undefined : work.value.parameters
+    const parameters = 'parameters' in work.value ? work.value.parameters : undefined
     if ('digest' in outcome.answer) {
       const path = join(this.#context.updateFolder, getUpdateFileName(this.name, round))
       if (this.#unsent && this.#unsent.path !== path) await rm(this.#unsent.path, { force: true })
@@ -196,7 +199,10 @@ export class Device {
   async #finishWork({ key, work }: Running, message: ParticipantMessage | undefined): Promise<void> {
     this.#running = undefined
     this.#answered = { key, deadlineUnixMs: work.value.deadlineUnixMs, ...(message && { message }) }
-    if (message) await this.#sendMessage(message)
+    if (message) {
+      this.#context.reports.add(this.name, message)
+      await this.#sendMessage(message)
+    }
     await this.#context.onChange(this)
   }
 
@@ -206,7 +212,7 @@ export class Device {
   }
 
   #runWork({ work, abort }: Running): Promise<WorkAnswer> {
-    const place = { ...this.#context, device: this.name, state: this.#state }
+    const place = { ...this.#context, device: this.name, state: this.#state, unsent: this.#unsentEvaluation }
     return this.#queue.run(() => executeWork(work, place, abort.signal))
   }
 }

@@ -11,7 +11,7 @@ export interface Download {
 }
 
 export function planDownload({ kind, value: assignment }: Work, cached: ReadonlySet<string>): Download {
-  if (kind === 'survey') return { bytes: 0, cached }
+  if (kind === 'survey' || kind === 'statistics') return { bytes: 0, cached }
   const { graphs, parameters, deltas, keptParameters = '' } = assignment
   const control = 'serverControl' in assignment ? assignment.serverControl : undefined
   const whole = [...Object.values(listGraphBlobs(graphs)), ...(control ? [control] : [])]

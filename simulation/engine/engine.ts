@@ -4,20 +4,27 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { EvaluationStatus } from '#crds/federated-round/results.ts'
+import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
+import { getClassNames } from '#local/folder/campaign-model.ts'
 import { createLocalKubeClient } from '#local/kube/client.ts'
 import { ObjectStore } from '#local/kube/store.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
+import { toEvaluationStatus } from '#operator/federated-round/status/evaluation.ts'
 import type { Event } from '#operator/kube/resources.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import type { AnomalyRates } from '../anomalies.ts'
+import type { TestSet } from '../test-set.ts'
 import { EventQueue } from './event-queue.ts'
 import { SimulationRun, type FinishedRound } from './simulation-run.ts'
 import type { TrainerPool } from './trainer-pool.ts'
-import { getGraphFiles } from './device-jobs.ts'
+import { DeviceReports, type DeviceWarning } from './device-reports.ts'
+import { buildModel, evaluateOnTestSet, rateModel } from './merged-model.ts'
 import { Device, type DeviceParts, type DeviceContext } from './device.ts'
 import { EventList } from './kube-events.ts'
 import { openHub, type SimulatedHub } from './hub.ts'
@@ -27,8 +34,11 @@ import { deriveUid } from './uid.ts'
 
 export interface RunPlan {
   readonly round: Manifest<FederatedRoundSpec>
-  readonly model: Manifest<EdgeModelSpec>
-  readonly modelBytes: Uint8Array
+  /** Absent for a Statistics task, like `modelBytes`. */
+  readonly model?: Manifest<EdgeModelSpec>
+  readonly modelBytes?: Uint8Array
+  /** The pool evaluates the test set. It is needed here only to rate anomaly scores. */
+  readonly test?: TestSet | undefined
   readonly campaign: Pick<CampaignFolder, 'profiles' | 'nodes'>
   readonly seed: number
   readonly devices: readonly DeviceParts[]
@@ -39,6 +49,8 @@ export interface RunPlan {
   readonly directory: string
   readonly log: Logger
   readonly onRound: (round: FinishedRound) => void
+  /** Whether the result includes the model that the campaign would publish. */
+  readonly buildsModel?: boolean | undefined
   readonly signal: AbortSignal
 }
 
@@ -48,12 +60,29 @@ export interface RunResult {
   readonly endedMs: number
   readonly rounds: readonly FinishedRound[]
   readonly events: readonly Event[]
+  /** Devices that failed in any round. */
+  readonly failures: readonly DeviceWarning[]
+  /** The devices' warnings about their data. */
+  readonly notes: readonly DeviceWarning[]
+  /** Absent unless the campaign completed. */
+  readonly final?: FinalResult | undefined
+}
+
+/** The round that the campaign would publish: the last one, or with `publish: BestRound` the best. */
+export interface FinalResult extends FinishedRound {
+  readonly testStatus: EvaluationStatus | undefined
+  /** Set if an autoencoder was trained and there is a test set. */
+  readonly anomalies?: AnomalyRates | undefined
+  /** Set if the plan asks for it and the campaign trains. */
+  readonly model?: Uint8Array
 }
 
 /** Virtual start time of every campaign. */
 const START_TIME_MS = Date.parse('2000-01-01T00:00:00Z')
 /** How many upcoming events each thread computes in advance. */
 const LOOKAHEAD_PER_THREAD = 4
+/** Determines only the virtual duration of an Evaluation task without `training`. */
+const DEFAULT_BATCH_SIZE = 32
 
 export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   const { round, seed, directory, modelBytes: model, compiler, kernels, log: logger } = plan
@@ -61,10 +90,11 @@ export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   const store = new ObjectStore({ clock: eventQueue, newUid: (type, ref) => deriveUid(seed, type, ref) })
   await createObjects(store, plan)
   const uid = deriveUid(seed, federatedRounds, round.metadata)
-  const unlearnt = getDataNeedingSurvey(serializeDataSpec(plan.model.spec))
+  const unlearnt = plan.model && getDataNeedingSurvey(serializeDataSpec(plan.model.spec))
   const hub = await openHub({ directory, model, unlearnt, uid, compiler, kernels, clock: eventQueue, logger })
   try {
-    return await runToCompletion(plan, { eventQueue, store, hub, uid })
+    const result = await runToCompletion(plan, { eventQueue, store, hub, uid })
+    return { ...result, final: await buildFinalResult(plan, hub, result) }
   } finally {
     await hub.close()
   }
@@ -91,14 +121,12 @@ async function runToCompletion(plan: RunPlan, { eventQueue, store, hub, uid }: W
     onEvent: (event) => events.add(event),
   })
   const traffic = { sentBytes: 0, fetchedBytes: 0, dropped: 0 }
+  const reports = new DeviceReports()
   const deviceContext: DeviceContext = {
-    eventQueue,
-    pool,
-    uid,
-    traffic,
+    ...{ eventQueue, pool, uid, traffic, reports },
     blobs: hub.blobs,
     ...(await createDeviceDirs(plan.directory)),
-    batchSize: round.spec.training.batchSize,
+    batchSize: round.spec.training?.batchSize ?? DEFAULT_BATCH_SIZE,
     destination: () => ({ campaign: hub.campaign(), kernels: plan.kernels, clock: eventQueue }),
     onChange: (device) => run.settle(device),
   }
@@ -108,18 +136,46 @@ async function runToCompletion(plan: RunPlan, { eventQueue, store, hub, uid }: W
     rounds.push(finished)
     plan.onRound(finished)
   }
-  const evaluateOnTestSet = async (digest: string): Promise<FinishedRound['test']> => {
-    const graphs = hub.campaign()?.start?.graphs
-    return (
-      graphs &&
-      pool.evaluateOnTestSet({ graphs: getGraphFiles(graphs, hub.blobs), parameters: hub.blobs.path(digest) })
-    )
-  }
+  const test = async (digest: string) => (await evaluateOnTestSet(hub, pool, digest))?.metrics
   const lookahead = LOOKAHEAD_PER_THREAD * pool.threads
   const world = { eventQueue, store, hub, operator, devices, absences, traffic }
-  const run: SimulationRun = new SimulationRun({ ...world, lookahead, evaluateOnTestSet, onRound, signal })
+  const run: SimulationRun = new SimulationRun({
+    ...world,
+    lookahead,
+    evaluateOnTestSet: test,
+    onRound,
+    signal,
+  })
   const ended = await run.run()
-  return { name, round: ended, endedMs: eventQueue.now(), rounds, events: events.all() }
+  const warnings = { failures: reports.listFailures(), notes: reports.listNotes() }
+  return { name, round: ended, endedMs: eventQueue.now(), rounds, events: events.all(), ...warnings }
+}
+
+async function buildFinalResult(
+  plan: RunPlan,
+  hub: SimulatedHub,
+  { round: { spec, status }, rounds }: RunResult,
+): Promise<FinalResult | undefined> {
+  const final = rounds.find(({ round }) => round === status?.publishedRound) ?? rounds.at(-1)
+  if (!final || status?.phase !== 'Completed') return undefined
+  const { round, parameters } = final
+  const test = await evaluateOnTestSet(hub, plan.pool, parameters)
+  const testStatus =
+    test &&
+    toEvaluationStatus({ ...test, round, evaluations: 1 }, plan.model && getClassNames(plan.model.spec))
+  const products = isTrainingSpec(spec) ? await buildProducts(plan, hub, round) : {}
+  return { ...final, testStatus, ...products }
+}
+
+async function buildProducts(
+  { model, test, buildsModel, compiler, signal }: RunPlan,
+  hub: SimulatedHub,
+  round: number,
+): Promise<Pick<FinalResult, 'model' | 'anomalies'>> {
+  const rated = model?.spec.outputs?.[0]?.reconstruct ? test?.table : undefined
+  if (!buildsModel && !rated) return {}
+  const bytes = await buildModel(hub, round, compiler, signal)
+  return { model: bytes, anomalies: rated && (await rateModel(hub, bytes, rated, test?.anomalies)) }
 }
 
 async function createDeviceDirs(
@@ -133,7 +189,8 @@ async function createDeviceDirs(
 async function createObjects(store: ObjectStore, { campaign, model, round }: RunPlan): Promise<void> {
   const client = createLocalKubeClient(store)
   for (const profile of campaign.profiles) await client.create(deviceProfiles, profile)
-  await client.create(edgeModels, model)
-  // Disable publishing, because a simulation has no agents.
-  await client.create(federatedRounds, { ...round, spec: { ...round.spec, publish: 'Never' } })
+  if (model) await client.create(edgeModels, model)
+  // A simulation has no agents to publish for. BestRound stays, because it selects the final result.
+  const publish = round.spec.publish === 'BestRound' ? 'BestRound' : 'Never'
+  await client.create(federatedRounds, { ...round, spec: { ...round.spec, publish } })
 }

@@ -15,7 +15,7 @@ import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
-import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { ModelState, ModelState_Phase as Phase, ModelVersion } from '#federation/wire/generated/tributary.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 
 export interface SimulatedHub {
@@ -31,7 +31,8 @@ export interface SimulatedHub {
 export interface HubParts {
   /** Directory that stands in for the hub's volume. */
   readonly directory: string
-  readonly model: Uint8Array
+  /** Undefined for a Statistics task. */
+  readonly model: Uint8Array | undefined
   /** The model's scales that the survey must compute, or undefined if there are none. */
   readonly unlearnt: string | undefined
   /** UID of the only campaign on this hub. */
@@ -48,13 +49,16 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   const spares = new SpareFiles(join(directory, 'hub'))
   await blobs.open()
   await spares.open()
-  const version = { version: 1, ...(await blobs.put(model)), unlearnt: parts.unlearnt }
+  const version = model && { version: 1, ...(await blobs.put(model)), unlearnt: parts.unlearnt }
   const shared = { spares, clock, logger, metrics: hubMetrics(new Registry(), () => new Map()) }
   const gate = new Latch()
   const versions = { baseVersion: () => version, published: () => undefined }
   const root = new HubStages({ ...shared, blobs, compiler, kernels, ...versions })
   const sweep = (): void => {
-    const all = [version.digest, ...campaigns.all().flatMap((campaign) => campaign.referencedBlobs())]
+    const all = [
+      ...(version ? [version.digest] : []),
+      ...campaigns.all().flatMap((campaign) => campaign.referencedBlobs()),
+    ]
     blobs.sweep(() => new Set(all))
   }
   const stages = gateStages(root, gate)
@@ -74,31 +78,37 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
 }
 
 /** Pauses campaign processing until `settle` is called. This keeps assignments independent of machine speed. */
-function gateStages(stages: Stages, gate: Latch): Stages {
+function gateStages(stages: HubStages, gate: Latch): Stages {
   return {
     prepare: async (campaign) => {
       await gate.wait(campaign.signal)
       await stages.prepare(campaign)
     },
     attemptToOpen: (campaign, nowMs) => stages.attemptToOpen(campaign, nowMs),
+    close: (campaign, round, closedMs) => stages.close(campaign, round, closedMs),
     afterCommit: (campaign, round) => stages.afterCommit(campaign, round),
   }
 }
 
 function createHubClient(campaigns: Campaigns): HubClient {
-  const noModels = (): Promise<never> => Promise.reject(new Error('simulations do not publish models'))
+  const noModels = (): Promise<never> => Promise.reject(new Error('simulations have no model registry'))
+  let published: { readonly round: number; readonly version: number } | undefined
   return {
     applyModel: noModels,
     deleteModel: noModels,
     orphanModel: noModels,
-    publishVersion: noModels,
+    // Only records the round. The engine builds the model on demand.
+    publishVersion: ({ round }) => {
+      published = { round, version: 2 }
+      return Promise.resolve(ModelVersion.fromPartial(published))
+    },
     getModel: (uid) => Promise.resolve(ModelState.fromPartial({ uid, phase: Phase.READY })),
     applyCampaign: async (plan) => {
       await campaigns.apply(validateCampaignPlan(plan))
     },
     getCampaign: (uid) => {
       const campaign = campaigns.get(uid)
-      return Promise.resolve(campaign ? buildCampaignState(campaign, undefined) : unknownCampaign(uid))
+      return Promise.resolve(campaign ? buildCampaignState(campaign, published) : unknownCampaign(uid))
     },
     getCompletion: () => Promise.resolve(undefined),
     deleteCampaign: (uid) => campaigns.delete(uid),

@@ -13,8 +13,10 @@ export interface FinishedRound {
   readonly round: number
   /** The participants' metrics, as reported in the campaign's status. */
   readonly metrics: Readonly<Record<string, number>>
-  /** Metrics of the merged model on the test set, if there is one. */
+  /** Metrics of the merged model on the test set, if there is one. Empty if the model has diverged. */
   readonly test?: Readonly<Record<string, number>> | undefined
+  /** Absent for a task that does not train. */
+  readonly trainingLoss?: number | undefined
   /** Virtual time since the campaign started. `sentBytes`, `late` and `dropped` are also cumulative. */
   readonly seconds: number
   readonly sentBytes: number
@@ -125,7 +127,7 @@ export class SimulationRun {
     const campaign = hub.campaign()
     if (device.connection || !campaign?.getPod(device.name)) return
     if (this.#getOutage(device).from <= eventQueue.now()) return
-    const hello = { campaign: campaign.uid, softwareVersion: '', round: device.round }
+    const hello = { campaign: campaign.uid, softwareVersion: '', round: device.round, runsTasks: true }
     const attending = { campaign, node: device.name, clock: eventQueue }
     device.connection = new ParticipantHandler(attending, { ...hello, kept: undefined, left: undefined })
     await device.connection.recordIfLate()
@@ -164,6 +166,7 @@ export class SimulationRun {
       onRound({
         round: round.round,
         metrics: round.metrics,
+        trainingLoss: campaign.plan.task ? undefined : round.trainingLoss,
         updates: round.received,
         late: this.#late,
         seconds: (round.closedUnixMs - this.#startedMs) / 1000,

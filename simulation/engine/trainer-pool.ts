@@ -2,10 +2,12 @@
 import type {
   EvaluateJobResult,
   EvaluateJob,
+  StatisticsJob,
   SurveyJob,
   TrainJobResult,
   TrainJob,
 } from '#edge-agent/trainer/jobs.ts'
+import type { Table } from '#datasets/read.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { TrainerThread } from '#edge-agent/trainer/thread/trainer-thread.ts'
@@ -23,8 +25,6 @@ export interface TrainerPoolOptions {
 /** Most allocations are short-lived, so a small young generation saves memory at almost no CPU cost. */
 const LIMITS = { maxYoungGenerationSizeMb: 12 }
 
-type Metrics = EvaluateJobResult['metrics']
-
 interface PoolWorker {
   readonly trainer: TrainerThread
   jobs: number
@@ -41,9 +41,9 @@ export class TrainerPool {
   constructor(
     { entry, shardEntry, threads }: TrainerPoolOptions,
     devices: ReadonlyMap<string, DeviceData>,
-    test?: DeviceData,
+    test?: Table,
   ) {
-    const data = new Map(test ? [...devices, [TEST_SET, test]] : devices)
+    const data = new Map(test ? [...devices, [TEST_SET, { table: test }]] : devices)
     const settings: DevicesThreadSettings = { role: 'devices', data, shardEntry: shardEntry?.href }
     this.threads = threads
     this.#hasTestSet = test !== undefined
@@ -65,11 +65,17 @@ export class TrainerPool {
     return this.#dispatch((trainer) => trainer.survey(job, signal))
   }
 
-  async evaluateOnTestSet(model: Pick<EvaluateJob, 'graphs' | 'parameters'>): Promise<Metrics | undefined> {
+  async computeStatistics(job: StatisticsJob, signal: AbortSignal): Promise<EvaluateJobResult> {
+    return this.#dispatch((trainer) => trainer.computeStatistics(job, signal))
+  }
+
+  async evaluateOnTestSet(
+    model: Pick<EvaluateJob, 'graphs' | 'parameters' | 'evaluation'>,
+  ): Promise<EvaluateJobResult | undefined> {
     if (!this.#hasTestSet) return undefined
     const all = { holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, state: {} }
     const job: EvaluateJob = { kind: 'evaluate', device: TEST_SET, ...model, ...all }
-    return (await this.evaluate(job, new AbortController().signal)).metrics
+    return await this.evaluate(job, new AbortController().signal)
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,8 @@
 // Reads all samples into memory that the threads share. Each device owns a whole table or some of its rows.
 import { resolve } from 'node:path'
+import type { z } from 'zod'
 import { readTable, type Table } from '#datasets/read.ts'
+import { selectSamples } from '#datasets/select.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { TrainingFailure, type FailureReason } from '#federation/wire/training-failures.ts'
 import { toNotesField } from '#datasets/table/notes.ts'
@@ -31,13 +33,35 @@ export async function readSharedTable(
   { hostPath: _place, files: _files, ...columns }: Candidate['dataset'],
   key?: KeyColumn,
 ): Promise<Table> {
-  const configuration = DatasetConfiguration.parse({ path: resolve(path), ...columns })
+  const parsed = DatasetConfiguration.safeParse({ path: resolve(path), ...columns })
+  if (!parsed.success) throw new TrainingFailure('DatasetUnreadable', formatIssues(parsed.error))
+  const configuration = parsed.data
   const table = await readTable(path, columns.labelColumns, {
     ...configuration,
     grows: configuration.reread === 'EachRound',
     extraKeys: key && [key],
   })
-  return { ...table, features: toSharedArray(table.features), labels: toSharedArray(table.labels) }
+  const { minCellCount } = configuration
+  return {
+    ...table,
+    ...(minCellCount && { minCellCount }),
+    features: toSharedArray(table.features),
+    labels: toSharedArray(table.labels),
+  }
+}
+
+/** Returns why no node could read a data set with these settings, or undefined. */
+export function validateDataset({
+  hostPath: _place,
+  files: _files,
+  ...columns
+}: Candidate['dataset']): string | undefined {
+  const { error } = DatasetConfiguration.safeParse({ path: '/data', ...columns })
+  return error && formatIssues(error)
+}
+
+function formatIssues({ issues }: z.ZodError): string {
+  return issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ')
 }
 
 export async function readCombinedTable(
@@ -65,6 +89,9 @@ export async function readCombinedTable(
     ),
     features: toSharedArray(...tables.map(({ features }) => features)),
     labels: toSharedArray(...tables.map(({ labels }) => labels)),
+    ...(first.lastKnown && {
+      lastKnown: toSharedArray(...tables.flatMap(({ lastKnown }) => (lastKnown ? [lastKnown] : []))),
+    }),
     ...(first.spans && { spans: Float64Array.from(tables.flatMap(({ spans = [] }) => [...spans])) }),
   }
 }
@@ -98,20 +125,5 @@ export function countRows(data: DeviceData): number {
 export function toDeviceTable(data: DeviceData): Table {
   if ('reason' in data) throw new TrainingFailure(data.reason, data.message)
   const { table, rows } = data
-  if (!rows) return table
-  return {
-    ...table,
-    rows: rows.length,
-    features: pickRows(table.features, table.rows, rows),
-    labels: pickRows(table.labels, table.rows, rows),
-    ...(table.spans && { spans: pickRows(table.spans, table.rows, rows) }),
-  }
-}
-
-function pickRows<T extends Float32Array | Float64Array>(values: T, count: number, rows: Uint32Array): T {
-  const width = values.length / count
-  const picked = new (values.constructor as new (length: number) => T)(rows.length * width)
-  for (const [place, row] of rows.entries())
-    picked.set(values.subarray(row * width, (row + 1) * width), place * width)
-  return picked
+  return rows ? selectSamples(table, rows) : table
 }

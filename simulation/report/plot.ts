@@ -1,9 +1,9 @@
-// Plots each campaign's metric as SVG. The x axis is virtual time, because round durations differ between campaigns.
-import { getMetricLabel, getMetricValue } from './report.ts'
+// Plots each campaign's metric as SVG.
+import { chooseCurves } from './curves.ts'
 import type { RunResult } from '../engine/engine.ts'
 import { chooseTimeUnit } from './units.ts'
 
-interface Line {
+export interface Line {
   readonly name: string
   readonly points: readonly { readonly x: number; readonly y: number }[]
 }
@@ -21,16 +21,23 @@ const COLORS = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9'
 const TICKS = 6
 const LEGEND = { top: 458, columns: 4, width: 175, height: 18 } as const
 
+/** The x axis is virtual time, because round durations differ between campaigns. */
 export function renderPlot(runs: readonly RunResult[]): string {
-  const seconds = runs.flatMap(({ rounds }) => rounds.map((round) => round.seconds))
-  const unit = chooseTimeUnit(Math.max(0, ...seconds))
-  const lines = runs.map((run): Line => {
-    const points = run.rounds.flatMap((round) => {
-      const y = getMetricValue(run, round)
-      return y === undefined ? [] : [{ x: round.seconds / unit.size, y }]
+  const unit = chooseTimeUnit(Math.max(0, ...runs.map(({ rounds }) => rounds.at(-1)?.seconds ?? 0)))
+  const curves = chooseCurves(runs)
+  const lines = curves.map(({ run, values }): Line => {
+    const points = run.rounds.flatMap(({ seconds }, index) => {
+      const y = values[index]
+      return y === undefined ? [] : [{ x: seconds / unit.size, y }]
     })
     return { name: run.name, points }
   })
+  const metrics = curves.filter(({ values }) => values.length > 0).map(({ label }) => label)
+  return renderLines(lines, `virtual time, ${unit.name}`, metrics)
+}
+
+/** `metrics` names the y axis; duplicates are dropped. */
+export function renderLines(lines: readonly Line[], xTitle: string, metrics: readonly string[]): string {
   const points = lines.flatMap((line) => line.points)
   const x = createAxis([0, ...points.map((point) => point.x)], AREA.left, AREA.right)
   const y = createAxis(
@@ -39,14 +46,13 @@ export function renderPlot(runs: readonly RunResult[]): string {
     AREA.top,
   )
   const height = LEGEND.top + LEGEND.height * Math.ceil(lines.length / LEGEND.columns)
-  const metrics = [...new Set(runs.filter(({ rounds }) => rounds.length > 0).map(getMetricLabel))]
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" font-family="sans-serif" font-size="13">`,
     `<rect width="${WIDTH}" height="${height}" fill="white"/>`,
     ...x.ticks.map((tick) => renderXTick(x.place(tick), formatTick(tick))),
     ...y.ticks.map((tick) => renderYTick(y.place(tick), formatTick(tick))),
-    renderText((AREA.left + AREA.right) / 2, AREA.bottom + 38, `virtual time, ${unit.name}`, 'middle'),
-    renderText(AREA.left, AREA.top - 16, metrics.join(', '), 'start'),
+    renderText((AREA.left + AREA.right) / 2, AREA.bottom + 38, xTitle, 'middle'),
+    renderText(AREA.left, AREA.top - 16, [...new Set(metrics)].join(', '), 'start'),
     ...lines.flatMap((line, index) => renderLine(line, index, { x, y })),
     '</svg>\n',
   ].join('\n')

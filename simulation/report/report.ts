@@ -1,6 +1,7 @@
 import type { FinishedRound } from '../engine/simulation-run.ts'
 import type { RunResult } from '../engine/engine.ts'
-import { chooseSizeUnit, chooseTimeUnit, type Unit } from './units.ts'
+import { chooseCurves, hasPersonalModels } from './curves.ts'
+import { chooseSizeUnit, chooseTimeUnit, formatNumber, type Unit } from './units.ts'
 
 const GAP = '  '
 
@@ -8,7 +9,8 @@ const GAP = '  '
 export function formatResultsTable(runs: readonly RunResult[]): string {
   const rounds = Math.max(0, ...runs.map((run) => run.rounds.length))
   if (rounds === 0) return 'no rounds completed'
-  const metrics = new Set(runs.filter((run) => run.rounds.length > 0).map(getMetricLabel))
+  const curves = chooseCurves(runs)
+  const metrics = new Set(curves.filter(({ values }) => values.length > 0).map(({ label }) => label))
   const [only = ''] = metrics
   const row = (title: string, cell: (run: RunResult) => string): string[] => [title, ...runs.map(cell)]
   const last = (title: string, cell: (round: FinishedRound) => string): string[] =>
@@ -27,31 +29,32 @@ export function formatResultsTable(runs: readonly RunResult[]): string {
   }
   return alignColumns([
     row(metrics.size === 1 ? `${only} after round` : 'after round', ({ name }) => name),
-    ...(metrics.size === 1 ? [] : [row('metric', getMetricLabel)]),
-    ...Array.from({ length: rounds }, (_, index) =>
-      row(String(index + 1), (run) => getMetricValue(run, run.rounds[index])?.toFixed(3) ?? ''),
-    ),
+    ...(metrics.size === 1 ? [] : [['metric', ...curves.map(({ label }) => label)]]),
+    ...(hasPersonalModels(runs)
+      ? [
+          row('model, on held-out samples', ({ round }) =>
+            round.spec.personalization ? 'personal' : 'global',
+          ),
+        ]
+      : []),
+    ...Array.from({ length: rounds }, (_, index) => [
+      String(index + 1),
+      ...curves.map(({ values }) => (index < values.length ? formatNumber(values[index]) : '')),
+    ]),
+    ...(runs.every(({ round }) => round.status?.phase === 'Completed')
+      ? []
+      : [row('phase', ({ round }) => round.status?.phase ?? '')]),
     rowWithUnit('virtual time', ({ seconds }) => seconds, chooseTimeUnit),
     rowWithUnit('sent by devices', ({ sentBytes }) => sentBytes, chooseSizeUnit),
     rowWithUnit('fetched by devices', ({ fetchedBytes }) => fetchedBytes, chooseSizeUnit),
     last('late updates', ({ late }) => String(late)),
     last('dropped updates', ({ dropped }) => String(dropped)),
-    last('parameters', ({ parameters }) => parameters.slice('sha256:'.length).slice(0, 12)),
+    row(
+      'parameters',
+      ({ final, rounds: all }) =>
+        (final ?? all.at(-1))?.parameters.slice('sha256:'.length).slice(0, 12) ?? '',
+    ),
   ])
-}
-
-/** Returns the name of the metric shown in the campaign's status. */
-function getMetricName({ round, rounds }: RunResult): string {
-  return round.status?.metricName ?? Object.keys(rounds.at(-1)?.metrics ?? {})[0] ?? ''
-}
-
-/** Labels the metric that is used to compare campaigns. The label starts with "test" if a test set was used. */
-export function getMetricLabel(run: RunResult): string {
-  return `${run.rounds.at(-1)?.test ? 'test ' : ''}${getMetricName(run)}`
-}
-
-export function getMetricValue(run: RunResult, round: FinishedRound | undefined): number | undefined {
-  return (round?.test ?? round?.metrics)?.[getMetricName(run)]
 }
 
 /** One row per round of each campaign. */
@@ -60,13 +63,22 @@ export function formatResultsCsv(runs: readonly RunResult[]): string {
   const getMetricNames = (metrics: FinishedRound['test']): string[] => Object.keys(metrics ?? {})
   const metrics = [...new Set(all.flatMap(({ round }) => getMetricNames(round.metrics)))].sort()
   const tests = [...new Set(all.flatMap(({ round }) => getMetricNames(round.test)))].sort()
-  const fields = ['seconds', 'sentBytes', 'fetchedBytes', 'updates', 'late', 'dropped', 'parameters'] as const
+  const fields = [
+    'seconds',
+    'sentBytes',
+    'fetchedBytes',
+    'updates',
+    'late',
+    'dropped',
+    'parameters',
+    'trainingLoss',
+  ] as const
   return [
     ['campaign', 'round', ...metrics, ...tests.map((metric) => `test ${metric}`), ...fields],
     ...all.map(({ name, round }) => [
       ...[name, round.round, ...metrics.map((metric) => round.metrics[metric] ?? '')],
       ...tests.map((metric) => round.test?.[metric] ?? ''),
-      ...fields.map((field) => round[field]),
+      ...fields.map((field) => round[field] ?? ''),
     ]),
   ]
     .map((line) => `${line.join(',')}\n`)

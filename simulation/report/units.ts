@@ -28,3 +28,11 @@ export function chooseSizeUnit(maxBytes: number): Unit {
 function findLargestUnit(units: readonly Unit[], value: number): Unit {
   return units.findLast(({ size }) => size <= value) ?? units[0] ?? { name: '', size: 1 }
 }
+
+/** Formats a metric with three decimals, or with about four digits if it is very large or small. */
+export function formatNumber(value: number | undefined): string {
+  if (value === undefined) return '-'
+  const size = Math.abs(value)
+  if (size >= 1e7 || (size > 0 && size < 0.001)) return value.toExponential(2)
+  return value.toFixed(size >= 1000 ? 0 : 3)
+}

@@ -14,5 +14,5 @@ export function createRunResult(name: string, accuracies: readonly number[]): Ru
   const metadata = { name, namespace: 'default' }
   const status = { phase: 'Completed', metricName: 'accuracy' }
   const round = { apiVersion: '', kind: '', metadata, spec: {}, status } as RunResult['round']
-  return { name, round, endedMs: 0, rounds, events: [] }
+  return { name, round, endedMs: 0, rounds, events: [], failures: [], notes: [] }
 }

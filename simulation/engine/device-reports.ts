@@ -1,0 +1,36 @@
+// Collects what virtual devices report about themselves. A campaign's status forgets it once the campaign completes.
+import type { ParticipantMessage } from '#federation/wire/generated/tributary.ts'
+
+export interface DeviceWarning {
+  readonly device: string
+  readonly message: string
+}
+
+export class DeviceReports {
+  /** By device and reason. Only the first message is kept, because later ones differ only in details. */
+  readonly #failures = new Map<string, DeviceWarning>()
+  readonly #notes = new Map<string, readonly string[]>()
+
+  add(device: string, { kind }: ParticipantMessage): void {
+    if (kind?.$case === 'evaluation' && kind.value.data) this.#notes.set(device, kind.value.data.notes)
+    if (kind?.$case !== 'failure') return
+    const { reason, message } = kind.value
+    const key = `${device} ${reason}`
+    if (!this.#failures.has(key)) this.#failures.set(key, { device, message: `${reason}: ${message}` })
+  }
+
+  /** Lists the devices that failed in any round. */
+  listFailures(): DeviceWarning[] {
+    return sortByDevice([...this.#failures.values()])
+  }
+
+  listNotes(): DeviceWarning[] {
+    return sortByDevice(
+      [...this.#notes].flatMap(([device, notes]) => notes.map((message) => ({ device, message }))),
+    )
+  }
+}
+
+function sortByDevice(warnings: DeviceWarning[]): DeviceWarning[] {
+  return warnings.sort((a, b) => Number(a.device > b.device) - Number(a.device < b.device))
+}

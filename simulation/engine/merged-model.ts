@@ -1,0 +1,74 @@
+// Evaluates a simulated campaign's merged parameters on the test set, and builds the model that the hub would publish.
+import { readFile } from 'node:fs/promises'
+import { toSamples } from '#datasets/dataset.ts'
+import type { Table } from '#datasets/read.ts'
+import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { readEvaluationSettings } from '#federation/metrics/settings.ts'
+import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
+import type { EvaluationSummary } from '#federation/wire/generated/tributary.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { buildPublication } from '#hub/campaigns/results/publication.ts'
+import { toPublishParts } from '#hub/models/version-publisher.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
+import { descriptionIn } from '#training/data/data-description.ts'
+import { readManifest } from '#training/manifest.ts'
+import { computeAnomalyScores, rateAnomalyScores, type AnomalyRates } from '../anomalies.ts'
+import { getGraphFiles } from './device-jobs.ts'
+import type { SimulatedHub } from './hub.ts'
+import type { TrainerPool } from './trainer-pool.ts'
+
+export type TestResult = Pick<EvaluationSummary, 'metrics' | 'details'>
+
+/**
+ * Returns undefined without a test set, and no metrics if the model has diverged. Throws InvalidFolderError if the test
+ * set does not fit the model. `parameters` is a digest, or empty for a task that merges nothing.
+ */
+export async function evaluateOnTestSet(
+  hub: SimulatedHub,
+  pool: TrainerPool,
+  parameters: string,
+): Promise<TestResult | undefined> {
+  const campaign = hub.campaign()
+  if (!campaign?.start) return undefined
+  // The minimum protects the devices' data. The test set is the user's own.
+  const evaluation = { ...readEvaluationSettings(campaign.plan.training.local.evaluation), minimumSamples: 0 }
+  const graphs = getGraphFiles(campaign.start.graphs, hub.blobs)
+  try {
+    const result = await pool.evaluateOnTestSet({
+      graphs,
+      parameters: hub.blobs.path(parameters || campaign.start.parameters.digest),
+      evaluation,
+    })
+    return result && summarizeEvaluations([{ ...result, participant: 'test' }], evaluation)
+  } catch (error) {
+    if (!(error instanceof TrainingFailure)) throw error
+    if (error.reason === 'TrainingDiverged') return { metrics: {} }
+    throw new InvalidFolderError([`the test set does not fit the model: ${error.message}`])
+  }
+}
+
+export async function buildModel(
+  hub: SimulatedHub,
+  round: number,
+  compiler: ModelCompiler,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  const campaign = hub.campaign()
+  if (!campaign) throw new Error('unreachable: a finished round without a campaign')
+  const parts = toPublishParts(hub.blobs, buildPublication(campaign, round, undefined))
+  const built = await compiler.publish(parts, signal)
+  return 'path' in built ? await readFile(built.path) : built
+}
+
+/** Rates the anomaly scores of a model from `buildModel` against its own threshold. */
+export async function rateModel(
+  hub: SimulatedHub,
+  model: Uint8Array,
+  table: Table,
+  anomalies: Float32Array | undefined,
+): Promise<AnomalyRates> {
+  const path = hub.blobs.path(hub.campaign()?.start?.graphs.manifest.digest ?? '')
+  const manifest = readManifest(JSON.parse(await readFile(path, 'utf8')))
+  const scores = await computeAnomalyScores(model, manifest, toSamples(table, manifest).x)
+  return rateAnomalyScores(scores, descriptionIn(model)?.anomaly?.threshold, anomalies)
+}

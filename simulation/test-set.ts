@@ -1,0 +1,75 @@
+// Reads a folder's test set with the settings of the devices' data set. No device trains on it.
+import { relative } from 'node:path'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { toDataReport } from '#datasets/dataset.ts'
+import type { Table } from '#datasets/read.ts'
+import { selectSamples } from '#datasets/select.ts'
+import { describeData } from '#federation/wire/reports/data-report.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
+import { findTestSet } from '#local/folder/test-set.ts'
+import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
+import { readSharedTable } from './fleet/tables.ts'
+
+/** The test set is evaluated after every round, so its size is capped. More rows would add little precision. */
+const MAX_TEST_ROWS = 5000
+const MARK_COLUMN = 'label'
+
+export interface TestSet {
+  /** Undefined if the folder has no test set. */
+  readonly table: Table | undefined
+  /** For an autoencoder whose test set marks its samples: 1 for each anomaly, 0 for each normal sample. */
+  readonly anomalies?: Float32Array | undefined
+  /** Unused files, skipped rows and guessed formats. */
+  readonly warnings: readonly string[]
+}
+
+/** Throws InvalidFolderError if the test set is ambiguous or unreadable. */
+export async function readTestSet(
+  folder: string,
+  dataset: NodeDataset,
+  model: EdgeModelSpec,
+): Promise<TestSet> {
+  const { path, warnings } = findTestSet(folder, dataset)
+  if (path === undefined) return { table: undefined, warnings }
+  const marked = model.outputs?.[0]?.reconstruct ? await readMarkedSamples(path, dataset) : undefined
+  const whole = marked ?? (await readSharedTable(path, dataset).catch(rethrowAsInvalidFolder))
+  const name = relative(folder, path)
+  if (whole.rows === 0)
+    throw new InvalidFolderError([`${path}: the test set has no samples; add rows or remove it`])
+  const lines = describeData(toDataReport(whole))
+  if (whole.rows > MAX_TEST_ROWS)
+    lines.push(`only the first ${MAX_TEST_ROWS} of ${whole.rows} samples are used`)
+  const rows = Uint32Array.from({ length: Math.min(MAX_TEST_ROWS, whole.rows) }, (_, row) => row)
+  const table = rows.length < whole.rows ? selectSamples(whole, rows) : whole
+  return {
+    table: marked ? { ...table, labels: new Float32Array(), labelColumns: [], classes: 0 } : table,
+    anomalies: marked && table.labels,
+    warnings: [...warnings, ...lines.map((line) => `${name}: ${line}`)],
+  }
+}
+
+/** Returns undefined unless the column `label` has only normal and anomaly, or only 0 and 1. */
+async function readMarkedSamples(
+  path: string,
+  { unlabeled: _unlabeled, ...dataset }: NodeDataset,
+): Promise<Table | undefined> {
+  if (dataset.featureColumns?.includes(MARK_COLUMN)) return undefined
+  for (const classes of [{ labelClasses: ['normal', 'anomaly'] }, {}]) {
+    const table = await readSharedTable(path, { ...dataset, labelColumns: [MARK_COLUMN], ...classes }).catch(
+      () => undefined,
+    )
+    if (
+      table &&
+      table.rows > 0 &&
+      table.labels.length === table.rows &&
+      table.labels.every((label) => label === 0 || label === 1)
+    )
+      return table
+  }
+  return undefined
+}
+
+function rethrowAsInvalidFolder(error: unknown): never {
+  throw error instanceof TrainingFailure ? new InvalidFolderError([error.message]) : error
+}
