@@ -143,7 +143,7 @@ describe('ignored labels', () => {
 describe('data without labels', () => {
   const unlabeled = { labelColumns: [], unlabeled: true }
 
-  it.each(['a;b\n1,5;2\n', 'a\tb\n1.5\t2\n', 'Report\na,b\n1.5,2\n'])(
+  it.each(['a;b\n1,5;2\n', 'a\tb\n1.5\t2\n', 'Daily report\na,b\n1.5,2\n', 'Report,\na,b\n1.5,2\n'])(
     'has its header found in %j',
     async (text) => {
       const { featureColumns, features } = await read(text, unlabeled)

@@ -64,8 +64,12 @@ export class HeaderSearch {
   constructor(settings: TableSettings) {
     this.#settings = settings
     const { delimiter } = settings.csv ?? {}
-    this.#delimiters = delimiter === undefined ? DELIMITERS : [delimiter]
     this.#names = listNamedColumns(settings)
+    // With no name to look for, any title would pass for a space-separated header.
+    const guesses = DELIMITERS.filter(
+      (guess) => guess !== ' ' || this.#names.length > 0 || settings.csv?.header,
+    )
+    this.#delimiters = delimiter === undefined ? guesses : [delimiter]
   }
 
   /** Consumes the next non-blank line. Returns undefined until the header is found. */
@@ -177,7 +181,7 @@ export class HeaderSearch {
     const { columns, missing } = candidate
     const { featureColumns, labelColumns, csv } = this.#settings
     // With no name to look for, only the number and kind of cells reveal the header and its delimiter.
-    if (this.#names.length === 0 && !csv?.header) return columns.length > 1 && !isData(candidate)
+    if (this.#names.length === 0 && !csv?.header) return countNonEmpty(columns) > 1 && !isData(candidate)
     return missing.length === 0 && (featureColumns !== undefined || columns.length > labelColumns.length)
   }
 
@@ -198,7 +202,7 @@ export class HeaderSearch {
       )
     if (this.#names.length === 0)
       return new MismatchError(
-        `it has no header with several column names; name the columns in ${HEADER_SETTING}`,
+        `it has no header with several column names; name the columns in ${HEADER_SETTING}, or set csv.delimiter`,
       )
     if (!this.#hasAllNames(best))
       return mismatchError(best.missing, this.#settings, `in the header: ${describe(best)}`)
