@@ -50,12 +50,21 @@ export function findArrays(
 /** Lists the column x.0.1 under both x.0 and x. */
 function groupByStem(columns: readonly string[]): Map<string, number[]> {
   const byStem = new Map<string, number[]>()
-  for (const [column, name] of columns.entries()) {
-    for (let stem = dropIndex(name); stem !== undefined; stem = dropIndex(stem)) {
-      const elements = byStem.get(stem)
-      if (elements) elements.push(column)
-      else byStem.set(stem, [column])
+  const getGroups = (stem: string | undefined): number[][] => {
+    const groups: number[][] = []
+    for (let at = stem; at !== undefined; at = dropIndex(at)) {
+      const group = byStem.get(at) ?? []
+      byStem.set(at, group)
+      groups.push(group)
     }
+    return groups
+  }
+  // Neighboring elements share their groups.
+  let last: { readonly stem?: string | undefined; readonly groups: number[][] } = { groups: [] }
+  for (const [column, name] of columns.entries()) {
+    const stem = dropIndex(name)
+    if (stem !== last.stem) last = { stem, groups: getGroups(stem) }
+    for (const group of last.groups) group.push(column)
   }
   return byStem
 }
@@ -83,7 +92,7 @@ export function locateNames(
 
 /** Replaces each array's name with the names of its elements. */
 export function expandArrays(names: readonly string[], arrays: Arrays | undefined): readonly string[] {
-  return arrays ? names.flatMap((name) => arrays.get(name) ?? name) : names
+  return arrays ? ([] as string[]).concat(...names.map((name) => arrays.get(name) ?? name)) : names
 }
 
 /** Returns the array's shape if the names are exactly the elements of one array, in row-major order. */

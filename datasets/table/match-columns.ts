@@ -72,6 +72,8 @@ type Normalizer = (name: string) => string
 class ColumnIndex {
   readonly #columns: readonly string[]
   readonly #byNormalizer = new Map<Normalizer, ReadonlyMap<string, number>>()
+  /** Like #byNormalizer, without the columns that end in a digit, such as the elements of arrays. */
+  readonly #withoutNumbered = new Map<Normalizer, ReadonlyMap<string, number>>()
   #searches = 0
 
   constructor(columns: readonly string[]) {
@@ -83,25 +85,33 @@ class ColumnIndex {
     // Usually only a label is looked up, and a linear search is cheaper than indexing all names.
     const searched = this.#searches++ < SEARCHES_WITHOUT_INDEX ? this.#columns.indexOf(name) : -1
     if (searched >= 0) return searched
+    const isNumbered = endsInDigit(toLooseName(name))
     for (const normalize of [exact, normalizeName, toLowerName, toLooseName]) {
-      const position = this.#getIndex(normalize).get(normalize(name)) ?? -1
+      const position = this.#getIndex(normalize, isNumbered).get(normalize(name)) ?? -1
       if (position >= 0) return position
     }
     return -1
   }
 
-  #getIndex(normalize: Normalizer): ReadonlyMap<string, number> {
-    const known = this.#byNormalizer.get(normalize)
+  #getIndex(normalize: Normalizer, isNumbered: boolean): ReadonlyMap<string, number> {
+    const indexes = isNumbered ? this.#byNormalizer : this.#withoutNumbered
+    const known = indexes.get(normalize)
     if (known) return known
     const positions = new Map<string, number>()
     for (const [position, column] of this.#columns.entries()) {
+      if (!isNumbered && endsInDigit(column)) continue
       const name = normalize(column)
       if (!positions.has(name)) positions.set(name, position)
       else if (normalize !== exact) positions.set(name, -1)
     }
-    this.#byNormalizer.set(normalize, positions)
+    indexes.set(normalize, positions)
     return positions
   }
+}
+
+function endsInDigit(name: string): boolean {
+  const last = name.at(-1) ?? ''
+  return last >= '0' && last <= '9'
 }
 
 function exact(name: string): string {

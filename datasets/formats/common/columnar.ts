@@ -59,7 +59,7 @@ export async function readColumnar(
     const { path, list } = columns[columnIndex] as Column
     const select = createSelector(path.slice(1), file.timeTypeAt(path), units.get(columnIndex))
     // Allow longer lists if the model names single elements, because it may use only the first ones.
-    const isWhole = !settings.featureColumns || table.isInArray(columnIndex)
+    const isWhole = !settings.featureColumns || table.startsArray(columnIndex)
     return (part) => {
       if (list && isWhole) checkLengths(part, list, columnIndex)
       table.fill(columnIndex, part.first, select(part.cells))

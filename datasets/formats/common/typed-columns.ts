@@ -41,9 +41,9 @@ export class TypedColumns {
     return this.#layout.columns
   }
 
-  /** Whether the column belongs to an array that a manifest names as a whole. */
-  isInArray(column: number): boolean {
-    return this.#layout.arrayColumns.has(column)
+  /** Whether the column is the first of an array that a manifest names as a whole. */
+  startsArray(column: number): boolean {
+    return this.#layout.arrayStarts.has(column)
   }
 
   uses(column: number): boolean {

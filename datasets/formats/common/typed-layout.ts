@@ -26,8 +26,8 @@ export function checkNameCharacters(count: number): void {
 
 export class TypedLayout {
   readonly roles: Roles
-  /** The file columns of the arrays that are named as a whole. */
-  readonly arrayColumns: ReadonlySet<number>
+  /** The first file column of each array that is named as a whole. */
+  readonly arrayStarts: ReadonlySet<number | undefined>
   readonly #arrays: Arrays | undefined
   readonly #featureColumns: readonly string[]
   readonly #keys: RowKeyReader
@@ -45,7 +45,7 @@ export class TypedLayout {
     this.#notes = notes
     this.#arrays =
       arrays.size > 0 ? new Map([...arrays].map(([name, { names }]) => [name, names])) : undefined
-    this.arrayColumns = new Set([...arrays.values()].flatMap((array) => array.positions))
+    this.arrayStarts = new Set([...arrays.values()].map((array) => array.positions[0]))
     this.roles = assignRoles(columns, { places: positions, keyColumns, arrays }, settings)
     const { features, labels } = this.roles
     if (features.length === 0 && !settings.featureColumns)
