@@ -3,12 +3,14 @@
 import { SurveyAggregator, type Statistics } from '../../survey/aggregator.ts'
 import type { DataSummary, SurveyPlan } from '../../wire/generated/tributary.ts'
 import type { BlobReference } from '../store/blobs.ts'
+import { DominantNodes } from '../summary/dominant-nodes.ts'
 import type { Round } from './round.ts'
 
 export class Survey {
   /** The model version whose input scales are computed from the survey. */
   readonly model: BlobReference
   readonly plan: SurveyPlan
+  readonly dominant = new DominantNodes()
   readonly #total: SurveyAggregator
   readonly #responded = new Set<string>()
 
@@ -32,6 +34,7 @@ export class Survey {
     const problem = this.#total.validate(summary)
     if (problem !== undefined) return problem
     this.#total.add(summary)
+    this.dominant.add(node, summary)
     this.#responded.add(node)
     return undefined
   }
