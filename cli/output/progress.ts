@@ -35,7 +35,7 @@ export class ProgressPrinter {
 
   #formatLine(cells: readonly string[]): string {
     return cells
-      .map((cell, column) => cell.padEnd(this.#widths[column] ?? MIN_WIDTH))
+      .map((cell, column) => `${cell} `.padEnd(this.#widths[column] ?? MIN_WIDTH))
       .join('')
       .trimEnd()
   }

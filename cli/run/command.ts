@@ -15,7 +15,11 @@ export function createRunCommand(dependencies: Dependencies): Command {
       'folder with manifests, the model and data/<device>/, as created by `tributary new`',
     )
     .option('--serve', 'keep serving predictions until Ctrl-C; makes the FederatedRound optional')
-    .option('--out <folder>', 'save the merged model, its signed manifest and all objects to this directory')
+    .option(
+      '--out <folder>',
+      'save the merged model, its signed manifest, each final status and all objects to this directory',
+    )
+    .option('--plot <file>', "write an SVG plot of each FederatedRound's metric per round")
     .action(async (folder: string, flags: RunFlags) => {
       const root = await mkdtemp(join(tmpdir(), 'tributary-run-'))
       const { warmCompileCache } = await import('./compile-cache.ts')

@@ -1,101 +1,100 @@
-// Reads the folder's test set and scores each agent's predictions. No device trains on the test set.
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+// Scores an agent's predictions on the folder's test set.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { EvaluationStatus } from '#crds/federated-round/results.ts'
+import { toSamples } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
-import { toDataReport } from '#datasets/dataset.ts'
-import { describeData } from '#federation/wire/reports/data-report.ts'
-import { getTestFileName } from '#local/device-data.ts'
-import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
-import { dropPandasIndex } from '#datasets/table/pandas-index.ts'
-import { resolveDataset } from '#local/folder/dataset.ts'
-import { readColumns } from '#simulation/fleet/tables.ts'
-import { qualifiedName } from '#federation/model-name.ts'
-import { argmax, predict, fetchServedModelInfo } from './inference.ts'
+import { MEAN_METRICS, type EvaluationSettings } from '#federation/metrics/settings.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import { toEvaluationStatus } from '#operator/federated-round/status/evaluation.ts'
+import { rateAnomalyScores } from '#simulation/anomalies.ts'
+import type { Samples } from '#training/index.ts'
+import type { TrainingManifest } from '#training/manifest.ts'
+import { formatAnomalyRates, formatScores } from '../output/scores.ts'
+import { countInputs, predictOutput, type ServedPrediction } from './inference.ts'
+import { scoreOutput } from './score.ts'
 
-/** Limits on the test rows: the total sent to each agent, and the number in one request. */
-const MAX_TEST_ROWS = 5000
-const ROWS_PER_REQUEST = 200
+/** Limits on one request. */
+const MAX_ROWS = 200
+const MAX_VALUES = 200_000
 
-interface TestSet extends Table {
-  /** Warnings about skipped rows and guessed formats. */
-  readonly report: readonly string[]
+export interface AgentTest {
+  /** The model's name on the agents. */
+  readonly model: string
+  readonly spec: FederatedRoundSpec
+  readonly manifest: TrainingManifest
+  readonly table: Table
+  readonly anomalies: Float32Array | undefined
+  readonly anomalyThreshold: number | undefined
+  readonly classNames: readonly string[] | undefined
 }
 
-/** Returns undefined if the folder has no test file. */
-export async function readTestSet(
-  path: string,
-  folder: CampaignFolder,
-  round: Manifest<FederatedRoundSpec>,
-): Promise<TestSet | undefined> {
-  const dataset = resolveDataset(folder, round)
-  const file = join(path, getTestFileName(dataset))
-  if (!existsSync(file)) return undefined
-  const table = await readColumns(file, dataset)
-  const rows = Math.min(MAX_TEST_ROWS, table.rows)
-  return {
-    ...table,
-    report: describeData(toDataReport(table)),
-    rows,
-    features: table.features.subarray(0, rows * table.featureColumns.length),
-    labels: table.labels.subarray(0, rows * table.labelColumns.length),
-  }
-}
-
-export interface AgentEvaluation {
-  readonly version: number
+export interface AgentScore {
   readonly text: string
+  readonly evaluation?: EvaluationStatus
 }
 
-/** Scores the agent on `test`. Without a test set, only queries the served version. */
-export async function evaluateAgent(
-  agent: string,
-  { metadata, spec }: Manifest<FederatedRoundSpec>,
-  test: Table | undefined,
-): Promise<AgentEvaluation> {
-  const model = qualifiedName({ ...metadata, name: spec.modelRef.name })
-  const served = await fetchServedModelInfo(agent, model)
-  if (!test) return { version: served.version, text: 'ready' }
-  if (!served.takesRows)
-    return {
-      version: served.version,
-      text: 'ready; not evaluated because the model has several inputs or a fixed batch size',
+/** Never rejects: the campaign has completed, so a test set that cannot be scored only changes the text. */
+export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentScore> {
+  const { model, spec, manifest, table, classNames } = test
+  try {
+    if ((await countInputs(agent, model)) > 1)
+      return { text: 'ready; not scored: the model has several inputs' }
+    const samples = toSamples(table, manifest)
+    const parts = await predictAll(agent, test, samples)
+    if (parts[0]?.scores)
+      return {
+        text: formatAnomalyScores(
+          parts.flatMap(({ scores = [] }) => scores),
+          test,
+        ),
+      }
+    const output = {
+      shape: parts[0]?.shape ?? [],
+      values: Float64Array.from(
+        parts.flatMap(({ rows }) => rows.flat()),
+        toNumber,
+      ),
     }
-  const { features, featureColumns, labels, rows: count } = dropPandasIndex(test, served.inputSize)
-  const width = featureColumns.length
-  const predictions: number[][] = []
-  let version = 0
-  for (let first = 0; first < count; first += ROWS_PER_REQUEST) {
-    const rows = Array.from({ length: Math.min(ROWS_PER_REQUEST, count - first) }, (_, row) => [
-      ...features.subarray((first + row) * width, (first + row + 1) * width),
+    const summary = scoreOutput(output, samples, manifest, toSettings(spec))
+    const evaluation = toEvaluationStatus({ ...summary, round: 0, evaluations: 1 }, classNames)
+    return { text: formatScores(summary.metrics), evaluation }
+  } catch (error) {
+    return { text: `ready; not scored: ${getErrorMessage(error)}` }
+  }
+}
+
+/** Nodes always report the mean metrics, so they are added here too. */
+function toSettings({ evaluation, until }: FederatedRoundSpec): EvaluationSettings {
+  return {
+    metrics: evaluation.metrics,
+    also: [...MEAN_METRICS, ...(until ? [until.metric] : [])],
+    minimumSamples: 0,
+  }
+}
+
+/** JSON has no NaN, so an agent sends null or a string. */
+const toNumber = (value: unknown): number => (typeof value === 'number' ? value : NaN)
+
+async function predictAll(
+  agent: string,
+  { model, spec }: AgentTest,
+  { x, count }: Samples,
+): Promise<ServedPrediction[]> {
+  const width = x.length / count
+  const size = Math.max(1, Math.min(MAX_ROWS, Math.floor(MAX_VALUES / width)))
+  const parts: ServedPrediction[] = []
+  for (let first = 0; first < count; first += size) {
+    const rows = Array.from({ length: Math.min(size, count - first) }, (_, row) => [
+      ...x.subarray((first + row) * width, (first + row + 1) * width),
     ])
-    const prediction = await predict(agent, model, rows)
-    version = Number(prediction.modelVersion)
-    predictions.push(...prediction.rows)
+    parts.push(await predictOutput(agent, model, rows, spec.training?.output))
   }
-  return { version, text: formatScore(predictions, labels, spec) }
+  return parts
 }
 
-function formatScore(
-  predictions: readonly (readonly number[])[],
-  labels: Float32Array,
-  { training }: FederatedRoundSpec,
-): string {
-  const count = predictions.length
-  if (training.loss.type === 'SoftmaxCrossEntropy' && labels.length === count) {
-    const correct = predictions.filter((row, index) => argmax(row) === labels[index]).length
-    return `accuracy ${formatPercent(correct / count)}`
-  }
-  const flat = predictions.flat()
-  if (flat.length !== labels.length) return 'ready; not scored because the outputs do not match the labels'
-  if (training.loss.type === 'BinaryCrossEntropy') {
-    // The threshold is 0.5 for probabilities, and 0 if the outputs look like logits.
-    const threshold = flat.some((value) => value < 0 || value > 1) ? 0 : 0.5
-    const correct = flat.filter((value, index) => Number(value > threshold) === labels[index]).length
-    return `accuracy ${formatPercent(correct / flat.length)}`
-  }
-  const distance = flat.reduce((sum, value, index) => sum + Math.abs(value - (labels[index] ?? 0)), 0)
-  return `mean absolute error ${(distance / flat.length).toPrecision(3)}`
+/** An anomaly score is the mean squared error of one sample. */
+function formatAnomalyScores(scores: readonly number[], { anomalyThreshold, anomalies }: AgentTest): string {
+  const meanSquaredError = scores.reduce((sum, score) => sum + score, 0) / scores.length
+  const rates = rateAnomalyScores(scores, anomalyThreshold, anomalies)
+  return [formatScores({ meanSquaredError }), ...formatAnomalyRates(rates)].join(', ')
 }
-
-export const formatPercent = (value: number): string => `${(100 * value).toFixed(1)} %`

@@ -14,8 +14,15 @@ interface ModelMetadata {
 
 export interface Prediction {
   modelVersion: string
-  /** Values of the model's first output, one row per sample. */
+  /** Values of one output, one row per sample. */
   rows: number[][]
+}
+
+export interface ServedPrediction extends Prediction {
+  /** The output's shape, without the batch axis. */
+  shape: number[]
+  /** The output anomaly_score, if the model has it. */
+  scores?: number[]
 }
 
 const TIMEOUT_MS = 20_000
@@ -24,18 +31,12 @@ async function fetchModelMetadata(agent: string, model: string): Promise<ModelMe
   return (await requestJson(`${agent}/v2/models/${model}`)) as ModelMetadata
 }
 
-/** `takesRows` is true if the model has a single input with a dynamic batch size. */
-export async function fetchServedModelInfo(
-  agent: string,
-  model: string,
-): Promise<{ version: number; inputSize: number; takesRows: boolean }> {
-  const { versions, inputs } = await fetchModelMetadata(agent, model)
-  const [batch, ...sample] = inputs[0]?.shape ?? []
-  return {
-    version: Number(versions[0]),
-    inputSize: sample.reduce((product, size) => product * size, 1),
-    takesRows: inputs.length === 1 && batch === -1,
-  }
+export async function fetchServedVersion(agent: string, model: string): Promise<number> {
+  return Number((await fetchModelMetadata(agent, model)).versions[0])
+}
+
+export async function countInputs(agent: string, model: string): Promise<number> {
+  return (await fetchModelMetadata(agent, model)).inputs.length
 }
 
 /** `agent` is a base URL. Each sample is a flat row of features and is reshaped to match the model's input. */
@@ -44,18 +45,50 @@ export async function predict(
   model: string,
   samples: readonly (readonly number[])[],
 ): Promise<Prediction> {
-  const { inputs } = await fetchModelMetadata(agent, model)
-  const [input] = inputs
+  const { modelVersion, rows } = await predictOutput(agent, model, samples)
+  return { modelVersion, rows }
+}
+
+/** Like `predict`, for the named output or else the first. Sends several requests if the batch size is fixed. */
+export async function predictOutput(
+  agent: string,
+  model: string,
+  samples: readonly (readonly number[])[],
+  output?: string,
+): Promise<ServedPrediction> {
+  const [input] = (await fetchModelMetadata(agent, model)).inputs
   if (!input) throw new Error(`model ${model} on ${agent} reports no inputs`)
-  const shape = [samples.length, ...input.shape.slice(1)]
-  const response = (await requestJson(`${agent}/v2/models/${model}/infer`, {
-    inputs: [{ name: input.name, datatype: input.datatype, shape, data: samples.flat() }],
-  })) as { model_version: string; outputs: { data: number[] }[] }
-  const [output] = response.outputs
-  if (!output) throw new Error(`model ${model} on ${agent} returned no outputs`)
-  const width = output.data.length / samples.length
+  const [batch = -1, ...sample] = input.shape
+  const size = batch > 0 ? batch : samples.length
+  const sized = { ...input, shape: [size, ...sample] }
+  const parts: ServedPrediction[] = []
+  for (let first = 0; first < samples.length; first += size)
+    parts.push(
+      await predictBatch(`${agent}/v2/models/${model}`, sized, samples.slice(first, first + size), output),
+    )
+  const { modelVersion = '', shape = [], scores } = parts.at(-1) ?? {}
+  const rows = parts.flatMap((part) => part.rows)
+  return { modelVersion, shape, rows, ...(scores && { scores: parts.flatMap((part) => part.scores ?? []) }) }
+}
+
+/** Repeats samples to fill the batch of `input`, and drops the predictions for the repeats. */
+async function predictBatch(
+  url: string,
+  { name, datatype, shape }: TensorMetadata,
+  samples: readonly (readonly number[])[],
+  outputName: string | undefined,
+): Promise<ServedPrediction> {
+  const [size = 0] = shape
+  const data = Array.from({ length: size }, (_, row) => samples[row % samples.length] ?? []).flat()
+  const { model_version: modelVersion, outputs } = (await requestJson(`${url}/infer`, {
+    inputs: [{ name, datatype, shape, data }],
+  })) as { model_version: string; outputs: (TensorMetadata & { data: number[] })[] }
+  const output = outputs.find((other) => other.name === outputName) ?? outputs[0]
+  if (!output) throw new Error(`${url} returned no outputs`)
+  const width = output.data.length / size
   const rows = samples.map((_, index) => output.data.slice(index * width, (index + 1) * width))
-  return { modelVersion: response.model_version, rows }
+  const scores = outputs.find((other) => other.name === 'anomaly_score')?.data.slice(0, samples.length)
+  return { modelVersion, shape: output.shape.slice(1), rows, ...(scores && { scores }) }
 }
 
 export function argmax(values: readonly number[]): number {

@@ -41,12 +41,11 @@ export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches'> {
   stop(): Promise<void>
 }
 
-/** `root` is an empty directory for the campaign's state. `onWarning` receives compiler warnings. */
+/** `root` is an empty directory for the campaign's state. */
 export async function startLocalCampaign(
   folder: CampaignFolder,
   root: string,
   runtime: LocalRuntime,
-  onWarning?: (warning: string) => void,
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
   const missing = await linkAllDatasets(folder, devices)
@@ -56,7 +55,6 @@ export async function startLocalCampaign(
     ...shared,
     fetch,
     compilerEntry: entry,
-    onCompilerWarning: onWarning,
     registry: new Registry(),
     directory: join(root, 'hub'),
     downloads: folder.downloads,

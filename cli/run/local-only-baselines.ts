@@ -3,20 +3,19 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { Table } from '#datasets/read.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
-import { resolveDataset } from '#local/folder/dataset.ts'
-import { getCampaignModel } from '#local/folder/campaign-model.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
-import { getLossActivation } from '#training/configuration.ts'
-import { loadModelBytes } from '#simulation/model-bytes.ts'
 import { simulateBaselines } from '#simulation/baselines.ts'
+import { getCandidates } from '#simulation/candidates.ts'
 import { compileCampaign } from '#simulation/compile.ts'
 import { readColumns } from '#simulation/fleet/tables.ts'
-import { applyGlobalScales } from './global-scales.ts'
-import { formatPercent } from './evaluation.ts'
+import { formatScores } from '../output/scores.ts'
 
 export interface BaselineOptions {
+  /** The model that the campaign started from. It has the scales of all devices, so that baselines are comparable. */
+  readonly model: Uint8Array
   readonly test: Table
   /** Directory that contains each device's simulated disk. */
   readonly devices: string
@@ -25,36 +24,46 @@ export interface BaselineOptions {
   readonly print: (line: string) => void
 }
 
+/** Rejects only if aborted: the campaign has completed, so a failed baseline is just reported. */
 export async function printLocalBaselines(
   folder: CampaignFolder,
   round: Manifest<FederatedRoundSpec>,
-  { test, devices, entry, signal, print }: BaselineOptions,
+  options: BaselineOptions,
 ): Promise<void> {
+  const { model, test, devices, entry, signal, print } = options
   const { spec } = round
-  const model = getCampaignModel(folder, round)
-  const uri = model.spec.source.storageUri
-  // Skip the baselines if the hub downloaded the model and there is no local copy.
-  if (uri.startsWith('https://') && !folder.downloads.has(uri)) return
-  const dataset = resolveDataset(folder, round)
-  const tables = new Map<string, Table>()
-  for (const device of folder.data.keys()) {
-    const path = join(getDiskDir(devices, device), dataset.hostPath)
-    if (existsSync(path))
-      tables.set(device, await raceAbort(readColumns(join(path, dataset.files ?? ''), dataset), signal))
+  const report = (device: string, text: string): void =>
+    print(`  ${device}: ${text.replaceAll(getDiskDir(devices, device), '')}`)
+  const subject = folder.rounds.length > 1 ? `Baseline of ${round.metadata.name}` : 'Baseline'
+  print(`\n${subject}, each device training only on its own rows, scored on the same test rows:`)
+  try {
+    const tables = await raceAbort(readDeviceTables(folder, round, devices, report), signal)
+    if (tables.size === 0) return
+    const input = { spec, model, compiled: await compileCampaign(spec, model), tables, test, entry, signal }
+    const baselines = [...tables.keys()].map((name) => ({ name, devices: [name] }))
+    for await (const result of simulateBaselines(baselines, input))
+      report(result.name, 'error' in result ? `failed: ${result.error}` : formatScores(result.test))
+  } catch (error) {
+    signal.throwIfAborted()
+    print(`  failed: ${getErrorMessage(error)}`)
   }
-  const scaled = applyGlobalScales(await loadModelBytes(folder, model), model.spec, tables.values(), dataset)
-  const compiled = await compileCampaign(spec, scaled)
-  const input = { spec, model: scaled, compiled, tables, test, entry, signal }
-  const baselines = [...tables.keys()].map((name) => ({ name, devices: [name] }))
-  print('\nBaseline, each device training only on its own rows, scored on the same test rows:')
-  for (const name of folder.data.keys()) if (!tables.has(name)) print(`  ${name}: skipped: no data file`)
-  for await (const result of simulateBaselines(baselines, input))
-    print(
-      `  ${result.name}: ${'error' in result ? `failed: ${result.error}` : formatMetric(result.metrics.at(-1) ?? NaN, spec)}`,
-    )
 }
 
-function formatMetric(value: number, { training: { loss } }: FederatedRoundSpec): string {
-  if (getLossActivation(loss)) return `accuracy ${formatPercent(value)}`
-  return `${loss.type} loss ${value.toPrecision(3)}`
+async function readDeviceTables(
+  folder: CampaignFolder,
+  round: Manifest<FederatedRoundSpec>,
+  devices: string,
+  report: (device: string, text: string) => void,
+): Promise<Map<string, Table>> {
+  const tables = new Map<string, Table>()
+  for (const [device, { dataset }] of getCandidates(folder, round)) {
+    const path = join(getDiskDir(devices, device), dataset.hostPath)
+    const table = existsSync(path)
+      ? await readColumns(join(path, dataset.files ?? ''), dataset).catch(getErrorMessage)
+      : 'no data file'
+    if (typeof table === 'string') report(device, `skipped: ${table}`)
+    else if (table.rows === 0) report(device, 'skipped: no samples')
+    else tables.set(device, table)
+  }
+  return tables
 }

@@ -77,7 +77,7 @@ function isServing(
 ): boolean {
   const published = campaigns
     .filter((campaign) => campaign.metadata.namespace === metadata.namespace)
-    .filter(({ spec }) => spec.modelRef.name === metadata.name)
+    .filter(({ spec }) => spec.modelRef?.name === metadata.name)
     .map(({ status: campaignStatus }) => parseVersion(campaignStatus?.modelVersion))
     .filter((version) => !status?.rollout?.refusedVersions?.includes(version))
   return (

@@ -15,6 +15,7 @@ import { runFolder } from './run.ts'
 export interface RunFlags {
   serve?: true
   out?: string
+  plot?: string
 }
 
 const EXIT = { completed: 0, failed: 1, refused: 2, interrupted: 130 }
@@ -23,7 +24,7 @@ const STANDARD_ERROR = 2
 /** `root` is an empty state directory, which is removed on exit. */
 export async function runAndExit(
   folder: string,
-  { serve, out }: RunFlags,
+  { serve, out, plot }: RunFlags,
   root: string,
   dependencies: Dependencies,
 ): Promise<never> {
@@ -41,7 +42,7 @@ export async function runAndExit(
   const print = (text: string): void => void process.stdout.write(`${text}\n`)
   try {
     const runtime = createLocalRuntime(dependencies)
-    const isCompleted = await runFolder({ folder, root, out, serve, runtime, signal, print })
+    const isCompleted = await runFolder({ folder, root, out, plot, serve, runtime, signal, print })
     if (signal.aborted) return exit(EXIT.interrupted)
     return exit(isCompleted ? EXIT.completed : EXIT.failed)
   } catch (error) {

@@ -1,26 +1,20 @@
 // Saves a local run's published models, their signed manifests, the public signing key and all Kubernetes objects.
-import { access, cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { MODELS_DIR } from '#local/agent-pod.ts'
-import { InvalidFolderError } from '#local/folder/errors.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { events, nodes, pods } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { toJson } from '../output/files.ts'
 import type { LocalCampaign } from './local-campaign.ts'
 
 const TYPES: readonly ResourceType<KubeObject>[] = [
   ...[federatedRounds, edgeModels, deviceProfiles],
   ...[nodes, pods, events],
 ]
-
-/** Rejects if `out` or one of its parent paths is a file. Does not create the directory. */
-export async function validateOutDir(out: string): Promise<void> {
-  const code = await access(`${out}/.`).catch((error: unknown) => (error as NodeJS.ErrnoException).code)
-  if (code === 'ENOTDIR') throw new InvalidFolderError([`--out ${out}: not a directory; choose another path`])
-}
 
 /** Returns the names of the saved files. `root` is the campaign's state directory. */
 export async function saveResults(campaign: LocalCampaign, root: string, out: string): Promise<string[]> {
@@ -39,6 +33,10 @@ export async function saveResults(campaign: LocalCampaign, root: string, out: st
     const [agent] = campaign.agents.keys()
     if (agent !== undefined)
       await copyModels(join(getDiskDir(join(root, 'devices'), agent), MODELS_DIR, 'models'), out, saved)
+    for (const { metadata, status } of await campaign.client.listAll(federatedRounds)) {
+      await writeFile(join(out, `${metadata.name}.status.json`), toJson(status))
+      saved.push(`${metadata.name}.status.json`)
+    }
   })
   return saved
 }

@@ -1,31 +1,36 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
-import { basename, join } from 'node:path'
-import type { Table } from '#datasets/read.ts'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { withFileErrors } from '#lib/files/bounded.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
-import { getCampaignModel } from '#local/folder/campaign-model.ts'
-import { isServedBy } from '#local/folder/nodes.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { events } from '#operator/kube/resources.ts'
+import { validateCandidates } from '#simulation/candidates.ts'
 import { formatFailure } from '../output/failure.ts'
+import { validateOutDir } from '../output/files.ts'
 import { ProgressPrinter } from '../output/progress.ts'
+import { formatResults } from '../output/results.ts'
 import { formatTable } from '../output/table.ts'
-import { printLocalBaselines } from './local-only-baselines.ts'
+import { getServingAgents } from './agent-results.ts'
 import { formatClusterCommands, formatMemoryNote, CLUSTER_DIFFERENCES } from './notes.ts'
 import { readDataReports } from './data-reports.ts'
-import { evaluateAgent, readTestSet } from './evaluation.ts'
 import { startLocalCampaign, type LocalCampaign, type LocalRuntime } from './local-campaign.ts'
-import { waitForOutcome } from './outcome.ts'
-import { saveResults, validateOutDir } from './results.ts'
+import { MetricHistory } from './metric-history.ts'
+import { waitForOutcome, type Outcome } from './outcome.ts'
+import { saveResults } from './results.ts'
+import { printTestResults, readTestSets, type TestSets } from './test-results.ts'
 
 export interface RunOptions {
   readonly folder: string
   /** Empty directory for the campaign's state. */
   readonly root: string
   readonly out?: string | undefined
+  /** Path of the SVG file to write. */
+  readonly plot?: string | undefined
   /** Keep the agents serving until the signal aborts. */
   readonly serve?: boolean | undefined
   readonly runtime: LocalRuntime
@@ -37,21 +42,17 @@ export interface RunOptions {
 export async function runFolder(options: RunOptions): Promise<boolean> {
   const { folder: path, runtime: machine, print } = options
   const folder = await readCampaignFolder(path, { serve: options.serve })
-  const suspended = folder.rounds.flatMap(validateNotSuspended)
-  if (suspended.length > 0) throw new InvalidFolderError(suspended)
+  const errors = folder.rounds.flatMap((round) => [
+    ...validateNotSuspended(round),
+    ...validateCandidates(folder, round),
+  ])
+  if (errors.length > 0) throw new InvalidFolderError(errors)
   if (options.out !== undefined) await validateOutDir(options.out)
-  const tests = await raceAbort(
-    Promise.all(folder.rounds.map((round) => readTestSet(path, folder, round))),
-    options.signal,
-  )
+  const tests = await raceAbort(readTestSets(folder), options.signal)
   print(formatIntro(folder))
-  const testWarnings = tests.flatMap((test) =>
-    test ? test.report.map((line) => `warning: ${basename(test.path)}: ${line}`) : [],
-  )
-  for (const line of new Set(testWarnings)) print(line)
-  const campaign = await startLocalCampaign(folder, options.root, machine, (warning) => {
-    print(`warning: ${warning}`)
-  })
+  for (const line of new Set([...tests.values()].flatMap(({ warnings }) => warnings)))
+    print(`warning: ${line}`)
+  const campaign = await startLocalCampaign(folder, options.root, machine)
   try {
     return await monitorCampaign(campaign, { ...options, folder, tests })
   } finally {
@@ -61,55 +62,65 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
 
 interface RunContext extends Omit<RunOptions, 'folder'> {
   readonly folder: CampaignFolder
-  /** The test set of each campaign, in the order of `folder.rounds`. */
-  readonly tests: readonly (Table | undefined)[]
+  readonly tests: TestSets
 }
 
 async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Promise<boolean> {
-  const { folder, tests, root, out, signal, print, runtime: machine, serve } = options
-  for (const [device, paths] of campaign.missing) {
-    print(`${device} has no file for ${paths.join(', ')}`)
-  }
-  const { campaigns, models } = campaign.caches
-  print('')
-  const progress = new ProgressPrinter(
-    print,
-    folder.rounds.map(({ metadata }) => metadata.name),
-  )
-  const outcome = await waitForOutcome(campaign.caches, {
-    signal,
-    now: () => machine.clock.now(),
-    onPoll: () => {
-      for (const round of campaigns.values()) progress.show(round)
-    },
-  }).catch((error: unknown) => {
-    print('\nInterrupted. Nothing was saved; a local run always starts over.')
-    throw error
-  })
+  const { folder, root, out, plot, print, runtime: machine, serve } = options
+  for (const [device, paths] of campaign.missing) print(`${device} has no file for ${paths.join(', ')}`)
+  const history = new MetricHistory()
+  const outcome = await followCampaigns(campaign, history, options)
   const devices = join(root, 'devices')
-  for (const line of await readDataReports(devices)) print(line)
-  if (out !== undefined) print(`\nSaved to ${out}: ${(await saveResults(campaign, root, out)).join(', ')}`)
-  if (outcome !== 'completed') {
-    const allEvents = await campaign.client.listAll(events)
-    const lines = formatFailure(outcome.failed, allEvents, machine.clock.now())
-    // Strip the local disk prefix, so that paths appear as they would on a device.
+  // Strip the local disk prefix, so that paths appear as they would on a device.
+  const printAsOnDevice = (lines: string): void =>
     print(
       folder.nodes.reduce(
         (text, { metadata }) => text.replaceAll(getDiskDir(devices, metadata.name), ''),
         lines,
       ),
     )
+  for (const line of await readDataReports(devices)) print(line)
+  for (const round of campaign.caches.campaigns.values())
+    for (const line of formatResults(round)) printAsOnDevice(line)
+  if (out !== undefined) print(`\nSaved to ${out}: ${(await saveResults(campaign, root, out)).join(', ')}`)
+  if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, history.renderPlot()))
+  if (outcome !== 'completed') {
+    printAsOnDevice(formatFailure(outcome.failed, await campaign.client.listAll(events), machine.clock.now()))
     return false
   }
-  print(`\n${formatTable(models.list(), machine.clock.now())}`)
-  const allServeLatest = await printAgentResults(campaign, options)
-  for (const [index, round] of folder.rounds.entries()) {
-    const test = tests[index]
-    if (test) await printLocalBaselines(folder, round, { test, devices, entry: machine.entry, print, signal })
-  }
+  if (folder.models.length > 0) print(`\n${formatTable(campaign.caches.models.list(), machine.clock.now())}`)
+  const allServeLatest = await printTestResults(campaign, { ...options, entry: machine.entry })
   print(`\n${CLUSTER_DIFFERENCES}\n${formatClusterCommands(folder)}`)
   if (serve) await serveUntilStopped(campaign, options)
   return allServeLatest
+}
+
+/** Prints the campaigns' progress until they end, and records their metrics in `history`. */
+async function followCampaigns(
+  { caches }: LocalCampaign,
+  history: MetricHistory,
+  { folder, signal, print, runtime }: RunContext,
+): Promise<Outcome> {
+  print('')
+  const progress = new ProgressPrinter(
+    print,
+    folder.rounds.map(({ metadata }) => metadata.name),
+  )
+  const unsubscribe = caches.campaigns.subscribe(({ object }) => history.add(object))
+  try {
+    return await waitForOutcome(caches, {
+      signal,
+      now: () => runtime.clock.now(),
+      onPoll: () => {
+        for (const round of caches.campaigns.values()) progress.show(round)
+      },
+    })
+  } catch (error) {
+    print('\nInterrupted. Nothing was saved; a local run always starts over.')
+    throw error
+  } finally {
+    unsubscribe()
+  }
 }
 
 function formatIntro({ data, nodes, ignored, warnings }: CampaignFolder): string {
@@ -120,41 +131,6 @@ function formatIntro({ data, nodes, ignored, warnings }: CampaignFolder): string
     ...(ignored.length > 0 ? [`ignored manifests: ${ignored.join(', ')}`] : []),
     ...warnings,
   ].join('\n')
-}
-
-/** Prints each agent's score. Returns true if all agents serve the latest version. */
-async function printAgentResults(
-  campaign: LocalCampaign,
-  { folder, tests, print }: RunContext,
-): Promise<boolean> {
-  let allServeLatest = true
-  for (const [index, round] of folder.rounds.entries()) {
-    const test = tests[index]
-    const agents = getServingAgents(campaign, folder, getCampaignModel(folder, round))
-    const model = campaign.caches.models.get({ ...round.metadata, name: round.spec.modelRef.name })
-    const subject = test
-      ? `on ${test.rows} test rows that no device trained on`
-      : `for ${round.spec.modelRef.name}`
-    if (agents.length > 0) print(`\nAgent results ${subject}:`)
-    for (const [device, address] of agents) {
-      const { version, text } = await evaluateAgent(address, round, test)
-      print(`  ${device}: version ${version}, ${text}`)
-      allServeLatest &&= `v${version}` === model?.status?.latestVersion
-    }
-  }
-  return allServeLatest
-}
-
-/** Returns [device, agent URL] for each device that serves the model. */
-function getServingAgents(
-  { agents }: LocalCampaign,
-  { nodes }: CampaignFolder,
-  model: CampaignFolder['models'][number],
-): [string, string][] {
-  const serving = new Set(
-    nodes.filter((node) => isServedBy(model, node)).map(({ metadata }) => metadata.name),
-  )
-  return [...agents].filter(([device]) => serving.has(device))
 }
 
 async function serveUntilStopped(

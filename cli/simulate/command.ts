@@ -10,6 +10,10 @@ export function createSimulateCommand({ entry }: Pick<Dependencies, 'entry'>): C
     .argument('<folder>', 'folder with manifests, the ONNX model, the data and optionally fleet.yaml')
     .option('--csv <file>', 'write a CSV file with one row per round of each FederatedRound')
     .option('--plot <file>', "write an SVG plot of each FederatedRound's metric over virtual time")
+    .option(
+      '--out <folder>',
+      "save each FederatedRound's final model, status and test set metrics to this directory",
+    )
     .action(async (folder: string, flags: SimulateFlags) => {
       const { simulateFolder } = await import('./simulate.ts')
       process.exitCode = await simulateFolder(folder, { ...flags, entry })

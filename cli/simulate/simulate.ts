@@ -1,5 +1,6 @@
-import { writeFile } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
+import { join } from 'node:path'
 import { pino } from 'pino'
 import { getErrorMessage } from '#lib/errors.ts'
 import { raceAbort } from '#lib/sleep.ts'
@@ -10,14 +11,17 @@ import { FleetError } from '#simulation/fleet/fleet.ts'
 import { renderPlot } from '#simulation/report/plot.ts'
 import { prepareSimulation } from '#simulation/prepare.ts'
 import type { SimulationInput } from '#simulation/input.ts'
-import { formatResultsCsv, formatResultsTable } from '#simulation/report/report.ts'
+import { formatResultsCsv } from '#simulation/report/report.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import { simulate } from '#simulation/simulate.ts'
 import { formatFailure } from '../output/failure.ts'
+import { toJson, validateOutDir } from '../output/files.ts'
+import { formatSummary } from './summary.ts'
 
 export interface SimulateFlags {
   readonly csv?: string
   readonly plot?: string
+  readonly out?: string
 }
 
 interface Options extends SimulateFlags {
@@ -36,12 +40,11 @@ export async function simulateFolder(folder: string, options: Options): Promise<
   for (const name of SIGNALS) process.once(name, interrupt)
   try {
     const prepared = await raceAbort(prepareSimulation(folder), stop.signal)
+    if (options.out !== undefined) await validateOutDir(options.out)
     print(formatIntro(prepared))
     const runs = await simulateWithProgress(prepared, options, stop.signal)
-    print(`\n${formatResultsTable(runs)}`)
-    const { csv, plot } = options
-    if (csv !== undefined) await withFileErrors(csv, 'write', () => writeFile(csv, formatResultsCsv(runs)))
-    if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, renderPlot(runs)))
+    for (const line of formatSummary(runs)) print(line)
+    await writeFiles(runs, options)
     const failed = runs.filter(({ round }) => round.status?.phase !== 'Completed')
     for (const { round, events, endedMs } of failed) print(formatFailure(round, events, endedMs))
     return failed.length === 0 ? 0 : 1
@@ -55,9 +58,27 @@ export async function simulateFolder(folder: string, options: Options): Promise<
   }
 }
 
+async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: SimulateFlags): Promise<void> {
+  if (csv !== undefined) await withFileErrors(csv, 'write', () => writeFile(csv, formatResultsCsv(runs)))
+  if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, renderPlot(runs)))
+  if (out === undefined) return
+  const files = new Map<string, string | Uint8Array>()
+  for (const { name, round, final } of runs) {
+    files.set(`${name}.status.json`, toJson(round.status))
+    if (final?.testStatus)
+      files.set(`${name}.test.json`, toJson({ ...final.testStatus, anomalies: final.anomalies }))
+    if (final?.model) files.set(`${name}.onnx`, final.model)
+  }
+  await withFileErrors(out, 'write', async () => {
+    await mkdir(out, { recursive: true })
+    for (const [name, content] of files) await writeFile(join(out, name), content)
+  })
+  print(`\nSaved to ${out}: ${[...files.keys()].join(', ')}`)
+}
+
 async function simulateWithProgress(
   prepared: SimulationInput,
-  { entry }: Options,
+  { entry, out }: Options,
   signal: AbortSignal,
 ): Promise<RunResult[]> {
   const { isTTY } = process.stderr
@@ -68,10 +89,11 @@ async function simulateWithProgress(
   try {
     return await simulate(prepared, {
       pool: { entry, shardEntry: entry, threads },
-      startCompiler: (compilerDir) => startModelCompiler({ entry, folder: compilerDir, onWarning: warn }),
+      startCompiler: (compilerDir) => startModelCompiler({ entry, folder: compilerDir }),
       log: pino({ level: 'fatal' }, pino.destination(2)),
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
       onWarning: warn,
+      buildsModel: out !== undefined,
       signal,
     })
   } finally {
@@ -79,12 +101,13 @@ async function simulateWithProgress(
   }
 }
 
-function formatIntro({ campaign: { nodes, rounds, ignored } }: SimulationInput): string {
+function formatIntro({ campaign: { nodes, rounds, ignored, warnings } }: SimulationInput): string {
   const names = rounds.map(({ metadata }) => metadata.name)
   const devices = `${nodes.length} virtual ${nodes.length === 1 ? 'device' : 'devices'}`
   return [
     `Simulating ${names.join(', ')} on ${devices}`,
     ...(ignored.length > 0 ? [`ignored manifests: ${ignored.join(', ')}`] : []),
+    ...warnings,
   ].join('\n')
 }
 

@@ -13,6 +13,7 @@ import type { ObjectRef } from '#operator/kube/types.ts'
 import { federatedRounds, type FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { formatFailure } from '../output/failure.ts'
 import { ProgressPrinter } from '../output/progress.ts'
+import { formatResults } from '../output/results.ts'
 import type { Dependencies } from '../dependencies.ts'
 
 export interface WatchFlags {
@@ -37,6 +38,7 @@ export async function watchAndExit(
     const ref = { namespace: flags.namespace ?? getNamespace(config), name }
     const print = (line: string): void => void process.stdout.write(`${line}\n`)
     const round = await watchUntilFinished(client, ref, { print, dependencies })
+    for (const line of formatResults(round)) print(line)
     if (round.status?.phase === 'Completed') process.exit(EXIT.completed)
     print(
       formatFailure(round, await client.listAll(events, { namespace: ref.namespace }), dependencies.now()),

@@ -1,0 +1,128 @@
+// Formats what a finished campaign found: metrics beside their reference values, classes, and warnings.
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type { EvaluationStatus } from '#crds/federated-round/results.ts'
+import { getTaskType } from '#crds/federated-round/spec-access.ts'
+import { METRIC_NAMES } from '#federation/metrics/settings.ts'
+import { listWarnings } from '#operator/federated-round/status/warnings.ts'
+import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { formatNumber } from '#simulation/report/units.ts'
+import { formatClasses, formatMissedClasses } from './classes.ts'
+import { formatStatistics } from './statistics.ts'
+import { alignColumns } from './table.ts'
+
+type Campaign = Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>
+
+const BASELINES: Readonly<Record<string, string>> = {
+  MostFrequentClass: 'most frequent class',
+  NoChange: 'no change',
+  Mean: 'mean label',
+}
+
+export const formatBaselineType = (type: string): string => BASELINES[type] ?? type
+
+/** `test` is the evaluation of the same round on a test set. Returns no lines if there is nothing to show. */
+export function formatResults(campaign: Campaign, test?: EvaluationStatus): string[] {
+  const { status = {}, metadata } = campaign
+  if (status.statistics)
+    return [
+      `\nStatistics of ${metadata.name}:`,
+      ...formatStatistics(status.statistics),
+      ...formatWarnings(status, undefined),
+    ]
+  const { evaluation } = status
+  const body = [
+    ...formatMetrics(campaign, test),
+    ...(evaluation ? formatClasses(evaluation, 'class') : []),
+    ...(test ? formatClasses(test, 'class, test set') : []),
+    ...formatFacts(status),
+    ...formatWarnings(status, test),
+  ]
+  if (body.length === 0) return []
+  return [`\nResults of ${metadata.name}${describeSubject(campaign)}:`, ...body.map((line) => `  ${line}`)]
+}
+
+function describeSubject({ spec, status = {} }: Campaign): string {
+  if (!status.evaluation) return ''
+  const { round, evaluations } = status.evaluation
+  const nodes = `${evaluations} ${evaluations === 1 ? 'node' : 'nodes'}`
+  if (getTaskType(spec) === 'Evaluation')
+    return `, version ${status.baseVersion ?? 0} on all samples of ${nodes}`
+  const models = spec.personalization ? ", each with the node's personal model" : ''
+  return `, round ${round} on the held-out samples of ${nodes}${models}`
+}
+
+interface Column {
+  readonly title: string
+  readonly getCell: (metric: string) => string
+}
+
+function toColumn(title: string, metrics: Readonly<Record<string, number>> = {}): Column {
+  return { title, getCell: (metric) => (metrics[metric] === undefined ? '' : formatNumber(metrics[metric])) }
+}
+
+function listSpreadColumns({ spread = [], evaluations }: EvaluationStatus): Column[] {
+  if (evaluations < 2) return []
+  return (['worst', 'median', 'best'] as const).map((rank) => ({
+    title: `${rank} node`,
+    getCell: (name) => {
+      const found = spread.find(({ metric }) => metric === name)?.[rank]
+      return found ? `${formatNumber(found.value)} ${found.node}` : ''
+    },
+  }))
+}
+
+function listHeldOutColumns({ evaluation, initial }: FederatedRoundStatus): Column[] {
+  if (!evaluation) return []
+  const { metrics, baseline } = evaluation
+  return [
+    toColumn('model', metrics),
+    ...(baseline ? [toColumn(formatBaselineType(baseline.type), baseline.metrics)] : []),
+    toColumn('before round 1', initial?.metrics),
+    ...listSpreadColumns(evaluation),
+  ]
+}
+
+function formatMetrics({ spec, status = {} }: Campaign, test: EvaluationStatus | undefined): string[] {
+  const names = METRIC_NAMES.filter((name) => name in { ...status.evaluation?.metrics, ...test?.metrics })
+  const columns = [
+    ...listHeldOutColumns(status),
+    toColumn(spec.personalization ? 'test set, global model' : 'test set', test?.metrics),
+  ].filter(({ getCell }) => names.some((name) => getCell(name) !== ''))
+  if (columns.length === 0) return []
+  return alignColumns([
+    ['metric', ...columns.map(({ title }) => title)],
+    ...names.map((name) => [name, ...columns.map(({ getCell }) => getCell(name))]),
+  ]).split('\n')
+}
+
+function formatFacts({ evaluation, best, history }: FederatedRoundStatus): string[] {
+  const { round, anomalyThreshold } = evaluation ?? {}
+  const trainingLoss = history?.find((summary) => summary.round === round)?.trainingLoss
+  const facts = [
+    ...(trainingLoss === undefined ? [] : [`training loss ${formatNumber(trainingLoss)}`]),
+    ...(best
+      ? [`best round ${best.round} (${best.metricName} ${formatNumber(best.metrics[best.metricName])})`]
+      : []),
+    ...(anomalyThreshold === undefined ? [] : [`anomaly threshold ${formatNumber(anomalyThreshold)}`]),
+  ]
+  return facts.length === 0 ? [] : [facts.join('; ')]
+}
+
+function formatNotes({ withheld = {}, notes = [], evaluations, nodes }: EvaluationStatus): string[] {
+  const reasons = Object.entries(withheld).map(([reason, count]) => `${reason} ${count}`)
+  const missing = Object.values(withheld).reduce((sum, count) => sum + count, 0)
+  const summary = `${missing} of ${evaluations} nodes sent no statistics for the detailed metrics: ${reasons.join(', ')}`
+  // If no node sent any, `notes` says why.
+  return [...(missing > 0 && nodes > 0 ? [summary] : []), ...notes].map((note) => `note: ${note}`)
+}
+
+function formatWarnings(status: FederatedRoundStatus, test: EvaluationStatus | undefined): string[] {
+  const { evaluation, outliers = [] } = status
+  const warnings = [
+    ...(evaluation ? formatMissedClasses(evaluation, 'held-out') : []),
+    ...(test ? formatMissedClasses(test, 'test') : []),
+    ...outliers.map(({ node, round, message }) => `${node} is an outlier in round ${round}: ${message}`),
+    ...listWarnings(status).map(({ reason, message }) => `${reason}: ${message}`),
+  ]
+  return [...(evaluation ? formatNotes(evaluation) : []), ...warnings.map((warning) => `warning: ${warning}`)]
+}

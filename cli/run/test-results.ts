@@ -1,0 +1,91 @@
+// After a completed run: scores the served models and the local-only baselines on the test sets.
+import { join } from 'node:path'
+import { getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { qualifiedName } from '#federation/model-name.ts'
+import { readCampaignStart } from '#local/campaign-start.ts'
+import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { findCampaignModel, getCampaignModel, getClassNames } from '#local/folder/campaign-model.ts'
+import { resolveDataset } from '#local/folder/dataset.ts'
+import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { readTestSet, type TestSet } from '#simulation/test-set.ts'
+import { printAgentResults } from './agent-results.ts'
+import type { AgentTest } from './evaluation.ts'
+import type { LocalCampaign } from './local-campaign.ts'
+import { printLocalBaselines } from './local-only-baselines.ts'
+
+type Round = CampaignFolder['rounds'][number]
+export type TestSets = ReadonlyMap<Round, TestSet>
+
+export interface TestContext {
+  readonly folder: CampaignFolder
+  readonly tests: TestSets
+  readonly root: string
+  readonly entry: URL
+  readonly signal: AbortSignal
+  readonly print: (line: string) => void
+}
+
+/** Throws InvalidFolderError. Statistics tasks have no test set. */
+export async function readTestSets(folder: CampaignFolder): Promise<TestSets> {
+  const tests = new Map<Round, TestSet>()
+  for (const round of folder.rounds.filter(({ spec }) => getTaskType(spec) !== 'Statistics'))
+    tests.set(
+      round,
+      await readTestSet(folder.path, resolveDataset(folder, round), getCampaignModel(folder, round).spec),
+    )
+  return tests
+}
+
+/** Returns true if all agents serve the latest version. */
+export async function printTestResults(campaign: LocalCampaign, context: TestContext): Promise<boolean> {
+  const { folder, tests, root, print } = context
+  let allServeLatest = true
+  for (const model of folder.models) {
+    const round = chooseServedRound(campaign, folder, model)
+    if (!round) continue
+    const test = await prepareAgentTest(round, getResource(campaign, round), context)
+    if (!(await printAgentResults(campaign, { folder, model, test, print }))) allServeLatest = false
+  }
+  for (const [round, { table: test }] of tests) {
+    if (!test || !isTrainingSpec(round.spec)) continue
+    const { model } = await readCampaignStart(
+      join(root, 'hub'),
+      getResource(campaign, round)?.metadata.uid ?? '',
+    )
+    await printLocalBaselines(folder, round, { ...context, model, test, devices: join(root, 'devices') })
+  }
+  return allServeLatest
+}
+
+function getResource({ caches }: LocalCampaign, { metadata }: Round): FederatedRoundResource | undefined {
+  return caches.campaigns.get(metadata)
+}
+
+/** Of the model's campaigns, returns the one whose version the agents serve, or else the first. */
+function chooseServedRound(
+  campaign: LocalCampaign,
+  folder: CampaignFolder,
+  model: CampaignFolder['models'][number],
+): Round | undefined {
+  const latest = campaign.caches.models.get(model.metadata)?.status?.latestVersion
+  const rounds = folder.rounds.filter((round) => findCampaignModel(folder, round) === model)
+  return rounds.find((round) => getResource(campaign, round)?.status?.modelVersion === latest) ?? rounds[0]
+}
+
+async function prepareAgentTest(
+  round: Round,
+  resource: FederatedRoundResource | undefined,
+  { folder, tests, root }: TestContext,
+): Promise<AgentTest | undefined> {
+  const { table, anomalies } = tests.get(round) ?? {}
+  if (!table || !resource) return undefined
+  const { metadata, spec } = getCampaignModel(folder, round)
+  const { manifest } = await readCampaignStart(join(root, 'hub'), resource.metadata.uid ?? '')
+  const { modelVersion, evaluation } = resource.status ?? {}
+  return {
+    ...{ model: qualifiedName(metadata), spec: round.spec, manifest, table, anomalies },
+    // Only a published version has the threshold.
+    anomalyThreshold: modelVersion === undefined ? undefined : evaluation?.anomalyThreshold,
+    classNames: getClassNames(spec),
+  }
+}

@@ -1,0 +1,62 @@
+// Formats the results of a simulation: the comparison, then each campaign's details and the devices that had problems.
+import { getTaskType } from '#crds/federated-round/spec-access.ts'
+import type { DeviceWarning } from '#simulation/engine/device-reports.ts'
+import type { RunResult } from '#simulation/engine/engine.ts'
+import { formatResultsTable } from '#simulation/report/report.ts'
+import { formatResults } from '../output/results.ts'
+import { formatAnomalyRates } from '../output/scores.ts'
+
+const MAX_WARNINGS = 10
+const MAX_NAMED_DEVICES = 5
+
+export function formatSummary(runs: readonly RunResult[]): string[] {
+  const compared = runs.filter(({ round }) => getTaskType(round.spec) !== 'Statistics')
+  return [...(compared.length > 0 ? [`\n${formatResultsTable(compared)}`] : []), ...runs.flatMap(formatRun)]
+}
+
+function formatRun(run: RunResult): string[] {
+  const { name, round, final } = run
+  const results = formatResults(round, final?.testStatus)
+  const rates = formatAnomalyRates(final?.anomalies ?? {})
+  // A condition may already quote a device's note.
+  const notes = run.notes.filter(({ message }) => !results.some((line) => line.includes(message)))
+  const warnings = [
+    ...describeDivergence(run),
+    ...groupWarnings(listDeviceProblems(run)),
+    ...groupWarnings(notes),
+  ]
+  return [
+    ...(results.length === 0 && warnings.length > 0 ? [`\nResults of ${name}:`] : results),
+    ...(rates.length > 0 ? [`  test set: ${rates.join(', ')}`] : []),
+    ...warnings.map((warning) => `  warning: ${warning}`),
+  ]
+}
+
+function describeDivergence({ name, rounds }: RunResult): string[] {
+  const diverged = rounds.find(({ test }) => test && Object.keys(test).length === 0)
+  return diverged
+    ? [`${name} diverged: its test loss after round ${diverged.round} is not finite; lower the learning rate`]
+    : []
+}
+
+/** Omits a failed campaign's devices, which are listed with its conditions. */
+function listDeviceProblems({ round: { status }, failures }: RunResult): DeviceWarning[] {
+  if (status?.phase !== 'Completed') return []
+  const failed = new Set(failures.map(({ device }) => device))
+  const others = (status.participants ?? []).filter(({ node }) => !failed.has(node))
+  return [
+    ...failures.map(({ device, message }) => ({ device, message: `left out: ${message}` })),
+    ...others.map(({ node, reason, message }) => ({ device: node, message: `${reason}: ${message}` })),
+  ]
+}
+
+/** One line per distinct message, because hundreds of devices may report the same. */
+function groupWarnings(warnings: readonly DeviceWarning[]): string[] {
+  const groups = [...Map.groupBy(warnings, ({ message }) => message)]
+  const lines = groups.slice(0, MAX_WARNINGS).map(([message, all]) => {
+    const names = all.slice(0, MAX_NAMED_DEVICES).map(({ device }) => device)
+    return `${names.join(', ')}${all.length > names.length ? ` and ${all.length - names.length} more` : ''}: ${message}`
+  })
+  const omitted = new Set(groups.slice(MAX_WARNINGS).flatMap(([, all]) => all.map(({ device }) => device)))
+  return [...lines, ...(omitted.size > 0 ? [`${omitted.size} more devices have such warnings`] : [])]
+}
