@@ -1,16 +1,24 @@
 /* Checks a model's trainability without campaign settings. Runs static checks, then a trial compilation. */
 import { BatchSizeError } from './batch-size.ts'
 import { compileTraining } from './compile.ts'
+import type { Loss, TrainingConfigurationInput } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
 import type { Model } from '../onnx/read.ts'
+import { LOSS_OUTPUT } from '../onnx/transforms/detached-loss.ts'
 import { findProblems, formatProblems, selectOutput } from './frontend/prepare.ts'
 
 export interface TrainabilityResult {
   /** One message per problem that prevents training the model's single output. */
   readonly problems: string[]
   readonly warnings: string[]
+  /** Set if the model trains with loss Model. Its output and labels are filled in. */
+  readonly ownLoss?: OwnLoss
 }
+
+export type OwnLoss = Extract<Loss, { type: 'Model' }>
+
+type TrialSettings = Pick<TrainingConfigurationInput, 'loss' | 'frozen' | 'output'>
 
 export async function checkTrainability(
   model: Model,
@@ -18,35 +26,70 @@ export async function checkTrainability(
 ): Promise<TrainabilityResult> {
   const problems = findProblems(model, frozen)
   if (problems.length > 0) return { problems, warnings: [] }
-  const fixed = model.inputs[0]?.shape[0]
+  // The data description may require another loss. This one accepts an output of any shape.
+  const { dataDescription: _, ...plain } = model
+  return await tryCompiling(plain, { loss: { type: 'MeanSquaredError' }, frozen: [...frozen] })
+}
+
+/** Whether the model has a loss that a campaign finds without being told its name. */
+export function hasOwnLoss({ storedLoss, outputs }: Model): boolean {
+  return storedLoss !== undefined || outputs.some(({ name }) => name === LOSS_OUTPUT)
+}
+
+/** Checks the whole model, with all its outputs, for training with loss Model. */
+export async function checkOwnLoss(
+  model: Model,
+  settings: TrialSettings & { loss: OwnLoss },
+): Promise<TrainabilityResult> {
+  return await tryCompiling(model, settings)
+}
+
+async function tryCompiling(model: Model, settings: TrialSettings): Promise<TrainabilityResult> {
   try {
-    return { problems, warnings: await compileOnce(model, frozen, typeof fixed === 'number' ? fixed : 2) }
+    return await compileOnce(model, settings)
   } catch (error) {
     if (error instanceof ModelError) return { problems: [error.message], warnings: [] }
     throw error
   }
 }
 
-/** Returns the warnings. */
-async function compileOnce(model: Model, frozen: readonly string[], size: number): Promise<string[]> {
-  const compile = async (batchSize: number): Promise<string[]> => {
-    // This loss accepts an output of any shape.
-    const loss = { type: 'MeanSquaredError' } as const
-    const settings = { loss, optimizer: { type: 'SGD' } as const, batchSize, frozen: [...frozen] }
-    return (await compileTraining(model, settings)).warnings
+async function compileOnce(model: Model, settings: TrialSettings): Promise<TrainabilityResult> {
+  const compile = async (batchSize: number, ...before: string[]): Promise<TrainabilityResult> => {
+    const { warnings, manifest } = await compileTraining(model, {
+      ...settings,
+      optimizer: { type: 'SGD' },
+      batchSize,
+    })
+    const { loss } = manifest
+    return {
+      problems: [],
+      warnings: [...before, ...warnings],
+      ...(loss.type === 'Model' && { ownLoss: loss }),
+    }
   }
   try {
-    return await compile(size)
+    return await compile(chooseBatchSize(model))
   } catch (error) {
     if (!(error instanceof BatchSizeError)) throw error
     const { workingSize } = error
-    const warning = `the model does not run with every batch size: set batchSize to ${workingSize}`
-    return [warning, ...(await compile(workingSize))]
+    return await compile(
+      workingSize,
+      `the model does not run with every batch size: set batchSize to ${workingSize}`,
+    )
   }
+}
+
+/** Prefers the exported size, unless that is too small for BatchNormalization. */
+function chooseBatchSize({ inputs, nodes }: Model): number {
+  const fixed = inputs[0]?.shape[0]
+  if (typeof fixed !== 'number') return 2
+  return fixed === 1 && nodes.some(({ op }) => op === 'BatchNormalization') ? 2 : fixed
 }
 
 /** Requires at least one trainable output. Otherwise throws a ModelError that lists the problems. */
 export async function assertTrainable(model: Model): Promise<void> {
+  if (hasOwnLoss(model) && (await checkOwnLoss(model, { loss: { type: 'Model' } })).problems.length === 0)
+    return
   const rejections: { name: string; count: number; text: string }[] = []
   for (const { name } of model.outputs) {
     const { problems } = await checkTrainability(model.outputs.length > 1 ? selectOutput(model, name) : model)

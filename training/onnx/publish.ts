@@ -1,8 +1,15 @@
 /*
  * Writes trained parameters back into the user's model. Only the weights change, and BatchNormalization and Dropout are
- * switched to inference mode. The result is self-contained and loads wherever the original model loads.
+ * switched to inference mode. With loss Model, the loss is detached (loss-graph.ts). The result is self-contained.
  */
-import type { GraphProto, NodeProto } from 'onnx-buf'
+import { create } from '@bufbuild/protobuf'
+import {
+  type GraphProto,
+  type ModelProto,
+  type NodeProto,
+  type ValueInfoProto,
+  ValueInfoProtoSchema,
+} from 'onnx-buf'
 
 import { mergeAdapter } from './merge-adapter.ts'
 import { ModelError } from '../errors.ts'
@@ -14,7 +21,8 @@ import {
   type TrainingManifest,
   findNonFinite,
 } from '../manifest.ts'
-import { decodeAndUnroll } from './read.ts'
+import { detachLoss, findLossGraph } from './loss-graph.ts'
+import { decodeAndUnroll, decodeWithLoss } from './read.ts'
 import { serializeModel } from './proto/serialize.ts'
 import { WeightEditor } from './weight-editor.ts'
 import { describeTensor, writeTensor } from './proto/tensor-proto.ts'
@@ -28,16 +36,27 @@ export async function publishModel(
   parameters: Uint8Array,
 ): Promise<Uint8Array> {
   const vector = readVector(parameters, manifest)
-  const model = decodeAndUnroll(original)
+  const { loss } = manifest
+  const model = loss.type === 'Model' ? decodeWithLoss(original) : decodeAndUnroll(original)
   const { graph } = model
   if (!graph) throw new ModelError('the model has no graph; expected the ONNX file that was compiled')
+  // A stored loss that this campaign does not train may read values that would otherwise be dropped as unused.
+  const { output } = graph
+  graph.output = [...output, ...listStoredLossReads(model)]
   const weights = new WeightEditor(graph)
   writeParameters(weights, manifest, vector)
   putInInferenceMode(graph)
   weights.finish()
+  graph.output = output
   addInitializerInputs(model)
   await inferOutputTypes(model)
+  if (loss.type === 'Model') detachLoss(model, { output: loss.output ?? '', labels: loss.labels ?? [] })
   return serializeModel(model)
+}
+
+function listStoredLossReads(model: ModelProto): ValueInfoProto[] {
+  const stored = findLossGraph(model)
+  return stored ? [...getUsedValues(stored)].map((name) => create(ValueInfoProtoSchema, { name })) : []
 }
 
 function readVector(parameters: Uint8Array, manifest: TrainingManifest): Float32Array {

@@ -8,8 +8,9 @@ import { type ModelProto, ModelProtoSchema, type ValueInfoProto } from 'onnx-buf
 import { ModelError } from '../errors.ts'
 import { type ExporterMetadata, readExporterMetadata } from './exporter-metadata.ts'
 import { type Graph, type Node, quote, type TensorValue, type ValueInfo } from '../graph/graph.ts'
+import { attachLoss, findLossGraph, type LossNames } from './loss-graph.ts'
 import { unrollLoops } from './unroll.ts'
-import { readNode } from './proto/node-proto.ts'
+import { ML_DOMAIN, readNode } from './proto/node-proto.ts'
 import { describeTensor, toElementType, readTensor, type TensorLimits } from './proto/tensor-proto.ts'
 import { findConstantWeights } from './proto/constant-weights.ts'
 import { scanModel } from './proto/wire-scan.ts'
@@ -46,6 +47,10 @@ export interface Model extends Graph {
   /** The opset of the original file. Set only after the nodes have been upgraded. */
   exportedOpset?: number
   metadata: ExporterMetadata
+  /** The JSON text of the file's data description. */
+  dataDescription?: string
+  /** Set if the file stores a loss beside its graph (loss-graph.ts). `read` returns the model with that loss. */
+  storedLoss?: LossNames & { read: () => Model }
 }
 
 /** Decodes the protobuf within the size limits, without further validation. */
@@ -55,6 +60,13 @@ export function decodeModel(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIM
     throw new ModelError(`the model has ${bytes.length} bytes; the limit is ${limits.bytes}`)
   }
   scanModel(bytes, limits)
+  const proto = parseProtobuf(bytes)
+  // Throws for any training_info that this release did not write.
+  findLossGraph(proto)
+  return proto
+}
+
+function parseProtobuf(bytes: Uint8Array): ModelProto {
   try {
     return fromBinary(ModelProtoSchema, bytes, { readUnknownFields: false })
   } catch (error) {
@@ -66,7 +78,17 @@ export function decodeModel(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIM
 
 /** Decodes the model and unrolls its static loops. Compiling and publishing both start from this form. */
 export function decodeAndUnroll(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIMITS): ModelProto {
+  return unroll(decodeModel(bytes, limits), limits)
+}
+
+/** Like `decodeAndUnroll`, but with the file's stored loss as part of the graph. */
+export function decodeWithLoss(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIMITS): ModelProto {
   const proto = decodeModel(bytes, limits)
+  attachLoss(proto)
+  return unroll(proto, limits)
+}
+
+function unroll(proto: ModelProto, limits: ModelLimits): ModelProto {
   if (proto.graph) unrollLoops(proto.graph, { nodes: limits.nodes, opset: getOpset(proto) })
   return proto
 }
@@ -74,6 +96,15 @@ export function decodeAndUnroll(bytes: Uint8Array, limits: ModelLimits = DEFAULT
 export function readModel(bytes: Uint8Array, limits: Partial<ModelLimits> = {}): Model {
   const all = { ...DEFAULT_LIMITS, ...limits }
   const proto = decodeAndUnroll(bytes, all)
+  const model = toModel(proto, all)
+  const stored = findLossGraph(proto)
+  if (!stored) return model
+  const [output = ''] = stored.output.map(({ name }) => name)
+  const labels = stored.input.map(({ name }) => name)
+  return { ...model, storedLoss: { output, labels, read: () => toModel(decodeWithLoss(bytes, all), all) } }
+}
+
+function toModel(proto: ModelProto, all: ModelLimits): Model {
   const opset = readVersions(proto)
   const { graph } = proto
   if (!graph) throw new ModelError('the model has no graph; expected an ONNX inference model')
@@ -96,6 +127,7 @@ export function readModel(bytes: Uint8Array, limits: Partial<ModelLimits> = {}):
   )
   // Old exporters also list initializers as inputs; exclude them.
   const inputs = graph.input.filter(({ name }) => !initializers.has(name))
+  const described = proto.metadataProps.find(({ key }) => key === 'tributary.data')
   const model: Model = {
     opset,
     inputs: inputs.map((info) => readValueInfo(info, 'input', all)),
@@ -103,6 +135,7 @@ export function readModel(bytes: Uint8Array, limits: Partial<ModelLimits> = {}):
     initializers,
     nodes,
     metadata: readExporterMetadata(proto),
+    ...(described && { dataDescription: described.value }),
   }
   checkNames(model, all)
   return model
@@ -131,8 +164,12 @@ function readVersions(proto: ModelProto): number {
   const opset = getOpset(proto)
   if (opset < OPSETS.lowest || opset > OPSETS.highest) {
     const found = opset === 0 ? 'opset_import does not name the default domain' : `opset is ${opset}`
-    const remedy =
-      'export with one of these, or convert the file with onnx.version_converter.convert_version(model, 21)'
+    const isLinear = proto.graph?.node.some(
+      ({ domain, opType }) => domain === ML_DOMAIN && opType.startsWith('Linear'),
+    )
+    const remedy = isLinear
+      ? 'convert this scikit-learn model with "tributary model pack model.onnx --out packed.onnx"'
+      : 'export with one of these, or convert the file with onnx.version_converter.convert_version(model, 21)'
     throw new ModelError(`${found}; supported are opsets ${OPSETS.lowest} to ${OPSETS.highest}: ${remedy}`)
   }
   return opset

@@ -6,6 +6,7 @@ import { ModelError } from '../errors.ts'
 import { assertSelfContained } from './external-data.ts'
 import { quote } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
+import { findLossGraph } from './loss-graph.ts'
 import { decodeModel, readModel } from './read.ts'
 import { loadSession } from './load-session.ts'
 import type * as ort from './onnx-runtime.ts'
@@ -14,9 +15,10 @@ const FLOAT: number = TensorProto_DataType.FLOAT
 
 /** Throws unless the file is self-contained and within the limits. Call before ONNX Runtime opens the file. */
 export function assertLoadable(bytes: Uint8Array): void {
-  const { graph } = decodeModel(bytes)
+  const model = decodeModel(bytes)
+  const { graph } = model
   if (!graph) throw new ModelError('the model has no graph; expected an ONNX inference model')
-  assertSelfContained(graph)
+  for (const each of [graph, findLossGraph(model)]) if (each) assertSelfContained(each)
   const initializers = new Set(graph.initializer.map(({ name }) => name))
   for (const { name, type } of graph.input) {
     if (initializers.has(name) || type?.value.case !== 'tensorType' || type.value.value.shape) continue

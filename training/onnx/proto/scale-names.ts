@@ -2,6 +2,10 @@
 export const CENTERS = 'tributary.centers'
 export const WIDTHS = 'tributary.widths'
 export const SUBSTITUTES = 'tributary.substitutes'
+// Names of the constants that return a model's output to the label's units.
+export const LABEL_CENTERS = 'tributary.label_centers'
+export const LABEL_WIDTHS = 'tributary.label_widths'
 
 /** These constants are never trainable, even in a model that stores its weights in Constant nodes. */
-export const isScale = (name: string): boolean => [CENTERS, WIDTHS, SUBSTITUTES].includes(name)
+export const isScale = (name: string): boolean =>
+  [CENTERS, WIDTHS, SUBSTITUTES, LABEL_CENTERS, LABEL_WIDTHS].includes(name)

@@ -68,12 +68,18 @@ function graphMessage(body: Kind): Message {
 
 const INNERMOST = graphMessage(unsupported('subgraphs nested more than three levels deep'))
 const GRAPH = graphMessage(graphMessage(graphMessage(INNERMOST)))
+const TRAINING_INFO: Message = new Map<number, Kind>([
+  [1, unsupported('training_info: provide the inference model')],
+  [2, GRAPH],
+  [3, LEAF],
+  [4, LEAF],
+])
 const MODEL: Message = new Map<number, Kind>([
   [7, GRAPH],
   [8, LEAF],
   [14, LEAF],
   [26, 'integer'],
-  [20, unsupported('training_info: provide the inference model')],
+  [20, TRAINING_INFO],
   [25, unsupported('model-local functions: export with functions inlined')],
 ])
 
