@@ -4,6 +4,10 @@ import type { TrainingConfiguration } from '../configuration.ts'
 import type { Discovered } from './frontend/discover.ts'
 import { exposeLogits } from './frontend/head.ts'
 import type { PreparedModel } from './frontend/prepare.ts'
+import { stabilizeLoss } from './frontend/stable-loss.ts'
+import { ModelError } from '../errors.ts'
+import { describeNode, quote } from '../graph/graph.ts'
+import { elementCount } from '../manifest.ts'
 import { mixedRowsWarning, mixesTwoRows } from './row-probe.ts'
 
 export interface AnalyzedModel {
@@ -24,7 +28,28 @@ export async function analyzeModel(
     await probeBatchSize(whole, evaluationBatchSize, 'evaluationBatchSize')
   const isMixed = batchSize === 1 ? await mixesTwoRows(whole) : probed.mixesRows
   const { discovered } = probed
-  const { prepared, warning } = exposeLogits(whole, settings.loss, discovered)
+  if (batchSize === 1) assertNoSingleValueStatistics(whole, discovered)
+  const nodes = settings.loss.type === 'Model' ? stabilizeLoss(whole.nodes, discovered) : whole.nodes
+  const { prepared, warning } = exposeLogits({ ...whole, nodes }, settings.loss, discovered)
   const warnings = [...(isMixed ? [mixedRowsWarning(whole)] : []), ...(warning ? [warning] : [])]
   return { whole, prepared, discovered, settings, warnings }
+}
+
+/**
+ * One value per channel has variance 0, so the layer would output its bias alone. PyTorch rejects this too. Only the
+ * configured size needs the check, because a model with running statistics is never split into shards or micro-batches.
+ */
+function assertNoSingleValueStatistics({ nodes, parameters }: PreparedModel, { shapes }: Discovered): void {
+  const states = new Set(parameters.filter(({ trainable }) => !trainable).map(({ name }) => name))
+  for (const node of nodes.filter(({ op }) => op === 'BatchNormalization')) {
+    const [x = '', , , mean = '', variance = ''] = node.inputs
+    if (!states.has(mean) || elementCount(shapes.get(x)?.slice(2) ?? []) > 1) continue
+    const names = [mean, variance].map(
+      (name) => parameters.find((each) => each.name === name)?.initializer ?? name,
+    )
+    throw new ModelError(
+      `batchSize is 1, but ${describeNode(node)} needs more than one value per channel: raise batchSize, use ` +
+        `LayerNorm, or keep its statistics fixed by adding [${names.map(quote).join(', ')}] to frozenParameters`,
+    )
+  }
 }
