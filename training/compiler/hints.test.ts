@@ -1,11 +1,13 @@
+import { create } from '@bufbuild/protobuf'
+import { ModelProtoSchema } from 'onnx-buf'
 import { describe, expect, it } from 'vitest'
 
-import { type ExporterMetadata, EMPTY_METADATA } from '../onnx/exporter-metadata.ts'
-import { floatTensor, type Node, type TensorValue } from '../graph/graph.ts'
-import { collectHints } from './hints.ts'
+import { type ExporterMetadata, EMPTY_METADATA, readExporterMetadata } from '../onnx/exporter-metadata.ts'
+import { floatTensor, int, type Node, type TensorValue } from '../graph/graph.ts'
+import { collectHints, collectWarnings } from './hints.ts'
 import { readModel } from '../onnx/read.ts'
 import { listParameters } from './frontend/prepare.ts'
-import { MLP, modelBytes, node, weight, x } from '../testdata/models.ts'
+import { filled, MLP, modelBytes, node, weight, x } from '../testdata/models.ts'
 
 const named = (name: string, each: Node): Node => ({ ...each, name })
 
@@ -33,8 +35,75 @@ describe('collectHints', () => {
     const initializers = { links: weight(3, 3), 'one.weight': weight(3, 3) }
     const notes = { parameters: new Set(Object.keys(initializers)), keepsNames: true }
     expect(hints(nodes, initializers, notes)).toEqual([
-      'treated as trainable: "links"; freeze any that are buffers in PyTorch, since the exporter does not mark them',
+      'treated as trainable: "links"; add any that are buffers in PyTorch to frozenParameters, or export with ' +
+        'dynamo=True, optimize=False, which marks buffers',
     ])
+  })
+
+  it.each([
+    { name: 'norm.running_var', want: ['"norm.*"'] },
+    { name: 'onnx::Mul_63', want: ['"onnx::Mul_63"'] },
+    { name: 'norm.weight', want: [] },
+    { name: 'norm.weight.4.1', want: [] },
+  ])('suggests freezing $want for a factor named $name', ({ name, want }) => {
+    const found = hints([node('Mul', ['x', name], 'y')], { [name]: weight(3) }, { keepsNames: true })
+    expect(found.map((hint) => /^treated as trainable: (.*?);/.exec(hint)?.[1])).toEqual(want)
+  })
+
+  it.each([
+    { name: 'pretrained', scale: weight(3), mode: 1, hinted: 1, warned: 1 },
+    { name: 'fresh', scale: filled(1, 3), mode: 1, hinted: 1, warned: 0 },
+    { name: 'exported for inference', scale: weight(3), mode: 0, hinted: 0, warned: 0 },
+  ])('reports moved statistics of a BatchNormalization that is $name', ({ scale, mode, hinted, warned }) => {
+    const initializers = {
+      'n.weight': scale,
+      'n.bias': weight(3),
+      'n.running_mean': weight(3),
+      'n.running_var': weight(3),
+    }
+    const nodes = [
+      node('BatchNormalization', ['x', ...Object.keys(initializers)], 'y', { training_mode: int(mode) }),
+    ]
+    const model = {
+      ...readModel(modelBytes({ nodes, initializers })),
+      metadata: { ...EMPTY_METADATA, keepsNames: true },
+    }
+    const message: unknown = expect.stringMatching(/^exporting with training=TRAINING .*"n\.running_mean"/)
+    expect(collectHints(model, listParameters(model))).toEqual(Array<unknown>(hinted).fill(message))
+    expect(collectWarnings(model, listParameters(model))).toEqual(Array<unknown>(warned).fill(message))
+  })
+
+  it.each([
+    {
+      op: 'Identity',
+      key: 'class_hierarchy',
+      value: "['torch.nn.modules.dropout.Dropout', 'aten.clone.default']",
+      want: [/^the exporter removed Dropout \("drop"\)/],
+    },
+    { op: 'Identity', key: 'class_hierarchy', value: "['__main__.Net', 'aten.clone.default']", want: [] },
+    {
+      op: 'SoftmaxCrossEntropyLoss',
+      key: 'fx_node',
+      value: '(args = (%z, %label, None, 0, -100, 0.1), kwargs = {})',
+      want: [/^the exporter ignored label_smoothing/],
+    },
+    {
+      op: 'SoftmaxCrossEntropyLoss',
+      key: 'fx_node',
+      value: '(args = (%z, %label, None, 0), kwargs = {})',
+      want: [],
+    },
+  ])('reports a setting that the newer exporter lost in $value', ({ op, key, value, want }) => {
+    const metadataProps = [
+      { key: `pkg.torch.onnx.${key}`, value },
+      { key: 'pkg.torch.onnx.name_scopes', value: "['', 'drop', 'clone']" },
+    ]
+    const proto = create(ModelProtoSchema, {
+      graph: { node: [{ opType: op, output: ['y'], metadataProps }] },
+    })
+    expect(hints([node('Identity', ['x'], 'y')], {}, readExporterMetadata(proto))).toEqual(
+      want.map((pattern): unknown => expect.stringMatching(pattern)),
+    )
   })
 
   it('warns that the published model also draws random numbers', () => {
@@ -83,7 +152,7 @@ describe('collectHints', () => {
   it('reports BatchNormalization that the older exporter folded into convolutions', () => {
     expect(hints([node('Conv', ['x', 'onnx::Conv_25'], 'y')], { 'onnx::Conv_25': weight(2, 3, 1) })).toEqual([
       expect.stringMatching(
-        /^BatchNormalization was folded into convolutions \("onnx::Conv_25"\).*export with dynamo=False/,
+        /^BatchNormalization was folded into convolutions \("onnx::Conv_25"\).*export with dynamo=True/,
       ),
     ])
   })

@@ -5,6 +5,7 @@ import { quote, type TensorValue } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
 import type { Model } from '../onnx/read.ts'
 import { isRandom } from '../operators/random.ts'
+import { findMovedStatistics, listPossibleBuffers } from './frontend/exporter-effects.ts'
 import {
   type FoundParameters,
   getFrameworkNames,
@@ -31,37 +32,75 @@ export function summarizeFrozen(
 }
 
 const NEW_EXPORTER = 'dynamo=True, optimize=False'
-const OLD_EXPORTER = 'dynamo=False, training=torch.onnx.TrainingMode.TRAINING, do_constant_folding=False'
 
 /** `model` must be the unmodified model, because the parameters refer to its nodes by index. */
 export function collectHints(model: Model, found: FoundParameters): string[] {
   const names = getFrameworkNames(model)
-  const all = [...found.parameters, ...found.frozen].filter(({ trainable }) => trainable)
+  const all = listTrainable(found)
+  const { names: moved, isPretrained } = findMovedStatistics(model)
   return [
+    ...collectWarnings(model, found),
+    ...(isPretrained ? [] : movedStatisticsHints(moved)),
     ...partlyFrozenHints(found, names),
     ...sharedWeightHints(all, names),
-    ...untiedWeightHints(model, all),
-    ...precomputedHints(model, all),
-    ...foldedNormHints(all),
-    ...droppedHints(model, all, names),
-    ...bufferHints(model, all),
     ...randomnessHints(model),
   ]
 }
 
-/** Matches the parameter names of PyTorch's built-in layers. */
-const LAYER_PARAMETER = /(weight|bias)(_\w+)?$|\.original\d$/
-
-/** PyTorch's older exporter does not distinguish parameters from buffers. */
-function bufferHints({ metadata }: Model, all: readonly ModelParameter[]): string[] {
-  if (!metadata.keepsNames) return []
-  const own = all
-    .map(({ initializer }) => initializer)
-    .filter((name) => metadata.parameters.has(name) && !LAYER_PARAMETER.test(name))
-  if (own.length === 0) return []
+/**
+ * Returns the hints that a campaign shows: those that say that the export changed what is trained.
+ * @param trained the parameters of the training graph, which differ from the model's own if it has adapters
+ */
+export function collectWarnings(
+  model: Model,
+  found: FoundParameters,
+  trained: readonly ModelParameter[] = found.parameters,
+): string[] {
+  const all = listTrainable(found)
+  const initializers = new Set(trained.map(({ initializer }) => initializer))
+  const changing = all.filter(({ initializer }) => initializers.has(initializer))
+  const buffers = describeBuffers(model, trained)
+  const { names: moved, isPretrained } = findMovedStatistics(model)
   return [
-    `treated as trainable: ${formatNames(own)}; freeze any that are buffers in PyTorch, since the exporter does not mark them`,
+    ...(buffers === undefined ? [] : [buffers]),
+    ...(isPretrained ? movedStatisticsHints(moved) : []),
+    ...untiedWeightHints(model, all),
+    ...precomputedHints(model, changing),
+    ...foldedNormHints(changing),
+    ...droppedHints(model, all, getFrameworkNames(model)),
+    ...lostSettingHints(model),
   ]
+}
+
+function listTrainable({ parameters, frozen }: FoundParameters): ModelParameter[] {
+  return [...parameters, ...frozen].filter(({ trainable }) => trainable)
+}
+
+/** Also explains a divergence: training a fixed filter bank or a variance often produces NaN. */
+export function describeBuffers(model: Model, trained: readonly ModelParameter[]): string | undefined {
+  const patterns = listPossibleBuffers(
+    model,
+    trained.filter(({ initializer }) => model.initializers.has(initializer)),
+  )
+  if (patterns.length === 0) return undefined
+  return (
+    `treated as trainable: ${formatNames(patterns)}; add any that are buffers in PyTorch to frozenParameters, or ` +
+    `export with ${NEW_EXPORTER}, which marks buffers`
+  )
+}
+
+function movedStatisticsHints(names: readonly string[]): string[] {
+  if (names.length === 0) return []
+  return [
+    `exporting with training=TRAINING ran the example input through BatchNormalization and changed its statistics ` +
+      `(${formatNames(names)}); reload a pretrained model, and export it after eval() with ${NEW_EXPORTER}`,
+  ]
+}
+
+function lostSettingHints({ metadata: { lostDropouts, lostSmoothing } }: Model): string[] {
+  const dropout = `the exporter removed Dropout (${formatNames(lostDropouts)}); to train with it, call train() on the Dropout layers before exporting`
+  const smoothing = `the exporter ignored label_smoothing (${formatNames(lostSmoothing)}); write that loss with log_softmax`
+  return [...(lostDropouts.length > 0 ? [dropout] : []), ...(lostSmoothing.length > 0 ? [smoothing] : [])]
 }
 
 /** Stochastic depth and variational autoencoders use the same operators, so the compiler cannot tell them apart. */
@@ -90,9 +129,7 @@ function sharedWeightHints(all: readonly ModelParameter[], names: FrameworkNames
     if (layers.length < 2) return []
     const which = `the layers ${formatNames(layers)} share one weight, ${quote(parameter.name)}`
     if (names.isCertain(parameter)) return [which]
-    return [
-      `${which}; if each has its own in the framework, export with ${OLD_EXPORTER}, or with ${NEW_EXPORTER}`,
-    ]
+    return [`${which}; if each has its own in the framework, export with ${NEW_EXPORTER}`]
   })
 }
 
@@ -111,7 +148,7 @@ function untiedWeightHints({ metadata }: Model, all: readonly ModelParameter[]):
     if (!other) return []
     return [
       `${quote(parameter.name)} starts as the transpose of ${quote(other.name)} but is trained separately; to keep ` +
-        `them tied, export with ${OLD_EXPORTER}, or with ${NEW_EXPORTER}`,
+        `them tied, export with ${NEW_EXPORTER}`,
     ]
   })
 }
@@ -161,7 +198,7 @@ function foldedNormHints(all: readonly ModelParameter[]): string[] {
       ? []
       : [
           `BatchNormalization was folded into convolutions (${formatNames(inPyTorch.map(({ name }) => name))}); ${without}: ` +
-            `export with ${OLD_EXPORTER}`,
+            `export with ${NEW_EXPORTER}`,
         ]),
     ...(inTensorFlow.length === 0
       ? []

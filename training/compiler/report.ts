@@ -128,7 +128,7 @@ export function buildReport(compilation: Compilation): CompileReport {
     ],
     parameters,
     frozen: summarizeFrozen(compilation.frozen, prepared.frozen),
-    hints: [...compilation.warnings, ...collectHints(model, plain)],
+    hints: [...new Set([...compilation.warnings, ...collectHints(model, plain)])],
     elements,
     memory: reportMemory(compilation, elements),
     plan: {
