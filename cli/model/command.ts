@@ -7,8 +7,7 @@ import type { InspectFlags, PackFlags } from './model.ts'
 
 export function createModelCommand(): Command {
   const model = new Command('model').description('inspect, compile or pack an ONNX model')
-  model
-    .command('inspect')
+  addLossFlags(model.command('inspect'))
     .description(
       "list a model's trainable parameters and any problems that prevent training (exit status 1 if there are problems)",
     )
@@ -21,8 +20,7 @@ export function createModelCommand(): Command {
     )
 
   addCompileFlags(
-    model
-      .command('compile')
+    addLossFlags(model.command('compile'))
       .description(
         'compile a model for training and write training-step.onnx, evaluation.onnx, manifest.json, parameters.bin and report.json',
       )
@@ -33,8 +31,7 @@ export function createModelCommand(): Command {
       runAndReportErrors(async () => (await import('./model.ts')).compileFile(file, flags)),
     )
 
-  model
-    .command('pack')
+  addLossFlags(model.command('pack'))
     .description(
       "write a model as a single file for an EdgeModel: inline external weights (PyTorch's default export) and convert " +
         'scikit-learn linear models to trainable operators',
@@ -49,6 +46,15 @@ export function createModelCommand(): Command {
       runAndReportErrors(async () => (await import('./model.ts')).packFile(file, flags)),
     )
   return model
+}
+
+function addLossFlags(command: Command): Command {
+  return command
+    .option('--loss-output <name>', 'for loss Model: the output with one loss per sample (default: loss)')
+    .option(
+      '--labels <input...>',
+      'for loss Model: the inputs that take labels (default: those that only the loss needs)',
+    )
 }
 
 function addCompileFlags(command: Command): Command {

@@ -14,6 +14,8 @@ import { withFileErrors, readBounded } from '#lib/files/bounded.ts'
 export interface CompileFlags {
   readonly out: string
   readonly loss?: string
+  readonly lossOutput?: string
+  readonly labels?: string[]
   readonly optimizer?: string
   readonly batchSize?: string
   readonly evaluationBatchSize?: string
@@ -51,10 +53,10 @@ function getOutputFiles(compiled: CompiledModel): Record<string, Uint8Array | st
 
 /** Merges the flags into the configuration file's settings. Flags take precedence. The compiler validates both. */
 async function buildConfiguration(flags: CompileFlags): Promise<TrainingConfigurationInput> {
-  const { loss, optimizer, batchSize, evaluationBatchSize, frozen, output, memoryLimit, threads } = flags
+  const { optimizer, batchSize, evaluationBatchSize, frozen, output, memoryLimit, threads } = flags
   const configuration = {
     ...(flags.configuration !== undefined && (await readConfigurationFile(flags.configuration))),
-    ...(loss !== undefined && { loss: { type: loss } }),
+    ...parseLoss(flags),
     ...(optimizer !== undefined && { optimizer: { type: optimizer } }),
     ...(batchSize !== undefined && { batchSize: parsePositiveInteger('--batch-size', batchSize) }),
     ...(evaluationBatchSize !== undefined && {
@@ -66,6 +68,12 @@ async function buildConfiguration(flags: CompileFlags): Promise<TrainingConfigur
     ...(output !== undefined && { output }),
   }
   return configuration as TrainingConfigurationInput
+}
+
+function parseLoss({ loss, lossOutput: output, labels }: CompileFlags): { loss?: object } {
+  if (output === undefined && !labels) return loss === undefined ? {} : { loss: { type: loss } }
+  if (loss === 'Model') return { loss: { type: loss, output, labels } }
+  throw new ModelError('--loss-output and --labels need --loss Model')
 }
 
 function parsePositiveInteger(flag: string, text: string): number {

@@ -7,11 +7,16 @@ import type { CompileReport, ReportedParameter } from '#training/compiler/report
 import type { Inspection } from './inspect.ts'
 
 export function formatInspection(inspection: Inspection): string {
-  const { inputs, outputs, operators, parameters, elements, problems } = inspection
+  const { inputs, outputs, operators, parameters, elements, problems, loss } = inspection
   return joinLines([
     `opset ${inspection.opset}, ${inspection.nodes} nodes`,
-    ...inputs.map((info) => `input  ${formatValueInfo(info)}`),
-    ...outputs.map((info) => `output ${formatValueInfo(info)}`),
+    ...inputs
+      .filter(({ name }) => !loss?.labels.includes(name))
+      .map((info) => `input  ${formatValueInfo(info)}`),
+    ...(loss?.labels ?? [])
+      .flatMap((label) => inputs.filter(({ name }) => name === label))
+      .map((info) => `label  ${formatValueInfo(info)}`),
+    ...outputs.map((info) => `${info.name === loss?.output ? 'loss  ' : 'output'} ${formatValueInfo(info)}`),
     '',
     ...formatTable([
       ['operator', 'count', 'gradient'],
@@ -26,8 +31,9 @@ export function formatInspection(inspection: Inspection): string {
     `elements: ${elements.learns} trainable, ${elements.state} running state, ${elements.constant} constant`,
     ...formatFrozen(inspection.frozen),
     ...formatHints(inspection.hints),
+    ...inspection.notes.map((note) => `note: ${note}`),
     ...(problems.length === 0
-      ? ['can be trained']
+      ? [loss ? 'can be trained with training.loss.type: Model' : 'can be trained']
       : ['cannot be trained:', ...problems.map((text) => `  - ${text}`)]),
   ])
 }

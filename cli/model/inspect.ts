@@ -1,9 +1,17 @@
 /* Lists a model's inputs, outputs, operators, parameters and training problems. Needs no training configuration. */
 import type { ValueInfo } from '#training/graph/graph.ts'
-import { checkTrainability } from '#training/compiler/trainability.ts'
+import {
+  checkOwnLoss,
+  checkTrainability,
+  hasOwnLoss,
+  type OwnLoss,
+  type TrainabilityResult,
+} from '#training/compiler/trainability.ts'
 import { summarizeFrozen, collectHints, type FrozenSummary } from '#training/compiler/hints.ts'
+import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 import { elementCount } from '#training/manifest.ts'
 import type { Model } from '#training/onnx/read.ts'
+import { LOSS_OUTPUT } from '#training/onnx/transforms/detached-loss.ts'
 import { FOLDABLE_OPERATORS, OPERATORS } from '#training/operators/index.ts'
 import {
   type FoundParameters,
@@ -13,7 +21,7 @@ import {
 import { listParameters, selectOutput } from '#training/compiler/frontend/prepare.ts'
 import { countOperators } from '#training/compiler/report.ts'
 
-/** Whether an operator has a gradient. 'constants': usable only on values that depend on no input or parameter. */
+/** Whether an operator has a gradient. 'constants' and 'no' are usable only where no gradient passes through. */
 export type Gradient = 'yes' | 'constants' | 'no'
 
 /** learns: updated by gradient. state: updated without a gradient. constant: never updated. */
@@ -26,6 +34,8 @@ export interface Inspection {
   nodes: number
   inputs: ValueInfo[]
   outputs: (ValueInfo | { name: string })[]
+  /** Set if the model was checked for loss Model: its loss output, and the inputs that take labels, in order. */
+  loss?: { output: string; labels: string[] }
   operators: { operator: string; count: number; gradient: Gradient }[]
   /** The float32 initializers, plus any parameters that were split out of an initializer. */
   parameters: { name: string; knownAs?: string; shape: number[]; part: ParameterRole }[]
@@ -34,19 +44,63 @@ export interface Inspection {
   frozen: FrozenSummary[]
   /** Suggestions for re-exporting the model, one sentence each. */
   hints: string[]
+  /** Limits of the exporter that the file gives no evidence for or against. */
+  notes: string[]
 }
 
-interface InspectOptions {
+export interface InspectOptions {
   readonly frozen?: readonly string[]
   readonly output?: string
+  readonly lossOutput?: string
+  readonly labels?: string[]
 }
 
-export async function inspectModel(
-  model: Model,
-  { frozen = [], output }: InspectOptions,
-): Promise<Inspection> {
-  const trained = selectOutput(model, output)
-  const { problems, warnings } = await checkTrainability(trained, frozen)
+const REQUIRES_GRAD =
+  'PyTorch does not export requires_grad=False: every parameter marked "learns" is trained unless frozenParameters lists it'
+
+interface Trial extends TrainabilityResult, Pick<Inspection, 'loss'> {
+  /** The model with its stored loss, if that is trained. */
+  model: Model
+  /** The same model with only the trained output. */
+  trained: Model
+}
+
+async function runTrial(given: Model, options: InspectOptions): Promise<Trial> {
+  const { frozen = [], output, lossOutput, labels } = options
+  const isNamed = lossOutput !== undefined || labels !== undefined
+  if (isNamed || (output === undefined && hasOwnLoss(given))) return await runOwnLossTrial(given, options)
+  const others = given.outputs.filter(({ name }) => name !== ANOMALY_SCORE)
+  const trained = selectOutput(
+    given,
+    output ?? (others.length === 1 && given.outputs.length > 1 ? others[0]?.name : undefined),
+  )
+  return { model: given, trained, ...(await checkTrainability(trained, frozen)) }
+}
+
+async function runOwnLossTrial(
+  given: Model,
+  { frozen = [], output, lossOutput, labels }: InspectOptions,
+): Promise<Trial> {
+  const loss = { type: 'Model', output: lossOutput, labels } as const
+  const result = await checkOwnLoss(given, { loss, output, frozen: [...frozen] })
+  const model = given.storedLoss?.read() ?? given
+  const names = {
+    output: LOSS_OUTPUT,
+    labels: [],
+    ...given.storedLoss,
+    ...withoutUndefined(result.ownLoss ?? loss),
+  }
+  const trained = selectOutput(model, names.output)
+  return { ...result, model, trained, loss: { output: names.output, labels: [...names.labels] } }
+}
+
+function withoutUndefined({ output, labels }: OwnLoss): { output?: string; labels?: string[] } {
+  return { ...(output !== undefined && { output }), ...(labels && { labels }) }
+}
+
+export async function inspectModel(given: Model, options: InspectOptions): Promise<Inspection> {
+  const { frozen = [] } = options
+  const { model, trained, problems, warnings, loss } = await runTrial(given, options)
   const found = listParameters(trained, frozen)
   const parameters = describeParameters(trained, found)
   const total = (part: ParameterRole): number =>
@@ -60,13 +114,15 @@ export async function inspectModel(
     nodes: model.nodes.length,
     inputs: [...model.inputs],
     outputs: [...model.outputs],
+    ...(loss && { loss }),
     operators: [...countOperators(model)]
       .map(([operator, count]) => ({ operator, count, gradient: getGradientSupport(operator) }))
       .sort((a, b) => (a.operator < b.operator ? -1 : 1)),
     parameters,
     elements: { learns: total('learns'), state: total('state'), constant: total('constant') },
     frozen: problems.length === 0 ? summarizeFrozen(frozen, found.frozen) : [],
-    hints: [...warnings, ...collectHints(trained, found)],
+    hints: [...new Set([...warnings, ...collectHints(trained, found)])],
+    notes: model.metadata.isFromPyTorch && frozen.length === 0 ? [REQUIRES_GRAD] : [],
   }
 }
 

@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises'
 
 import { compileInto, type CompileFlags } from './compile.ts'
 import { readModel } from '#training/index.ts'
+import { withAttachedLoss, withNamedLossDetached } from '#training/onnx/transforms/detached-loss.ts'
 import { foldShapeConditions } from '#training/onnx/transforms/fold-conditions.ts'
 import { withFixedSizes } from '#training/onnx/transforms/fixed-sizes.ts'
 import { assertReadable } from '#training/compiler/frontend/unsupported.ts'
@@ -9,13 +10,11 @@ import { lowerLinearOperators } from '#training/onnx/transforms/linear-operators
 import { removeUnusedInputs } from '#training/onnx/transforms/unused-inputs.ts'
 import { withOutputTypes } from '#training/onnx/output-types.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
-import { inspectModel } from './inspect.ts'
+import { inspectModel, type InspectOptions } from './inspect.ts'
 import { readModelBytes, readModelFile } from './read-model.ts'
 import { formatInspection, formatReport } from './format.ts'
 
-export interface InspectFlags {
-  readonly frozen?: string[]
-  readonly output?: string
+export interface InspectFlags extends InspectOptions {
   readonly json?: true
 }
 
@@ -36,14 +35,22 @@ export async function compileFile(file: string, flags: CompileFlags): Promise<vo
 export interface PackFlags {
   readonly out: string
   readonly size?: string[]
+  readonly lossOutput?: string
+  readonly labels?: string[]
 }
 
-export async function packFile(file: string, { out, size = [] }: PackFlags): Promise<void> {
-  const sized = withFixedSizes(await readModelBytes(file), size)
-  const bytes = await withOutputTypes(
+export async function packFile(
+  file: string,
+  { out, size = [], lossOutput, labels }: PackFlags,
+): Promise<void> {
+  const { bytes: attached, names } = withAttachedLoss(await readModelBytes(file))
+  const sized = withFixedSizes(attached, size)
+  const whole = await withOutputTypes(
     removeUnusedInputs(await foldShapeConditions(lowerLinearOperators(sized))),
   )
-  assertReadable(readModel(bytes))
+  assertReadable(readModel(whole))
+  const loss = lossOutput !== undefined || labels ? { output: lossOutput ?? names?.output, labels } : names
+  const bytes = loss ? withNamedLossDetached(whole, loss) : whole
   await withFileErrors(out, 'write', () => writeFile(out, bytes))
   process.stdout.write(`${bytes.length} bytes written to ${out}\n`)
 }

@@ -1,0 +1,73 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+
+import { compileInto } from './compile.ts'
+import { formatInspection } from './format.ts'
+import { inspectModel } from './inspect.ts'
+import { packFile } from './model.ts'
+import { readModelFile } from './read-model.ts'
+
+const fixture = (name: string): string =>
+  fileURLToPath(new URL(`../../training/${name}.onnx`, import.meta.url))
+const focal = fixture('testdata/exports/focal')
+
+async function createDirectory(): Promise<string> {
+  const directory = await mkdtemp(path.join(tmpdir(), 'model-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  return directory
+}
+
+describe('a model with its own loss', () => {
+  it.each([
+    { name: 'focal', labels: ['label'], learns: 15 },
+    { name: 'variational', labels: [], learns: 32 },
+  ])('is inspected for loss Model: $name', async ({ name, labels, learns }) => {
+    const inspection = await inspectModel(await readModelFile(fixture(`testdata/exports/${name}`)), {})
+    expect(inspection).toMatchObject({ problems: [], loss: { output: 'loss', labels }, elements: { learns } })
+  })
+
+  it('is printed with its labels and its loss', async () => {
+    expect(formatInspection(await inspectModel(await readModelFile(focal), {}))).toMatch(
+      /\ninput {2}x .*\nlabel {2}label int64 \[batch\]\noutput y\nloss {3}loss\n[^]*training\.loss\.type: Model\n$/,
+    )
+  })
+
+  it('is inspected without its loss if --output selects the prediction', async () => {
+    const { problems, inputs, loss } = await inspectModel(await readModelFile(focal), { output: 'y' })
+    expect({ problems, inputs, loss }).toMatchObject({
+      problems: [],
+      inputs: [{ name: 'x' }],
+      loss: undefined,
+    })
+  })
+
+  it('is packed so that it is served without labels, and can be packed again and compiled', async () => {
+    const directory = await createDirectory()
+    const [first, second] = [path.join(directory, 'first.onnx'), path.join(directory, 'second.onnx')]
+    const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
+    onTestFinished(() => output.mockRestore())
+    await packFile(focal, { out: first, labels: ['label'] })
+    await packFile(first, { out: second })
+    const model = await readModelFile(second)
+    expect(model).toMatchObject({ inputs: [{ name: 'x' }], storedLoss: { labels: ['label'] } })
+    const flags = { out: directory, lossOutput: 'loss', optimizer: 'SGD', batchSize: '2' }
+    expect((await compileInto(directory, model, { ...flags, loss: 'Model' })).elements.trained).toBe(15)
+    await expect(compileInto(directory, model, { ...flags, loss: 'Huber' })).rejects.toThrow(
+      'need --loss Model',
+    )
+  })
+})
+
+describe('inspectModel', () => {
+  it.each([
+    { frozen: [], notes: [expect.stringContaining('requires_grad=False')] },
+    { frozen: ['0.*'], notes: [] },
+  ])('notes that requires_grad is lost unless something is frozen: $frozen', async ({ frozen, notes }) => {
+    const model = await readModelFile(fixture('testdata/exports/mlp'))
+    expect((await inspectModel(model, { frozen })).notes).toEqual(notes)
+  })
+})
