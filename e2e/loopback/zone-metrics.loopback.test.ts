@@ -25,10 +25,16 @@ const LABELS = 2
 let zones: Zones
 afterEach(async () => await zones.end())
 
-async function plan(number: number, participants: string[], tiers: Zone[]): Promise<void> {
-  const planned = zones.campaign.buildPlan(number, { tiers: tiers.map(({ node }) => node) })
+let planCount = 0
+
+/** Every plan differs from the last, which makes the hub and the controllers check their deadlines. */
+async function plan(number: number, tiers: Zone[]): Promise<void> {
+  const planned = zones.campaign.buildPlan(number, {
+    tiers: tiers.map(({ node }) => node),
+    evaluationDeadlineSeconds: 600 + planCount++,
+  })
   const training = { ...planned.training!, local: { ...LOCAL, evaluation: '{"minimumSamples":5}' } }
-  const round = { ...planned.round!, participants, minimumUpdates: 2 }
+  const round = { ...planned.round!, minimumUpdates: 2 }
   await zones.campaign.apply({ ...planned, training, round })
 }
 
@@ -74,24 +80,28 @@ it('reports the metrics of the pooled rows with skewed nodes, zones and a late u
   const clock = { now: () => Date.now() + aheadMs }
   zones = await Zones.begin({ ...SETTINGS, lateUpdates: LateUpdates.CARRY }, { clock })
   const { campaign } = zones
-  const tiers = [zones.zone('east', [FAST, SLOW], { deadlineSeconds: 2 }), zones.zone('west', [OTHER])]
-  await plan(1, [...NODES], tiers)
+  const tiers = [zones.zone('east', [FAST, SLOW]), zones.zone('west', [OTHER])]
+  await plan(1, tiers)
   await Promise.all(tiers.map(async (zone) => await zone.start()))
   await zones.startPods(FAST, OTHER)
+  await expect
+    .poll(async () => (await campaign.state()).tiers.map(({ received }) => received))
+    .toEqual([1, 1])
+  // Pass the zone's deadline, the round's deadline, and the wait for the slow node's evaluation.
+  tiers[0]!.clockAheadMs = 300_000
+  await plan(1, tiers)
   await expect.poll(async () => (await campaign.state()).current?.received).toBe(2)
-  // Pass the round's deadline, and then the wait for the slow node's evaluation. A changed plan wakes the hub.
   aheadMs += 600_000
-  await plan(1, [FAST, OTHER], tiers)
+  await plan(1, tiers)
   await expect.poll(async () => (await campaign.state()).current?.evaluations).toBe(2)
   aheadMs += 60_000
-  await plan(1, [...NODES], tiers)
+  await plan(1, tiers)
   await expect.poll(async () => (await campaign.state()).history.length).toBe(1)
   await uploadLate(tiers[0]!)
   await expect.poll(async () => (await campaign.state()).participants[1]?.countsNext).toBe(true)
   await zones.startPods(SLOW)
   await expect.poll(async () => (await campaign.state()).participants[1]?.connected).toBe(true)
-  const slower = tiers.map((zone) => zones.zone(zone.node.name, zone.node.nodes))
-  await plan(2, [...NODES], slower)
+  await plan(2, tiers)
   await expect.poll(async () => (await campaign.state()).history.length).toBe(2)
 
   const { current, initial, outliers } = await campaign.state()

@@ -9,6 +9,7 @@ import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'
 import { CampaignRunner, type RunnerContext } from '#federation/coordinator/campaign/runner.ts'
 import { Completions } from './completions.ts'
+import { dropStatistics } from './results/summarize-round.ts'
 
 interface CampaignsContext extends RunnerContext {
   readonly spares: SpareFiles
@@ -42,6 +43,7 @@ export class Campaigns {
       if (!campaign) continue
       for (const round of campaign.rounds.values()) {
         if (round.result) await dropMergedBytes(campaign, round, this.#context.spares)
+        if (round.closed) await dropStatistics(round)
       }
       this.#add(campaign)
     }

@@ -21,6 +21,7 @@ import { type MergedWithDeltas, withDeltas, withoutDeltas } from '#federation/co
 import { chooseDeltaBase, type Published } from '#federation/coordinator/merging/delta-base.ts'
 import { getEvaluatedVersion, getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { describeLargestUpdate } from '#federation/coordinator/summary/largest-update.ts'
+import { listSurveyOutliers } from './results/round-outliers.ts'
 import { dropStatistics, summarizeRound } from './results/summarize-round.ts'
 import { failOutdatedPods, skipMerge, validateVersion } from './tasks.ts'
 import { selectEvaluators } from './evaluators.ts'
@@ -92,7 +93,7 @@ export class HubStages implements Stages {
           tensors: [...compiled.tensors],
           localRanges: [...(compiled.localRanges ?? [])],
           ...(compiled.model && { model: await blobs.put(compiled.model) }),
-          ...(survey && { survey }),
+          ...(survey && { survey, outliers: listSurveyOutliers(campaign, base.unlearnt) }),
           ...limitWarnings(compiled),
         }
         await campaign.locked(() => campaign.saveStart(record))

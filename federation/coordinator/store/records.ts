@@ -24,6 +24,7 @@
 //
 // A round's phase is derived solely from which of these files exist.
 import { z } from 'zod'
+import { Outlier } from './results.ts'
 
 const BlobRecord = z.object({ digest: z.string(), size: z.number() })
 const ServerState = z.record(z.string(), BlobRecord)
@@ -77,6 +78,8 @@ export const StartRecord = z.object({
     })
     .optional(),
   warnings: z.array(z.string()).optional(),
+  /** Nodes that stood out in the survey. */
+  outliers: z.array(Outlier).optional(),
 })
 export type StartRecord = z.infer<typeof StartRecord>
 

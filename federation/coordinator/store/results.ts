@@ -41,8 +41,11 @@ const FinishedRound = z.object({
 })
 export type FinishedRound = z.infer<typeof FinishedRound>
 
+export const Outlier = z.object({ node: z.string(), round: z.number(), message: z.string() })
+export type Outlier = z.infer<typeof Outlier>
+
 const OutliersRecord = z.object({
-  nodes: z.array(z.object({ node: z.string(), round: z.number(), message: z.string() })),
+  nodes: z.array(Outlier),
   /** The highest typical value of each compared quantity in any round so far. */
   peaks: z.record(z.string(), z.number()),
 })

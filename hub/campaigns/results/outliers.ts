@@ -32,7 +32,7 @@ interface Rule {
   readonly floor: number
 }
 
-const MAX_OUTLIERS = 50
+export const MAX_OUTLIERS = 50
 const NORM = { label: 'update norm', factor: 10, floor: 0 }
 /** Guessing among 20,000 classes has a cross-entropy of 10. */
 const CROSS_ENTROPY = { factor: 10, floor: 10 }

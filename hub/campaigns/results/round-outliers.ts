@@ -2,12 +2,14 @@
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
-import type { OutliersRecord } from '#federation/coordinator/store/results.ts'
+import type { Outlier, OutliersRecord } from '#federation/coordinator/store/results.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
+import { formatValue } from '#federation/coordinator/summary/largest-update.ts'
 import type { Outliers } from '#federation/wire/generated/tributary.ts'
 import { memoizeLast } from '#lib/memoize.ts'
 import { getLossActivation } from '#training/configuration.ts'
-import { addOutliers } from './outliers.ts'
+import { listSurveyedColumns } from '#training/data/learned-scales.ts'
+import { addOutliers, MAX_OUTLIERS } from './outliers.ts'
 
 const cacheOutliers = memoizeLast<OutliersRecord>()
 
@@ -15,12 +17,11 @@ const cacheOutliers = memoizeLast<OutliersRecord>()
 export function listOutliers(campaign: Campaign): Outliers | undefined {
   const { current } = campaign
   const isPending = current && !current.closed && !current.isCollecting()
-  const { nodes = [] } =
-    (isPending
-      ? cacheOutliers(current, [current.commit, current.short, current.updates.size], () =>
-          addRoundOutliers(campaign, current, []),
-        )
-      : findNewestResults(campaign)?.outliers) ?? {}
+  const { nodes } = isPending
+    ? cacheOutliers(current, [current.commit, current.short, current.updates.size], () =>
+        addRoundOutliers(campaign, current, []),
+      )
+    : getEarlierOutliers(campaign)
   return nodes.length > 0 ? { nodes } : undefined
 }
 
@@ -45,5 +46,22 @@ export function addRoundOutliers(
       (node) => round.getFailure(node)?.reason === 'TrainingDiverged',
     ),
   }
-  return addOutliers(values, findNewestResults(campaign)?.outliers)
+  return addOutliers(values, getEarlierOutliers(campaign))
+}
+
+function getEarlierOutliers(campaign: Campaign): OutliersRecord {
+  return findNewestResults(campaign)?.outliers ?? { nodes: campaign.start?.outliers ?? [], peaks: {} }
+}
+
+/** @param data the EdgeModel's data description */
+export function listSurveyOutliers({ survey }: Pick<Campaign, 'survey'>, data = ''): Outlier[] {
+  const names = new Map(listSurveyedColumns(data).map(({ name, place }) => [place, name]))
+  const outliers = new Map<string, Outlier>()
+  for (const { node, place, ratio } of survey?.dominant.list() ?? []) {
+    if (outliers.has(node) || (place !== undefined && !names.has(place))) continue
+    const column = place === undefined ? 'label' : `column ${JSON.stringify(names.get(place))}`
+    const message = `its ${column} varies ${formatValue(ratio)} times as much as on the other nodes, which distorts the learned scale`
+    outliers.set(node, { node, round: 1, message })
+  }
+  return [...outliers.values()].slice(0, MAX_OUTLIERS)
 }
