@@ -1,7 +1,7 @@
 // The statistics of predictors that ignore the inputs, so that the model's metrics can be applied to them.
 import { type ClassCounts, type ClassScores, countLabels, type Pooled, sum } from './metric.ts'
 
-export interface BaselineStatistics {
+interface BaselineStatistics {
   readonly type: 'NoChange' | 'MostFrequentClass' | 'Mean'
   readonly pooled: Pooled
 }

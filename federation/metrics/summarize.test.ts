@@ -121,6 +121,15 @@ describe('summarizeEvaluations', () => {
     expect(details.notes).toContain(`${name}: ${note}`)
   })
 
+  it('gives the baseline the means that nodes report unasked', () => {
+    const settings = { ...DEFAULTS, metrics: ['auc'] }
+    const node = { ...evaluateNode('a', FOUR, settings), metrics: { loss: 1, accuracy: 0.75 } }
+    expect(summarizeEvaluations([node], settings).details.baseline?.metrics).toEqual({
+      accuracy: 0.5,
+      auc: 0.5,
+    })
+  })
+
   it('ranks infinite logits', () => {
     const logits = [0, -Infinity, -Infinity, -Infinity, 0, -Infinity, -Infinity, -1, -1]
     expect(summarizeRows(createRows(createTarget('Classes', 3), [0, 1, 2], logits)).metrics['auc']).toBe(1)

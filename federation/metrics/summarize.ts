@@ -154,7 +154,11 @@ function averageMeans(nodes: readonly NodeEntry[], group: Group | undefined): Va
 }
 
 function summarizeGroup(group: Group, pooled: Pooled, settings: EvaluationSettings, means: Values) {
-  const selected = selectMetrics(settings, group.target)
+  // The means are reported even if they are not chosen, so the baseline has them too.
+  const selected = selectMetrics(
+    { ...settings, also: [...(settings.also ?? []), ...Object.keys(means)] },
+    group.target,
+  )
   const derived = selected.filter(({ name }) => !(name in means))
   const computed = finalizeAll(derived, pooled)
   const classes = describeClasses(pooled, group.confusion)
