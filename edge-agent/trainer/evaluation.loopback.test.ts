@@ -114,6 +114,21 @@ describe('a training pod', () => {
     })
   })
 
+  it('answers a statistics assignment without a model', async () => {
+    const request = JSON.stringify({ columns: [{ name: 'a' }] })
+    campaign.assign({ kind: { $case: 'statistics', value: { round: 1, request, deadlineUnixMs: 1000 } } })
+    startPod()
+    await expect.poll(() => campaign.received('evaluation')).toHaveLength(1)
+    const [result] = campaign.received('evaluation') as EvaluationResult[]
+    expect(result).toMatchObject({
+      round: 1,
+      samples: 40,
+      parametersDigest: '',
+      statistics: { withheld: '' },
+    })
+    expect(result?.metrics).toEqual({})
+  })
+
   it('reports a metric that is not finite, with a remedy', async () => {
     startPod()
     const parameters = campaign.hub.addBlob(Buffer.alloc(campaign.compiled.initialParameters.length, 0x7e))
