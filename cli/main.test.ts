@@ -41,7 +41,7 @@ describe('tributary model', () => {
     folder = await mkdtemp(path.join(os.tmpdir(), 'tributary-cli-'))
     const untrainable = modelBytes({
       inputs: [x('batch', 'length')],
-      nodes: [node('Det', ['x'], 'h'), node('MatMul', ['h', 'w1'], 'y')],
+      nodes: [node('MatMul', ['x', 'w1'], 'a'), node('Det', ['a'], 'h'), node('MatMul', ['h', 'w2'], 'y')],
       initializers: MLP.initializers!,
     })
     await writeFile(inFolder('untrainable.onnx'), untrainable)

@@ -183,7 +183,7 @@ function toCandidates({ initializer, value, uses, fresh, ties }: InitializerUses
   })
 }
 
-function isLeading(part: InitializerUses['uses']): boolean {
+function isLeading(part: readonly InitializerUses['uses'][number][]): boolean {
   return part.some(({ follows }) => !follows)
 }
 
