@@ -4,8 +4,9 @@ import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { Cache } from '#operator/kube/cache.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
+import type { EdgeModelResource, FederatedRoundResource } from '../runtime/custom-resources.ts'
 import { ScriptedHub } from '#operator/testing/scripted-hub.ts'
+import type { Observation } from './types.ts'
 import { observe, type Sources } from './observe.ts'
 
 const ref = { namespace: 'n', name: 'digits' }
@@ -33,15 +34,16 @@ function controller(name: string): Pod {
   return { apiVersion: 'v1', kind: 'Pod', metadata }
 }
 
+const cacheOf = <T extends KubeObject>(...objects: T[]): Cache<T> => {
+  const cache = new Cache<T>((error) => {
+    throw error
+  })
+  for (const object of objects) cache.receive({ type: 'applied', object }, whole)
+  return cache
+}
+
 /** @returns the names of the observed controllers, and the number of API server queries */
 async function observeControllers(cached: Pod[], live: Pod[]): Promise<{ names: string[]; asked: number }> {
-  const cacheOf = <T extends KubeObject>(...objects: T[]): Cache<T> => {
-    const cache = new Cache<T>((error) => {
-      throw error
-    })
-    for (const object of objects) cache.receive({ type: 'applied', object }, whole)
-    return cache
-  }
   let asked = 0
   const sources: Sources = {
     ...{ campaigns: cacheOf(round), models: cacheOf(), profiles: cacheOf(), nodes: cacheOf() },
@@ -72,5 +74,38 @@ describe('observing edge controller pods', () => {
     },
   ])('$what', async ({ cached, live, wanted }) => {
     expect(await observeControllers(cached.map(controller), live.map(controller))).toEqual(wanted)
+  })
+})
+
+async function observeWith(spec: object, outputs?: object[]): Promise<Observation | undefined> {
+  const campaign = { ...round, spec: { ...round.spec, ...spec }, status: undefined }
+  const model = { ...round, kind: 'EdgeModel', spec: { outputs }, status: undefined } as EdgeModelResource
+  const hub = Object.assign(new ScriptedHub(), { getCompletion: () => Promise.resolve('') })
+  const caches = { profiles: cacheOf<never>(), nodes: cacheOf<never>(), pods: cacheOf<never>() }
+  const others = { hub, now: () => 0, listPods: () => Promise.resolve([]) }
+  return observe(
+    { campaigns: cacheOf<FederatedRoundResource>(campaign), models: cacheOf(model), ...caches, ...others },
+    ref,
+  )
+}
+
+describe('observing a task', () => {
+  it.each([
+    { type: 'Training', spec: {}, hasModel: true, hasRecord: true },
+    { type: 'Evaluation', spec: {}, hasModel: true, hasRecord: false },
+    { type: 'Statistics', spec: { modelRef: undefined }, hasModel: false, hasRecord: false },
+  ])('reads a model: $hasModel, and a record: $hasRecord, for $type', async ({ type, spec, ...wanted }) => {
+    const observed = await observeWith({ task: { type }, ...spec })
+    expect({ hasModel: observed?.model !== undefined, hasRecord: observed?.recorded !== undefined }).toEqual(
+      wanted,
+    )
+  })
+
+  it.each([
+    { output: { classes: ['a', 'b'] }, quantile: undefined },
+    { output: { reconstruct: true }, quantile: 0.99 },
+    { output: { reconstruct: true, anomalyQuantile: 0.9 }, quantile: 0.9 },
+  ])('takes the anomaly quantile $quantile from $output', async ({ output, quantile }) => {
+    expect((await observeWith({}, [output]))?.model?.anomalyQuantile).toBe(quantile)
   })
 })

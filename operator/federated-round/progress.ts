@@ -42,9 +42,8 @@ function describePlateau(observed: Observation, done: RoundState): string | unde
   const { until } = observed.campaign.spec
   const best = findBestRound(observed)
   if (until?.patience === undefined || !best || done.metrics[until.metric] === undefined) return undefined
-  const rounds = done.round - best.round
-  if (rounds < until.patience) return undefined
-  return `${until.metric} has not improved in the ${rounds} rounds since round ${best.round} (until.patience)`
+  if (done.round - best.round < until.patience) return undefined
+  return `${until.metric} has not improved from round ${best.round} to round ${done.round} (until.patience)`
 }
 
 /** Describes how the round met the spec.until target; undefined if it did not. */

@@ -72,6 +72,11 @@ describe.each([
     expect(findCondition(decision, 'Ready')?.reason).toBe(reason)
   })
 
+  it('keeps its phase while the hub closes the round', () => {
+    const hub = hubWith({ current: aRoundState({ phase: Phase.EVALUATING }) })
+    expect(decideWith({ ...base, pods, hub }).status?.phase).toBe(phase)
+  })
+
   it('withdraws its first round when suspended', () => {
     const campaign = { ...base.campaign, spec: { ...base.campaign.spec, suspend: true } }
     const plan = findPlan(decideWith({ ...base, campaign, pods, hub: hubWith() }))

@@ -71,10 +71,12 @@ function buildTaskStatus(
   rejection: string | undefined,
 ): Pick<FederatedRoundStatus, 'task' | 'phase' | 'rounds'> {
   const task = getTaskType(spec)
+  // The hub passes through Evaluating when it closes the round of any task.
+  const isWorking = phase === 'Training' || (phase === 'Evaluating' && task === 'Statistics')
   const working = rejection === undefined ? WORKING_PHASES[task] : 'Waiting'
   return {
     ...(task !== 'Training' && { task }),
-    phase: phase === 'Training' ? working : phase,
+    phase: isWorking ? working : phase,
     rounds: getRounds(spec),
   }
 }
