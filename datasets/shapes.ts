@@ -5,7 +5,7 @@ import type { Table } from './read.ts'
 
 type Shape = readonly number[]
 
-export interface ShapeProblem {
+interface ShapeProblem {
   /** True if the axes are in another order. Otherwise the reshape is unusual, but may be intended. */
   readonly isFatal: boolean
   readonly message: string

@@ -4,8 +4,8 @@ import { Random } from '#training/random.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { chooseStratified, isOneClassEach } from './labels/stratified.ts'
-import { listIndices, pickRows } from './select.ts'
+import { chooseStratified, isOneClassEach } from './stratified.ts'
+import { listIndices, pickRows } from './windows/select.ts'
 import { areWindows, splitAtTime } from './windows/time-split.ts'
 
 export interface Split {

@@ -1,6 +1,6 @@
 // Summarizes a table: column ranges, class counts and example rows. Pure.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import { hasClassLabels } from '#datasets/labels/notes.ts'
+import { hasClassLabels } from '#datasets/label-notes.ts'
 import type { Table } from '#datasets/read.ts'
 import { type Arrays, expandArrays, inferArrayShape } from '#datasets/table/arrays.ts'
 import type { Rows } from '#datasets/table/table.ts'

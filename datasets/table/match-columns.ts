@@ -1,7 +1,6 @@
 // Finds the columns that the manifests name, tolerating differences in case, spacing and Unicode form.
 import { listKeyColumns } from './row-keys.ts'
-import type { ModelColumns } from './columns.ts'
-import type { TableSettings } from './settings.ts'
+import type { ModelColumns, TableSettings } from './settings.ts'
 import { quote } from './diagnosis.ts'
 
 const MAX_NAMES = 10

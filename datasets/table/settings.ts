@@ -1,7 +1,29 @@
 // Reader settings from the manifests: the model's columns, and file properties that cannot be auto-detected.
 import type { Delimiter } from './parse-cell.ts'
-import type { ModelColumns } from './columns.ts'
+import type { RowKeySettings } from './row-keys.ts'
 import type { DecimalMark } from './decimal-marks.ts'
+
+export interface ModelColumns extends RowKeySettings {
+  readonly labelColumns: readonly string[]
+  /** In model input order. Default: every non-label column. */
+  readonly featureColumns?: readonly string[] | undefined
+  /** Feature columns that may have missing values, which are read as NaN. */
+  readonly optionalColumns?: readonly string[] | undefined
+  /** Category names of each categorical feature, index 0 first. */
+  readonly featureCategories?: Readonly<Record<string, readonly string[]>> | undefined
+  /** Class names in the label columns, class 0 first. Default: labels are numeric. */
+  readonly labelClasses?: readonly string[] | undefined
+  /** Label values that are valid even if they are not among `labelClasses`. */
+  readonly ignoredLabels?: readonly number[] | undefined
+  /** Reads a value that is not among its column's categories as the index after the last category. */
+  readonly otherCategory?: boolean | undefined
+  /** Columns or arrays that are not default features. The file need not have them. */
+  readonly unusedColumns?: readonly string[] | undefined
+  /** Maps column names in the file to names in the manifests. */
+  readonly rename?: Readonly<Record<string, string>> | undefined
+  /** Partition keys. A file column that has a key's name is a feature only if the model names that column. */
+  readonly partitionColumns?: readonly string[] | undefined
+}
 
 /** Absent settings are auto-detected. */
 export interface CsvSettings {

@@ -1,8 +1,8 @@
 // Builds labeled samples (windows or single rows) from a table, oldest first. Unused values are not copied.
 import { type WindowShape, formatValueName, listWindowValues } from '#training/data/windows.ts'
 
-import { pickRows } from '../select.ts'
-import { type LabelEncoding, dropIgnored, encodeLabels } from '../labels/encode.ts'
+import { pickRows } from './select.ts'
+import { type LabelEncoding, dropIgnored, encodeLabels } from './encode-labels.ts'
 import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
 import { type Breaks, type WindowSet, type WindowSpec, cutWindows, createBreaks } from './windows.ts'

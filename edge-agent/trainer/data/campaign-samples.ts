@@ -11,7 +11,7 @@ import { type Dataset, fitToModel, toDataReport, toSamples } from '#datasets/dat
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
 import { type Extent, SampleRecords } from './sample-record.ts'
-import { hasClassLabels, noteUnevenSplit } from '#datasets/labels/notes.ts'
+import { hasClassLabels, noteUnevenSplit } from '#datasets/label-notes.ts'
 import { type SplitSamples, isShuffled, notClassesError, splitSamples } from '#datasets/split.ts'
 import { summarizeTable } from '#datasets/survey.ts'
 import { withReport } from '#datasets/table/report.ts'

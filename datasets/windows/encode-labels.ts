@@ -1,5 +1,5 @@
 // Turns the values of label columns into the model's labels: ignored values become NaN, and thresholds form classes.
-import { type PerSample, listIndices, selectSamples } from '../select.ts'
+import { type PerSample, listIndices, selectSamples } from './select.ts'
 import { IGNORED_CLASS } from '../table/classes.ts'
 import { MismatchError } from '../table/errors.ts'
 import { type ReadReport, withReport } from '../table/report.ts'

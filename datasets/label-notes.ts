@@ -3,8 +3,8 @@
 import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
-import type { Table } from '../read.ts'
-import type { SplitSamples } from '../split.ts'
+import type { Table } from './read.ts'
+import type { SplitSamples } from './split.ts'
 import { countByClass, isOneClassEach } from './stratified.ts'
 
 const MIN_SAMPLES = 20

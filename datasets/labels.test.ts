@@ -8,11 +8,11 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
-import { DatasetConfiguration } from '../configuration.ts'
-import { fitToModel, readDataset, toSamples } from '../dataset.ts'
-import { type Columns, FORMATS } from '../formats/testing/files.ts'
-import { splitSamples } from '../split.ts'
-import { aManifest } from '../testing/models.ts'
+import { DatasetConfiguration } from './configuration.ts'
+import { fitToModel, readDataset, toSamples } from './dataset.ts'
+import { type Columns, FORMATS } from './formats/testing/files.ts'
+import { splitSamples } from './split.ts'
+import { aManifest } from './testing/models.ts'
 
 let path: string
 beforeEach(() => {

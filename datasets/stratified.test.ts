@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { Random } from '#training/random.ts'
 
-import { type Split, splitSamples } from '../split.ts'
-import { noteUnevenSplit } from './notes.ts'
+import { type Split, splitSamples } from './split.ts'
+import { noteUnevenSplit } from './label-notes.ts'
 
 /** Sorted by class. The feature is the row number. */
 function toSortedSamples(sizes: readonly number[]) {
