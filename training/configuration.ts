@@ -29,8 +29,7 @@ export const LOSSES = {
     },
   },
   Model: {
-    meaning:
-      'the model computes a loss for each sample itself, from labels that are further inputs, or from none',
+    meaning: 'the model outputs its own loss per sample; labels, if any, are further inputs',
     parameters: {
       output: valueName
         .optional()
@@ -40,9 +39,7 @@ export const LOSSES = {
         .max(16)
         .meta({ 'x-kubernetes-list-type': 'atomic' })
         .optional()
-        .describe(
-          'The inputs that take labels, filled in this order from the label columns. Default: the inputs that only the loss needs.',
-        ),
+        .describe('Label inputs, in the order of the label columns. Default: those only the loss needs.'),
     },
   },
 } as const satisfies Readonly<Record<string, LossRow>>

@@ -12,7 +12,9 @@ import { bytesSource } from '#federation/codecs/source.ts'
 import type { CompilerOutput } from '#federation/coordinator/compiler.ts'
 import { registerReclaimer } from '#lib/files/reclaim-space.ts'
 import { SmallDisk } from '#federation/coordinator/testing/small-disk.ts'
-import { readManifest, type TrainingManifest } from '#training/index.ts'
+import { getCase } from '#training/compiler/labels/testdata/cases.ts'
+import { descriptionIn } from '#training/data/data-description.ts'
+import { readManifest, readModel, type TrainingManifest } from '#training/index.ts'
 import { QuarantinedError } from '#lib/process/crash-journal.ts'
 import { int } from '#training/graph/graph.ts'
 import { MLP, modelBytes, node, weight, x } from '#training/testdata/models.ts'
@@ -74,8 +76,8 @@ describe('model compiler', () => {
   it('embeds column scales in the model and reports a wrong column count', async () => {
     const data = (count: number): string =>
       JSON.stringify({ columns: Array.from({ length: count }, () => ({ name: 'x', center: 1, width: 2 })) })
-    const rejection: unknown = await compiler.admit(mlp, undefined, data(1)).catch((error: unknown) => error)
-    const expected = /names 1 column; the model takes (\d+) values per sample/.exec(String(rejection))?.[1]
+    const rejection: unknown = await compiler.admit(mlp, undefined, data(2)).catch((error: unknown) => error)
+    const expected = /names 2 columns; the model takes (\d+) values per sample/.exec(String(rejection))?.[1]
     const { described } = await compiler.admit(mlp, undefined, data(Number(expected)))
     expect(described && (await readFile(getPath(described))).includes('tributary.centers')).toBe(true)
   })
@@ -273,5 +275,31 @@ describe('model compiler', () => {
       ) as string,
     })
     await shortTimeout.close()
+  })
+})
+
+describe('label settings', () => {
+  it('publishes the given anomaly threshold, and never the one of the base version', async () => {
+    const admitted = await compiler.admit(await writeTemp(scalar), undefined, '{"reconstruct":true}')
+    const model = getPath(admitted.described ?? scalar)
+    const compiled = await compiler.compile(model, {
+      configuration: JSON.stringify({ ...settings, loss: { type: 'MeanSquaredError' } }),
+    })
+    const parts = { manifest: getPath(compiled.manifest), parameters: getPath(compiled.parameters) }
+    const first = getPath(await compiler.publish({ ...parts, model, anomalyThreshold: 0.5 }))
+    const second = getPath(await compiler.publish({ ...parts, model: first }))
+    expect(descriptionIn(await readFile(first))?.anomaly).toEqual({ threshold: 0.5 })
+    expect(descriptionIn(await readFile(second))?.anomaly).toEqual({})
+  })
+
+  it('admits a model with its own loss without its labels, and evaluates it without a configuration', async () => {
+    const { described = scalar } = await compiler.admit(await writeTemp(getCase('Dice').model))
+    expect(readModel(await readFile(getPath(described))).inputs.map(({ name }) => name)).toEqual(['x'])
+    const compiled = await compiler.compile(getPath(described), { configuration: '', evaluationOnly: true })
+    expect((await loadManifest(compiled.manifest)).loss).toEqual({
+      type: 'Model',
+      output: 'loss',
+      labels: ['mask'],
+    })
   })
 })

@@ -68,7 +68,7 @@ describe('compileTraining', () => {
     expect(manifest).toMatchObject({ rows: 'rows', steps: 'steps', stepsPerCall: 64 })
     const sums = await InferenceSession.create(evaluation)
     expect(sums.inputMetadata.find(({ name }) => name === 'x')).toMatchObject({ shape: [9, 3] })
-    expect(sums.outputNames).toEqual(Object.values(manifest.evaluation))
+    expect(sums.outputNames).toEqual([...Object.values(manifest.evaluation), 'tributary.predictions'])
     for (const bytes of [single.trainingStep, evaluation]) {
       // readModel rejects non-default domains. It also rejects control flow, so use the single-step graph.
       expect(() => readModel(bytes)).not.toThrow()

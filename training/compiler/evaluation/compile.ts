@@ -82,17 +82,27 @@ async function analyze(model: Model, given: TrainingConfiguration): Promise<Anal
 }
 
 async function withInferredLoss(model: Model, analyzed: Analysis): Promise<Analysis> {
-  const { settings, whole, warnings } = analyzed
+  const { settings, whole } = analyzed
   const { ownLoss, reconstruction, scale } = whole.supervision ?? {}
   if (ownLoss ?? reconstruction ?? scale) return analyzed
   const { classes, steps } = readDataSettings(model).description
   const loss = inferClassLoss(analyzed, classes?.length)
   if (loss) return analyze(model, { ...settings, loss })
-  if (steps !== undefined) return analyzed
+  return steps === undefined ? withGuessedLoss(model, analyzed) : analyzed
+}
+
+/** A wrong guess cannot give a wrong result, because nodes then find another number of label columns. */
+async function withGuessedLoss(model: Model, numeric: Analysis): Promise<Analysis> {
+  const { settings, whole, discovered } = numeric
+  const [, size = 1, ...further] = discovered.shapes.get(whole.output) ?? []
+  const isLogits = size > 1 && further.length === 0
+  const analyzed = isLogits
+    ? await analyze(model, { ...settings, loss: { type: 'SoftmaxCrossEntropy' } })
+    : numeric
   const warning =
-    `output ${quote(whole.output)} is evaluated as numbers, with MeanSquaredError, because it ends in no Softmax or ` +
-    'Sigmoid and the EdgeModel declares no classes; set training.loss to choose the loss'
-  return { ...analyzed, warnings: [...warnings, warning] }
+    `output ${quote(whole.output)} is evaluated with ${analyzed.settings.loss.type}, going by its shape, because it ` +
+    'ends in no Softmax or Sigmoid and the EdgeModel declares no classes; set training.loss to choose the loss'
+  return { ...analyzed, warnings: [...analyzed.warnings, warning] }
 }
 
 function inferClassLoss({ whole, discovered }: AnalyzedModel, classes: number | undefined): Loss | undefined {

@@ -88,7 +88,9 @@ describe('compileEvaluation', () => {
     ['a scaled label', endingIn('Sigmoid'), { labelScale: { width: 2 } }, 'MeanSquaredError', 0],
     ['reconstruct', square(3), { reconstruct: true }, 'MeanSquaredError', 0],
     ['a stored loss', getCase('Dice').model, {}, 'Model', 0],
-    ['nothing, with a warning', square(2), {}, 'MeanSquaredError', 1],
+    ['steps', square(2), { steps: 2 }, 'MeanSquaredError', 0],
+    ['several numbers, with a warning', square(2), {}, 'SoftmaxCrossEntropy', 1],
+    ['one number, with a warning', square(1), {}, 'MeanSquaredError', 1],
   ])('infers the loss from %s', async (_, model, data, type, warned) => {
     const { manifest, warnings } = await compileEvaluation(readModel(admit(model, data)), {})
     expect([manifest.loss.type, warnings.length]).toEqual([type, warned])
@@ -107,7 +109,7 @@ describe('compileEvaluation', () => {
       nodes: [node('Floor', ['x'], 'floor'), node('Reshape', ['floor', 'shape'], 'y')],
       initializers: { shape: int64Tensor([1, 3]) },
     })
-    const compiled = await compileEvaluation(readModel(file), {})
+    const compiled = await compileEvaluation(readModel(file), { loss: { type: 'Huber' } })
     const samples = toSamples({ x: [1.5, 2.5, 3.5, 0, 0, 0], y: [1, 2, 3, 2, 2, 2] }, compiled.manifest, 2)
     expect((await evaluate(compiled, samples)).metrics).toMatchObject({ meanAbsoluteError: 1 })
   })
