@@ -32,6 +32,10 @@ describe('a stratified split', () => {
     fc.assert(property)
   })
 
+  it('never holds out the only sample of a class', () => {
+    expect([...split(toSortedSamples([1, 1, 1, 1, 6]), { fraction: 0.5 }).heldOut.y]).toEqual([4, 4, 4, 4])
+  })
+
   it('depends only on the seed, so the survey and restarted pods hold out the same rows', () => {
     const samples = toSortedSamples([40, 10])
     const { x } = split(samples).heldOut

@@ -1,1 +1,0 @@
-export { selectSamples } from './windows/select.ts'
