@@ -267,8 +267,8 @@ const fields = z.strictObject({
   memoryLimitBytes: z.int().min(1).optional(),
   /** The model output to train. Optional if the model has only one. With loss Model: the output for metrics. */
   output: valueName.optional(),
-  /** Loss weight per class. Before compiling, replace Balanced with weights computed from the class counts. */
-  classWeights: z.union([z.literal('Balanced'), ClassWeights]).optional(),
+  /** Loss weight per class. Before compiling, replace a scheme's name with weights computed from the class counts. */
+  classWeights: z.union([z.enum(['Balanced', 'SquareRoot']), ClassWeights]).optional(),
   /** Initializers that are not trained: exact names, or patterns in which `*` matches any characters. */
   frozen: z.array(z.string().min(1).max(256)).max(256).optional(),
   adapters: Adapters.optional(),

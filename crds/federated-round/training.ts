@@ -20,10 +20,10 @@ export const Training = z
     schedule: Schedule,
     epochs: z.int().min(1).max(1000).default(1).describe("Passes over a node's training samples per round."),
     classWeights: z
-      .enum(['Equal', 'Balanced'])
+      .enum(['Equal', 'Balanced', 'SquareRoot'])
       .optional()
       .describe(
-        "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal.",
+        "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. SquareRoot uses the square roots of those weights, which costs less accuracy. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal.",
       ),
     gradientClipping: z
       .object(GradientClipping.shape)

@@ -1,6 +1,6 @@
 // Decides when the survey starts and ends. In the survey, nodes report data statistics before training.
 import type { Statistics } from '#federation/survey/aggregator.ts'
-import { balancedWeights } from '#training/compiler/class-weights.ts'
+import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import { listSurveyedColumns, needsLabelSurvey } from '#training/data/learned-scales.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
@@ -22,7 +22,7 @@ export function awaitsSurvey(
   clock: WallClock,
 ): boolean {
   const { plan, current } = campaign
-  if (!plan.training.survey || (unlearnt === undefined && !usesBalancedWeights(campaign))) return false
+  if (!plan.training.survey || (unlearnt === undefined && !getWeightScheme(campaign))) return false
   // If the scales are already set, do not request their statistics.
   const known = unlearnt === undefined && { columns: 0, labels: undefined }
   const survey =
@@ -32,15 +32,17 @@ export function awaitsSurvey(
   return !survey.isOver(current, campaign.getDeadline(current), clock.now())
 }
 
-function usesBalancedWeights({ plan }: Campaign): boolean {
-  return parseTraining(plan.training).classWeights === 'Balanced'
+function getWeightScheme({ plan }: Campaign): 'Balanced' | 'SquareRoot' | undefined {
+  const { classWeights } = parseTraining(plan.training)
+  return typeof classWeights === 'string' ? classWeights : undefined
 }
 
 export function resolveConfiguration({ plan }: Campaign, survey: Statistics | undefined): string {
   const { training } = plan.training
   const configuration = parseTraining(plan.training)
-  if (configuration.classWeights !== 'Balanced' || !survey) return training
-  return JSON.stringify({ ...configuration, classWeights: balancedWeights(survey.classes) })
+  const { classWeights: scheme } = configuration
+  if (typeof scheme !== 'string' || !survey) return training
+  return JSON.stringify({ ...configuration, classWeights: computeClassWeights(scheme, survey.classes) })
 }
 
 export function validateSurvey(
@@ -48,9 +50,9 @@ export function validateSurvey(
   statistics: Statistics,
   { unlearnt = '' }: BaseVersion,
 ): CampaignFailureRecord | undefined {
-  if (usesBalancedWeights(campaign) && statistics.classes.length === 0) {
-    const message =
-      "training.classWeights: Balanced needs the classes that the EdgeModel's spec.outputs declare"
+  const scheme = getWeightScheme(campaign)
+  if (scheme && statistics.classes.length === 0) {
+    const message = `training.classWeights: ${scheme} needs the classes that the EdgeModel's spec.outputs declare`
     return { reason: 'ClassesUndeclared', message }
   }
   const lack = findLack(statistics, unlearnt)

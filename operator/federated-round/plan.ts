@@ -99,7 +99,7 @@ function buildSurveyPlan({ model, campaign }: Observation): Pick<TrainingPlan, '
   if (!isTrainingSpec(campaign.spec)) return {}
   const { training, survey } = campaign.spec
   const shape = model?.survey ?? { columns: 0, classes: 0 }
-  if (shape.columns === 0 && !shape.labels && training.classWeights !== 'Balanced') return {}
+  if (shape.columns === 0 && !shape.labels && (training.classWeights ?? 'Equal') === 'Equal') return {}
   return { survey: { minimumSamples: survey.minSamples, ...shape } }
 }
 
@@ -136,7 +136,7 @@ function buildStepConfig(
   aggregation: FederatedRoundSpec['aggregation'],
 ): object {
   const { optimizer, batchSize, threads, gradientClipping, output, frozenParameters } = training
-  const isBalanced = training.classWeights === 'Balanced'
+  const { classWeights = 'Equal' } = training
   const memoryLimit = parseQuantity(training.memoryLimit)
   return {
     optimizer: flattenUnion(optimizer),
@@ -144,7 +144,7 @@ function buildStepConfig(
     // Omitted for one thread, so that the plan stays identical to that of older releases.
     ...(threads > 1 && { threads }),
     objective: getLocalObjective(readStrategyConfiguration(flattenUnion(aggregation.strategy))),
-    ...(isBalanced && { classWeights: 'Balanced' }),
+    ...(classWeights !== 'Equal' && { classWeights }),
     ...(gradientClipping && { gradientClipping }),
     ...(output !== undefined && { output }),
     ...(frozenParameters && { frozen: frozenParameters }),

@@ -32,6 +32,7 @@ export function hasRequiredModel({ campaign, model }: Observation): boolean {
 const NEWER_FIELDS: Record<string, (spec: FederatedRoundSpec) => boolean> = {
   'task.type': (spec) => !isTrainingSpec(spec),
   'training.loss.type': ({ training }) => training?.loss.type === 'Model',
+  'training.classWeights': ({ training }) => training?.classWeights === 'SquareRoot',
   'evaluation.metrics': ({ evaluation }) => evaluation.metrics !== undefined,
   'evaluation.split': ({ evaluation }) => evaluation.split === 'Stratified',
   'until.metric': ({ until }) => until !== undefined && !MEAN_METRICS.includes(until.metric),

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
 
-import { balancedWeights } from './class-weights.ts'
+import { computeClassWeights } from './class-weights.ts'
 import { compileTraining } from './compile.ts'
 import type { TrainingConfigurationInput } from '../configuration.ts'
 import { readModel } from '../onnx/read.ts'
@@ -28,7 +28,12 @@ async function train(samples: Samples, changes: Partial<TrainingConfigurationInp
 
 describe('class weights', () => {
   it("computes balanced weights like scikit-learn's", () => {
-    expect(balancedWeights([6, 3, 1, 0])).toEqual([10 / 24, 10 / 12, 10 / 4, 1])
+    expect(computeClassWeights('Balanced', [6, 3, 1, 0])).toEqual([10 / 24, 10 / 12, 10 / 4, 1])
+  })
+
+  it('weights a nine times rarer class three times as much with SquareRoot, and keeps the total weight', () => {
+    const weights = computeClassWeights('SquareRoot', [9, 1, 0])
+    expect(weights.map((weight) => Number(weight.toFixed(6)))).toEqual([0.833333, 2.5, 1])
   })
 
   it('treats a class weight of 2 as if each sample of that class appeared twice', async () => {

@@ -9,14 +9,23 @@ export function balancedWeights(counts: readonly number[]): number[] {
   return counts.map((count) => (count === 0 ? 1 : samples / (counts.length * count)))
 }
 
+/** SquareRoot is halfway between equal and balanced weights. Both schemes keep the total weight. */
+export function computeClassWeights(scheme: 'Balanced' | 'SquareRoot', counts: readonly number[]): number[] {
+  const balanced = balancedWeights(counts)
+  if (scheme === 'Balanced') return balanced
+  const samples = counts.reduce((sum, count) => sum + count, 0)
+  const total = counts.reduce((sum, count, index) => sum + count * Math.sqrt(balanced[index] ?? 1), 0)
+  return balanced.map((weight, index) => (counts[index] === 0 ? 1 : (Math.sqrt(weight) * samples) / total))
+}
+
 /** Validates the class weights and returns the graph descriptor's field, or {} if none are configured. */
 export function resolveClassWeights(
   { classWeights, loss }: TrainingConfiguration,
   { shape, classes = 2 }: Omit<Label, 'name'>,
 ): Pick<TrainingManifest, 'classWeights'> {
   if (!classWeights) return {}
-  if (classWeights === 'Balanced')
-    throw new ModelError('classWeights Balanced needs the number of samples in each class')
+  if (typeof classWeights === 'string')
+    throw new ModelError(`classWeights ${classWeights} needs the number of samples in each class`)
   if (loss.type === 'Model')
     throw new ModelError('classWeights do not apply to loss Model: weight the classes in the model')
   if (!getLossActivation(loss) || elementCount(shape.slice(1)) !== 1)

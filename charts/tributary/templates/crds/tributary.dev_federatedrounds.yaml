@@ -392,7 +392,7 @@ spec:
                             - MeanSquaredError
                             - Huber
                             - Model
-                          description: "SoftmaxCrossEntropy: one integer class per sample; the model outputs logits or their Softmax. BinaryCrossEntropy: labels 0 or 1; the model outputs logits or their Sigmoid. MeanSquaredError and Huber: float labels with the shape of the output. Model: the model computes a loss for each sample itself, from labels that are further inputs, or from none."
+                          description: "SoftmaxCrossEntropy: one integer class per sample; the model outputs logits or their Softmax. BinaryCrossEntropy: labels 0 or 1; the model outputs logits or their Sigmoid. MeanSquaredError and Huber: float labels with the shape of the output. Model: the model outputs its own loss per sample; labels, if any, are further inputs."
                         huber:
                           description: Parameters of type Huber.
                           type: object
@@ -414,7 +414,7 @@ spec:
                               minLength: 1
                               maxLength: 512
                             labels:
-                              description: "The inputs that take labels, filled in this order from the label columns. Default: the inputs that only the loss needs."
+                              description: "Label inputs, in the order of the label columns. Default: those only the loss needs."
                               maxItems: 16
                               type: array
                               items:
@@ -769,11 +769,12 @@ spec:
                       minimum: 1
                       maximum: 1000
                     classWeights:
-                      description: "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal."
+                      description: "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. SquareRoot uses the square roots of those weights, which costs less accuracy. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal."
                       type: string
                       enum:
                         - Equal
                         - Balanced
+                        - SquareRoot
                     gradientClipping:
                       type: object
                       properties:
