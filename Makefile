@@ -9,7 +9,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 T ?=
 FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent local simulation cli charts build e2e examples bench)
 GENERATED := crds wire chart cli
-LINTS := rules types imports unused format
+LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
 
@@ -72,6 +72,9 @@ lint-imports: deps
 
 lint-unused: deps
 	knip
+
+lint-python: deps
+	node e2e/python-lint/main.ts
 
 lint-format: deps
 	prettier --check --log-level warn $(or $(T),.)

@@ -1,6 +1,7 @@
 """Writes exports/*.onnx and exports.jsonl: models exported as the docs recommend, and their losses in PyTorch.
 
-Each model takes STEPS steps of SGD on one batch, in float64. Run this in its directory, with torch and onnxscript 0.7 or newer.
+Each model takes STEPS steps of SGD on one batch, in float64.
+Run this in its directory, with torch and onnxscript 0.7 or newer.
 """
 
 import copy
@@ -138,8 +139,15 @@ def export(case: Case, file: str) -> None:
             layer.train()
     arguments = case.arguments()
     torch.onnx.export(
-        case.model, arguments, file, dynamo=True, optimize=False, external_data=False, verbose=False,
-        input_names=["x", "label"][: len(arguments)], output_names=["y", "loss"] if case.has_own_loss else ["y"],
+        case.model,
+        arguments,
+        file,
+        dynamo=True,
+        optimize=False,
+        external_data=False,
+        verbose=False,
+        input_names=["x", "label"][: len(arguments)],
+        output_names=["y", "loss"] if case.has_own_loss else ["y"],
         dynamic_shapes=tuple({0: "batch"} for _ in arguments),
     )
     model = onnx.load(file)

@@ -4,10 +4,11 @@
 
 All values are exact in float32. An ignored label is null.
 """
+
 import json
 import pathlib
 import warnings
-from typing import Any
+from typing import Any, TypeAlias
 
 import numpy as np
 import sklearn
@@ -16,7 +17,7 @@ from scipy.special import softmax
 from sklearn import metrics as m
 from sklearn.dummy import DummyClassifier, DummyRegressor
 
-Array = NDArray[Any]
+Array: TypeAlias = NDArray[Any]
 Json = dict[str, Any]
 
 ROWS = 40
@@ -47,7 +48,7 @@ def score_labels(y: Array, predicted: Array, scores: Array) -> Json:
     varying = y.min(0) < y.max(0)
     return {
         "accuracy": 1 - m.hamming_loss(y, predicted),
-        "balancedAccuracy": np.mean([m.balanced_accuracy_score(a, b) for a, b in zip(y.T, predicted.T)]),
+        "balancedAccuracy": np.mean([m.balanced_accuracy_score(a, b) for a, b in zip(y.T, predicted.T, strict=True)]),
         "macroF1": m.f1_score(y, predicted, average="macro"),
         "meanIoU": m.jaccard_score(y, predicted, average="macro"),
         "dice": m.f1_score(y, predicted, average="macro"),
@@ -95,8 +96,12 @@ def classes(y: Array, logits: Array, last: Array | None = None) -> Json:
         "baseline": score_classes(labels, trivial, np.eye(size)[trivial]),
         "confusion": m.confusion_matrix(labels, predicted, labels=range(size)).ravel().tolist(),
         "classes": [
-            {k: float(v) for k, v in zip(["index", "precision", "recall", "support"], row) if not np.isnan(v)}
-            for row in zip(present, precision, recall, support)
+            {
+                k: float(v)
+                for k, v in zip(["index", "precision", "recall", "support"], row, strict=True)
+                if not np.isnan(v)
+            }
+            for row in zip(present, precision, recall, support, strict=True)
         ],
     }
 

@@ -3,6 +3,7 @@
 Run it with PyTorch, onnx and onnxscript installed. Each line of losses.jsonl has a model (gzip, base64), its data
 settings and samples, and the losses of three full-batch SGD steps. Ignored labels are written as null.
 """
+
 import base64
 import gzip
 import json
@@ -36,8 +37,13 @@ def with_ignored(labels: Tensor) -> Tensor:
 
 def export(model: nn.Module, inputs: dict[str, Tensor], outputs: list[str]) -> str:
     program = torch.onnx.export(
-        model.eval(), tuple(inputs.values()), input_names=list(inputs), output_names=outputs, dynamo=True,
-        dynamic_shapes=[{0: "batch"} for _ in inputs], verbose=False,
+        model.eval(),
+        tuple(inputs.values()),
+        input_names=list(inputs),
+        output_names=outputs,
+        dynamo=True,
+        dynamic_shapes=[{0: "batch"} for _ in inputs],
+        verbose=False,
     )
     proto = program.model_proto
     # Stack traces name the machine's paths.
@@ -75,11 +81,15 @@ def builtin(
     return {**case, "settings": settings, "losses": losses, "predictions": model(x).flatten().tolist()}
 
 
-def own(name: str, model: nn.Module, labels: dict[str, Tensor], outputs: list[str], **settings: object) -> dict[str, object]:
+def own(
+    name: str, model: nn.Module, labels: dict[str, Tensor], outputs: list[str], **settings: object
+) -> dict[str, object]:
     x = random(ROWS, 2, 4)
     values = list(labels.values())
     case = describe(name, export(model, {"x": x, **labels}, [*outputs, "loss"]), x, values)
-    counts = torch.tensor([not values or any(bool((label[row] != IGNORE).any()) for label in values) for row in range(ROWS)])
+    counts = torch.tensor(
+        [not values or any(bool((label[row] != IGNORE).any()) for label in values) for row in range(ROWS)]
+    )
     losses = train(model, lambda: model(x, *values)[-1][counts].mean())
     predictions = model(x, *values)[0].flatten().tolist()
     return {**case, "settings": {"loss": {"type": "Model"}, **settings}, "losses": losses, "predictions": predictions}
@@ -125,7 +135,12 @@ class Heads(nn.Module):
 
     def __init__(self) -> None:
         super().__init__()
-        self.body, self.kind, self.size, self.variance = nn.Linear(8, 4), nn.Linear(4, 3), nn.Linear(4, 2), nn.Linear(4, 2)
+        self.body, self.kind, self.size, self.variance = (
+            nn.Linear(8, 4),
+            nn.Linear(4, 3),
+            nn.Linear(4, 2),
+            nn.Linear(4, 2),
+        )
 
     def forward(self, x: Tensor, kind: Tensor, size: Tensor) -> tuple[Tensor, Tensor, Tensor]:
         h = self.body(x.flatten(1)).tanh()
@@ -177,18 +192,44 @@ def flags(*shape: int) -> Tensor:
 
 WEIGHTS = [0.5, 1.0, 3.0]
 CASES = [
-    builtin("SoftmaxCrossEntropy", nn.Conv1d(2, 3, 1), with_ignored(classes(4)), F.cross_entropy, loss={"type": "SoftmaxCrossEntropy"}),
     builtin(
-        "class weights", nn.Sequential(nn.Flatten(), nn.Linear(8, 3)), torch.tensor([0, IGNORE, 2, 1, IGNORE, 2]),
-        lambda z, y: F.cross_entropy(z, y, torch.tensor(WEIGHTS)), loss={"type": "SoftmaxCrossEntropy"}, classWeights=WEIGHTS,
+        "SoftmaxCrossEntropy",
+        nn.Conv1d(2, 3, 1),
+        with_ignored(classes(4)),
+        F.cross_entropy,
+        loss={"type": "SoftmaxCrossEntropy"},
     ),
-    builtin("BinaryCrossEntropy", nn.Conv1d(2, 1, 1), with_ignored(flags(1, 4)), masked(F.binary_cross_entropy_with_logits), loss={"type": "BinaryCrossEntropy"}),
-    builtin("MeanSquaredError", nn.Conv1d(2, 2, 1), with_ignored(random(ROWS, 2, 4)), masked(F.mse_loss), loss={"type": "MeanSquaredError"}),
-    builtin("Huber", nn.Conv1d(2, 2, 1), with_ignored(random(ROWS, 2, 4)), masked(F.huber_loss), loss={"type": "Huber"}),
+    builtin(
+        "class weights",
+        nn.Sequential(nn.Flatten(), nn.Linear(8, 3)),
+        torch.tensor([0, IGNORE, 2, 1, IGNORE, 2]),
+        lambda z, y: F.cross_entropy(z, y, torch.tensor(WEIGHTS)),
+        loss={"type": "SoftmaxCrossEntropy"},
+        classWeights=WEIGHTS,
+    ),
+    builtin(
+        "BinaryCrossEntropy",
+        nn.Conv1d(2, 1, 1),
+        with_ignored(flags(1, 4)),
+        masked(F.binary_cross_entropy_with_logits),
+        loss={"type": "BinaryCrossEntropy"},
+    ),
+    builtin(
+        "MeanSquaredError",
+        nn.Conv1d(2, 2, 1),
+        with_ignored(random(ROWS, 2, 4)),
+        masked(F.mse_loss),
+        loss={"type": "MeanSquaredError"},
+    ),
+    builtin(
+        "Huber", nn.Conv1d(2, 2, 1), with_ignored(random(ROWS, 2, 4)), masked(F.huber_loss), loss={"type": "Huber"}
+    ),
     own("Dice", Dice(), {"mask": flags(1, 4)}, ["probabilities"]),
     own("focal loss", Focal(), {"label": classes()}, ["probabilities"]),
     own("tagger", Tagger(), {"tags": with_ignored(classes(4))}, ["logits"]),
-    own("several heads", Heads(), {"kind": classes(), "size": random(ROWS, 2)}, ["logits", "estimate"], output="logits"),
+    own(
+        "several heads", Heads(), {"kind": classes(), "size": random(ROWS, 2)}, ["logits", "estimate"], output="logits"
+    ),
     own("k-means", KMeans(), {}, ["cluster"]),
     vae(),
 ]
