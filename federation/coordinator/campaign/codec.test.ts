@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { encodeUpdate } from '#federation/codecs/codec.ts'
 import { UploadCodec } from '#federation/codecs/configuration.ts'
 import { updateLayout } from '#federation/codecs/layout.ts'
-import { referenceKernels } from '#kernels/kernels.ts'
+import { referenceKernels } from '#kernels/reference-kernels.ts'
 import { UpdateCodec } from './codec.ts'
 
 /** More than one slice, and not a whole number of slices. */
