@@ -6,7 +6,12 @@ const SETTINGS = {
   ...{ image: 'edge-agent:1', imagePullPolicy: 'Never' as const, hubAddress: '192.0.2.1:30843' },
   ...{ hubCertificateAuthority: 'PEM', campaignsFolder: '/campaigns', agentFolder: '/srv/agent' },
 }
-const POD = { name: 'digits-1', node: 'a', modelUid: 'uid-model', dataset: { hostPath: '/srv/a.csv' } }
+const POD = {
+  name: 'digits-1',
+  node: 'a',
+  modelUid: 'uid-model',
+  dataset: { hostPath: '/srv/a.csv', labelColumns: ['label'] },
+}
 const DITTO = { type: 'Ditto', ditto: { lambda: 1 } }
 
 function buildSpec(spec: object) {

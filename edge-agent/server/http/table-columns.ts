@@ -20,8 +20,7 @@ export function resolveColumnSizes(
   const declared = columns.map(({ size }) => size ?? 1)
   const width = multiply(shape.slice(1)) / (window?.rows ?? 1)
   const getShape = (column: DescribedColumn) => tensors.get(column.name)?.shape ?? []
-  const [only] = columns
-  if (only && columns.length === 1 && !window) assertSameAxes(only, getShape(only), shape)
+  if (columns.length === 1 && !window) for (const only of columns) assertSameAxes(only, getShape(only), shape)
   const sum = (sizes: readonly number[]) => sizes.reduce((total, size) => total + size, 0)
   if (sum(declared) === width || shape.slice(1).includes(-1)) return declared
   if (columns.length === 1) return [width]

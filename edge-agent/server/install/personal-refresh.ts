@@ -13,16 +13,16 @@ export interface PersonalizingContext extends LoadingContext {
 
 /** Call every few seconds. `retry` also loads parameters again that have failed, for example for lack of memory. */
 export async function refreshPersonalModels(context: PersonalizingContext, retry = false): Promise<void> {
-  const { catalog, personal } = context
-  if (!(await personal.store.isUsed())) return
-  for (const serving of catalog.all()) {
-    const { manifest, personal: { round = 0, triedRound = 0 } = {} } = serving
-    const { sources, problem } = await personal.store.find(manifest)
-    const [newest] = sources
-    if (!newest) {
-      if (round === 0) catalog.setPersonal(serving, problem && toFailure(problem, 0))
-    } else if (newest.round > (retry ? round : triedRound)) await reload(context, serving)
-  }
+  if (!(await context.personal.store.isUsed())) return
+  for (const serving of context.catalog.all()) await refresh(context, serving, retry)
+}
+
+async function refresh(context: PersonalizingContext, serving: ActiveModel, retry: boolean): Promise<void> {
+  const { round, triedRound } = serving.personal ?? { round: 0, triedRound: 0 }
+  const { sources, problem } = await context.personal.store.find(serving.manifest)
+  const [newest] = sources
+  if (newest && newest.round > (retry ? round : triedRound)) await reload(context, serving)
+  if (!newest && round === 0) context.catalog.setPersonal(serving, problem && toFailure(problem, 0))
 }
 
 async function reload(context: PersonalizingContext, serving: ActiveModel): Promise<void> {

@@ -31,7 +31,7 @@ const TRAINING: TrainingConfigurationInput = {
   optimizer: { type: 'SGD' },
   batchSize: 2,
 }
-const ADAPTERS = { adapters: { type: 'LoRA', rank: 1, targets: ['w2'] } }
+const ADAPTERS = { adapters: { type: 'LoRA', rank: 1 } }
 const local = (...names: string[]): Personalization => ({ type: 'LocalParameters', names })
 const toBytes = (values: Float32Array) => new Uint8Array(Float32Array.from(values).buffer)
 
