@@ -82,7 +82,9 @@ describe('a training pod', () => {
     campaign.assignTraining()
     const pod = startPod()
     await expect.poll(() => upload()?.accepted).toBe(true)
-    expect(campaign.received('hello')).toEqual([{ campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0 }])
+    expect(campaign.received('hello')).toEqual([
+      { campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0, runsTasks: true },
+    ])
     expect(campaign.received('progress').at(-1)).toMatchObject({ round: 1, steps: 8, totalSteps: 8 })
     const sent = upload()!
     expect(sent.headers).toMatchObject({
@@ -269,7 +271,12 @@ describe('a training pod', () => {
     }
     expect(campaign.streams).toBe(4)
     expect(campaign.received('hello')).toEqual(
-      Array.from({ length: 4 }, () => ({ campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0 })),
+      Array.from({ length: 4 }, () => ({
+        campaign: CAMPAIGN,
+        softwareVersion: '1.2.3',
+        round: 0,
+        runsTasks: true,
+      })),
     )
     campaign.finish()
     expect(await pod).toBe('Completed')
