@@ -16,6 +16,16 @@ describe('getOutcome', () => {
   it.each([
     { when: 'a campaign is training', rounds: [completed, round({ phase: 'Training' })], models: [served] },
     {
+      when: 'one campaign failed and another is publishing',
+      rounds: [round({ phase: 'Failed' }), round({ phase: 'Publishing' })],
+      models: [served],
+    },
+    {
+      when: "one campaign failed and agents have not loaded another's version",
+      rounds: [round({ phase: 'Failed' }), completed],
+      models: [model({ latestVersion: 'v2' })],
+    },
+    {
       when: 'agents still serve the previous version',
       rounds: [completed],
       models: [model({ latestVersion: 'v1', conditions: condition('Ready') })],

@@ -49,19 +49,27 @@ export function getOutcome(
   models: readonly EdgeModelResource[],
   now: number,
 ): Outcome | undefined {
-  const stuck = [...campaigns, ...models].find(({ status }) => isConditionTrue(status?.conditions, 'Stalled'))
-  if (stuck) return { failed: stuck }
-  const failed = campaigns.find(({ status }) => {
-    const since = Date.parse(status?.waitingSince ?? '')
-    return status?.phase === 'Failed' || now - since > NODE_WAIT_TIMEOUT_MS
-  })
-  if (failed) return { failed }
-  const allCompleted = campaigns.every(({ status }) => status?.phase === 'Completed')
-  const isServed = models.every((model) => isServing(model, campaigns))
-  if (!allCompleted) return undefined
-  if (isServed) return 'completed'
+  const stalled = models.find(({ status }) => isConditionTrue(status?.conditions, 'Stalled'))
+  if (stalled) return { failed: campaigns.find((campaign) => hasFailed(campaign, now)) ?? stalled }
+  // One campaign's failure must not cut the others short.
+  const others = campaigns.filter((campaign) => !hasFailed(campaign, now))
+  if (others.some(({ status }) => status?.phase !== 'Completed')) return undefined
+  const failed = campaigns.find((campaign) => hasFailed(campaign, now))
+  const awaited = failed
+    ? models.filter((model) => listPublished(model, others).some((version) => version > 0))
+    : models
+  if (awaited.every((model) => isServing(model, others))) return failed ? { failed } : 'completed'
   const unusable = models.find(isUnusable)
-  return unusable && { failed: unusable }
+  return unusable && { failed: failed ?? unusable }
+}
+
+function hasFailed({ status }: FederatedRoundResource, now: number): boolean {
+  const { phase, conditions, waitingSince = '' } = status ?? {}
+  return (
+    phase === 'Failed' ||
+    isConditionTrue(conditions, 'Stalled') ||
+    now - Date.parse(waitingSince) > NODE_WAIT_TIMEOUT_MS
+  )
 }
 
 /** Whether an agent failed to load the model and no staged rollout will roll it back. */
@@ -70,19 +78,24 @@ function isUnusable({ spec, status }: EdgeModelResource): boolean {
   return reasons.some((reason) => LOAD_FAILURES.includes(reason)) && spec.rollout === undefined
 }
 
-/** Whether all agents serve the newest version that a campaign published. Rolled-back versions are ignored. */
-function isServing(
+/** Lists the versions that the campaigns published, 0 for none. Rolled-back versions are omitted. */
+function listPublished(
   { metadata, status }: EdgeModelResource,
   campaigns: readonly FederatedRoundResource[],
-): boolean {
-  const published = campaigns
+): number[] {
+  return campaigns
     .filter((campaign) => campaign.metadata.namespace === metadata.namespace)
     .filter(({ spec }) => spec.modelRef?.name === metadata.name)
     .map(({ status: campaignStatus }) => parseVersion(campaignStatus?.modelVersion))
     .filter((version) => !status?.rollout?.refusedVersions?.includes(version))
+}
+
+/** Whether all agents serve the newest version that a campaign published. */
+function isServing(model: EdgeModelResource, campaigns: readonly FederatedRoundResource[]): boolean {
+  const { conditions, latestVersion } = model.status ?? {}
   return (
-    isConditionTrue(status?.conditions, 'Ready') &&
-    parseVersion(status?.latestVersion) >= Math.max(0, ...published)
+    isConditionTrue(conditions, 'Ready') &&
+    parseVersion(latestVersion) >= Math.max(0, ...listPublished(model, campaigns))
   )
 }
 
