@@ -44,3 +44,30 @@ it('reports a baseline that diverges, and still runs the others', async () => {
     { name: 'plain', metrics: { length: 2 } },
   ])
 })
+
+it("honors the campaign's schedule and class weights", async () => {
+  const compiled = await compileCampaign(spec, model)
+  const table = await makeTable(
+    compiled.manifest.input.shape.slice(1).reduce((a, b) => a * b),
+    0.01,
+  )
+  const test = { ...table, labels: table.labels.map((_, row) => Number(row % 5 === 0)) }
+  const input = {
+    model,
+    compiled,
+    tables: new Map([['a', test]]),
+    test,
+    signal: new AbortController().signal,
+  }
+  const losses = new Set<number | undefined>()
+  for (const changes of [{}, { schedule: { warmupRounds: 2 } }, { classWeights: 'Balanced' }]) {
+    const training = { loss: { type: 'SoftmaxCrossEntropy' }, ...changes }
+    const changed = FederatedRoundSpec.parse({ ...spec, training })
+    for await (const result of simulateBaselines([{ name: 'a', devices: ['a'] }], {
+      ...input,
+      spec: changed,
+    }))
+      if ('test' in result) losses.add(result.test['loss'])
+  }
+  expect(losses.size).toBe(3)
+})

@@ -1,5 +1,5 @@
 // Simulates baselines. A baseline has its own data but keeps the campaign's rounds, training settings and patience. It
-// uses the CPU and plain FedAvg, without delays or outages. Balanced class weights come from its own labels.
+// uses the CPU and plain FedAvg, without delays or outages. Class weights come from its own labels.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
-import { balancedWeights } from '#training/compiler/class-weights.ts'
+import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import type { CompiledModel } from '#training/index.ts'
 import { compileCampaign } from './compile.ts'
 import { simulateCampaign, type RunPlan } from './engine/engine.ts'
@@ -123,12 +123,13 @@ async function compileBaseline(
   { devices }: Baseline,
   { spec, model, compiled, tables }: BaselineInput,
 ): Promise<CompiledModel> {
-  if (spec.training?.classWeights !== 'Balanced') return compiled
+  const { classWeights = 'Equal' } = spec.training ?? {}
+  if (classWeights === 'Equal') return compiled
   const counts = new Array<number>(compiled.manifest.label.classes ?? 2).fill(0)
   for (const device of devices)
     for (const label of tables.get(device)?.labels ?? [])
       if (label in counts) counts[label] = (counts[label] ?? 0) + 1
-  return await compileCampaign(spec, model, balancedWeights(counts))
+  return await compileCampaign(spec, model, computeClassWeights(classWeights, counts))
 }
 
 function toGraphs({

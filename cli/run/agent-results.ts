@@ -15,6 +15,8 @@ type Model = CampaignFolder['models'][number]
 export interface AgentResultsOptions {
   readonly folder: CampaignFolder
   readonly model: Model
+  /** The campaign that published the served version. Set only if the folder has several. */
+  readonly publisher: string | undefined
   readonly test: AgentTest | undefined
   readonly print: (line: string) => void
 }
@@ -22,7 +24,7 @@ export interface AgentResultsOptions {
 /** Returns true if all agents serve the latest version. */
 export async function printAgentResults(
   campaign: LocalCampaign,
-  { folder, model, test, print }: AgentResultsOptions,
+  { folder, model, publisher, test, print }: AgentResultsOptions,
 ): Promise<boolean> {
   const agents = getServingAgents(campaign, folder, model)
   if (agents.length === 0) return true
@@ -30,7 +32,7 @@ export async function printAgentResults(
   const subject = test
     ? `on ${test.table.rows} test rows that no device trained on`
     : `for ${model.metadata.name}`
-  print(`\nAgent results ${subject}:`)
+  print(`\nAgent results ${subject}${publisher === undefined ? '' : `, with the version from ${publisher}`}:`)
   let allServeLatest = true
   const evaluations = new Map<string, EvaluationStatus>()
   for (const [device, address] of agents) {

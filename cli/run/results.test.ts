@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
+import { validateOutDir } from '../output/files.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
-import { readTestSet } from './evaluation.ts'
 import { printLocalBaselines } from './local-only-baselines.ts'
-import { validateOutDir } from './results.ts'
+import { MetricHistory } from './metric-history.ts'
+import { readTestSets } from './test-results.ts'
 
 it('rejects an --out that is a file or below a file, and creates nothing', async () => {
   await using dir = await mkdtempDisposable(join(tmpdir(), 'results-'))
@@ -23,10 +24,11 @@ it('reports that the baseline of a device without a data file is skipped', async
   writeCampaign(path)
   const folder = await readCampaignFolder(path)
   const [round] = folder.rounds
-  const test = round && (await readTestSet(path, folder, round))
+  const test = round && (await readTestSets(folder)).get(round)?.table
   if (!test) throw new Error('the folder has no test set')
   const lines: string[] = []
   await printLocalBaselines(folder, round, {
+    model: new Uint8Array(),
     test,
     devices: join(dir.path, 'empty'),
     entry: new URL('../main.ts', import.meta.url),
@@ -34,4 +36,14 @@ it('reports that the baseline of a device without a data file is skipped', async
     print: (line) => lines.push(line),
   })
   expect(lines.slice(1)).toEqual(['  a: skipped: no data file', '  b: skipped: no data file'])
+})
+
+it('plots every round, although a status keeps only the last ones', () => {
+  const history = new MetricHistory()
+  const initial = { evaluations: 1, metrics: { loss: 9 } }
+  for (let round = 1; round <= 12; round++) {
+    const status = { metricName: 'loss', initial, history: [{ round, metrics: { loss: 1 / round } }] }
+    history.add({ metadata: { name: 'long' }, status: status as never })
+  }
+  expect(/<polyline points="([^"]*)"/.exec(history.renderPlot())?.[1]?.split(' ')).toHaveLength(1 + 12)
 })

@@ -39,12 +39,18 @@ describe('tributary run', () => {
     expect(run?.output).toMatch(/\nforecast\s+v2\s+Ready\s+2\/2 /)
     for (const device of ['a', 'b']) expect(run?.output).toMatch(`  ${device}: version 2, `)
     expect(readdirSync(join(folder, 'kept')).sort()).toEqual([
-      ...['forecast.manifest.json', 'forecast.onnx', 'objects.yaml', 'signing-key.pem'],
+      ...[
+        'forecast.manifest.json',
+        'forecast.onnx',
+        'forecast.status.json',
+        'objects.yaml',
+        'signing-key.pem',
+      ],
     ])
     expect(run?.output).toContain(
-      '\nSaved to kept: objects.yaml, signing-key.pem, forecast.onnx, forecast.manifest.json\n',
+      '\nSaved to kept: objects.yaml, signing-key.pem, forecast.onnx, forecast.manifest.json, forecast.status.json\n',
     )
-    expect(run?.output).toMatch(/same test rows:\n {2}a: MeanSquaredError loss \d/)
+    expect(run?.output).toMatch(/same test rows:\n {2}a: meanAbsoluteError \d/)
     const objects = readFileSync(join(folder, 'kept/objects.yaml'), 'utf8')
     expect(objects).toContain('kind: FederatedRound\n')
     expect(objects).toMatch(/ data:\s+nodes: 2\s+rows: 82\s+samples: 82\s+skipped:\s+missingLabel: 1\n/)

@@ -43,8 +43,12 @@ export async function printTestResults(campaign: LocalCampaign, context: TestCon
   for (const model of folder.models) {
     const round = chooseServedRound(campaign, folder, model)
     if (!round) continue
-    const test = await prepareAgentTest(round, getResource(campaign, round), context)
-    if (!(await printAgentResults(campaign, { folder, model, test, print }))) allServeLatest = false
+    const resource = getResource(campaign, round)
+    const test = await prepareAgentTest(round, resource, context)
+    const publisher =
+      folder.rounds.length > 1 && resource?.status?.modelVersion ? round.metadata.name : undefined
+    if (!(await printAgentResults(campaign, { folder, model, publisher, test, print })))
+      allServeLatest = false
   }
   for (const [round, { table: test }] of tests) {
     if (!test || !isTrainingSpec(round.spec)) continue

@@ -25,15 +25,25 @@ const start = (...flags: string[]): ProcessGroup =>
   (tool = new ProcessGroup([TOOL, 'simulate', folder, ...flags], folder))
 
 describe('tributary simulate', () => {
-  it('compares campaigns and writes the --csv and --plot files', async () => {
+  it('compares campaigns and writes the --csv, --plot and --out files', async () => {
     const scaffold = { aggregation: { strategy: { type: 'Scaffold' } } }
     writeTestFolder(folder, { rounds: { average: {}, scaffold }, data: { a: 30, b: 30 }, fleet: FLEET })
-    const { ended } = start(`--csv=${join(folder, 'rounds.csv')}`, `--plot=${join(folder, 'rounds.svg')}`)
+    const { ended } = start(
+      `--csv=${join(folder, 'rounds.csv')}`,
+      `--plot=${join(folder, 'rounds.svg')}`,
+      '--out=out',
+    )
     expect(await ended, tool?.errors).toBe(0)
     expect(tool?.output).toMatch(/^Simulating average, scaffold on 6 virtual devices\n/)
     expect(tool?.output).toMatch(/\naccuracy after round +average +scaffold\n1 +0\.\d{3} +0\.\d{3}\n/)
     expect(readFileSync(join(folder, 'rounds.csv'), 'utf8').trim().split('\n')).toHaveLength(1 + 2 * 3)
     expect(readFileSync(join(folder, 'rounds.svg'), 'utf8')).toMatch(/^<svg /)
+    expect(globSync('*', { cwd: join(folder, 'out') }).sort()).toEqual([
+      'average.onnx',
+      'average.status.json',
+      'scaffold.onnx',
+      'scaffold.status.json',
+    ])
     expect(tool?.addresses).toEqual([])
   })
 
@@ -60,7 +70,7 @@ describe('tributary simulate', () => {
     writeFileSync(getDataFile('b'), 'something,else\n1,2\n')
     expect(await start().ended, tool?.errors).toBe(0)
     expect(tool?.output).toMatch(/\nwarning: \S+: 30 samples; skipped: brokenLine 1\n/)
-    expect(tool?.output).toContain('\nwarning: b: DatasetMismatch: ')
+    expect(tool?.output).toContain('\n  warning: b: left out: DatasetMismatch: ')
   })
 
   it('exits with 2 and starts nothing if fleet.yaml is invalid', async () => {

@@ -30,8 +30,12 @@ export async function evaluateOnTestSet(
 ): Promise<TestResult | undefined> {
   const campaign = hub.campaign()
   if (!campaign?.start) return undefined
-  // The minimum protects the devices' data. The test set is the user's own.
-  const evaluation = { ...readEvaluationSettings(campaign.plan.training.local.evaluation), minimumSamples: 0 }
+  // The minimum protects the devices' data. The test set is the user's own, and it must not set a threshold.
+  const evaluation = {
+    ...readEvaluationSettings(campaign.plan.training.local.evaluation),
+    minimumSamples: 0,
+    anomalyQuantile: undefined,
+  }
   const graphs = getGraphFiles(campaign.start.graphs, hub.blobs)
   try {
     const result = await pool.evaluateOnTestSet({

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { z } from 'zod'
 import { readTable, type Table } from '#datasets/read.ts'
-import { selectSamples } from '#datasets/select.ts'
+import { selectSamples } from '#datasets/windows/select.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { TrainingFailure, type FailureReason } from '#federation/wire/training-failures.ts'
 import { toNotesField } from '#datasets/table/notes.ts'

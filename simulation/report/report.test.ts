@@ -26,11 +26,11 @@ it('prints a message instead of a table if no round completed', () => {
 
 it('writes one CSV row per round', () => {
   expect(formatResultsCsv(runs).split('\n')).toEqual([
-    'campaign,round,accuracy,loss,seconds,sentBytes,fetchedBytes,updates,late,dropped,parameters',
-    `average,1,0.25,0.75,60,1500,4000000,3,0,0,sha256:${'1'.repeat(64)}`,
-    `average,2,0.5,0.5,120,3000,8000000,3,0,1,sha256:${'2'.repeat(64)}`,
-    `average,3,0.75,0.25,180,4500,12000000,3,0,2,sha256:${'3'.repeat(64)}`,
-    `other,1,0.1,0.9,60,1500,4000000,3,0,0,sha256:${'1'.repeat(64)}`,
+    'campaign,round,accuracy,loss,seconds,sentBytes,fetchedBytes,updates,late,dropped,parameters,trainingLoss',
+    `average,1,0.25,0.75,60,1500,4000000,3,0,0,sha256:${'1'.repeat(64)},0.5`,
+    `average,2,0.5,0.5,120,3000,8000000,3,0,1,sha256:${'2'.repeat(64)},0.5`,
+    `average,3,0.75,0.25,180,4500,12000000,3,0,2,sha256:${'3'.repeat(64)},0.5`,
+    `other,1,0.1,0.9,60,1500,4000000,3,0,0,sha256:${'1'.repeat(64)},0.5`,
     '',
   ])
 })

@@ -1,0 +1,92 @@
+// Runs small jobs from generated files with `tributary run`, and checks what the user is told about them.
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { x } from '#training/testdata/models.ts'
+import { ANOMALIES, EVALUATION, RARE_CLASS, REGRESSION, STATISTICS } from '../testing/job-folder.ts'
+import { generateRows, noise, toCsv, toJsonLines, train, writeJob, type Job } from '../testing/job-folder.ts'
+import { ProcessGroup } from '../testing/process-group.ts'
+
+const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
+const serving = { nodeSelector: {} }
+
+let folder: string
+let run: ProcessGroup | undefined
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'tributary-test-'))
+})
+afterEach(() => {
+  run?.killAll()
+  rmSync(folder, { recursive: true })
+})
+
+const read = (path: string): string => readFileSync(join(folder, path), 'utf8')
+
+async function runToCompletion(...flags: string[]): Promise<string> {
+  run = new ProcessGroup([TOOL, 'run', join(folder, 'job'), ...flags], folder, { TMPDIR: folder })
+  expect(await run.ended, run.errors + run.output).toBe(0)
+  return run.output
+}
+
+async function runJob(job: Job, ...flags: string[]): Promise<string> {
+  writeJob(join(folder, 'job'), { ...job, modelSpec: { ...job.modelSpec, serving } })
+  return await runToCompletion(...flags)
+}
+
+describe('tributary run', () => {
+  it('scores a model with a fixed batch size, and exits with 0 although baselines fail', async () => {
+    const output = await runJob(
+      {
+        ...RARE_CLASS,
+        model: { ...RARE_CLASS.model, inputs: [x(8, 2)] },
+        rounds: { equal: train('SoftmaxCrossEntropy', 0.3) },
+        files: {
+          'data/b/samples.csv': 'p,q,label\n',
+          'data/c/samples.csv': 'p,q,label\n1,1,ok\n',
+          'test.jsonl': toJsonLines(generateRows(RARE_CLASS.row, 2001, 20)),
+        },
+      },
+      '--plot=plot.svg',
+    )
+    const scores = 'accuracy 95.0 %, balancedAccuracy 50.0 %, macroF1 0.487\n'
+    expect(output).toContain(`\n  c: version 2, ${scores}  most frequent class: ${scores}`)
+    expect(output).toContain('\n  warning: the model finds no test sample of class fraud (0 of 1)\n')
+    expect(output).toMatch(
+      /same test rows:\n {2}b: skipped: .+\n {2}a: accuracy 95.+\n {2}c: failed: DatasetMismatch: /,
+    )
+    expect(/<polyline points="([^"]*)"/.exec(read('plot.svg'))?.[1]?.split(' ')).toHaveLength(1 + 3)
+  })
+
+  it('trains on labels in the millions', async () => {
+    const row = (index: number) => ({ p: noise(index), q: noise(index, 1), label: 4e6 + 1e6 * noise(index) })
+    const files = { 'test.csv': toCsv(generateRows(row, 2000)) }
+    const output = await runJob({
+      ...REGRESSION,
+      row,
+      rounds: { price: train('MeanSquaredError', 0.2) },
+      files,
+    })
+    expect(output).toMatch(/\n {2}a: version 2, meanAbsoluteError .*, r2 1\.000\n/)
+  })
+
+  it("rates an autoencoder's served anomaly scores", async () => {
+    expect(await runJob(ANOMALIES)).toMatch(
+      /\n {2}a: version 2, meanSquaredError \S+, auc 1\.000, anomalies found 100\.0 %, false alarms \d\.\d %\n/,
+    )
+  })
+
+  it('evaluates a version without training', async () => {
+    const output = await runJob({ ...REGRESSION, rounds: { evaluate: EVALUATION } })
+    expect(output).toContain('\nResults of evaluate, version 1 on all samples of 2 nodes:\n')
+  })
+
+  it('computes statistics in a folder without a model, and saves the status', async () => {
+    writeJob(join(folder, 'job'), { ...REGRESSION, rounds: { count: STATISTICS } })
+    for (const name of ['1.json', 'model.onnx']) rmSync(join(folder, 'job', name))
+    expect(await runToCompletion('--out=out')).toMatch(/\nStatistics of count:\n[^]*\b240\b/)
+    expect(JSON.parse(read('out/count.status.json'))).toMatchObject({ phase: 'Completed', statistics: {} })
+  })
+})

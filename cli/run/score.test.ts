@@ -1,0 +1,65 @@
+import { describe, expect, it } from 'vitest'
+import type { TrainingManifest } from '#training/manifest.ts'
+import { scoreOutput } from './score.ts'
+
+function score(loss: string, label: object, shape: number[], [values, labels]: [number[], number[]]) {
+  const manifest = { loss: { type: loss }, label } as TrainingManifest
+  const y = 'classes' in label ? Int32Array.from(labels) : Float32Array.from(labels)
+  const samples = { x: new Float32Array(), y, count: values.length / shape.reduce((a, b) => a * b) }
+  return scoreOutput({ shape, values: Float64Array.from(values) }, samples, manifest, { minimumSamples: 0 })
+    .metrics
+}
+
+describe('scoreOutput', () => {
+  it.each([
+    { outputs: 'logits', values: [-2, 3, 0.3, -1] },
+    { outputs: 'probabilities', values: [0.1, 0.9, 0.6, 0.3] },
+  ])('scores $outputs of a sigmoid', ({ values }) => {
+    const metrics = score('BinaryCrossEntropy', { shape: [1, 1] }, [1], [values, [0, 1, 0, 0]])
+    expect(metrics['accuracy']).toBe(0.75)
+    expect(metrics['balancedAccuracy']).toBeCloseTo(5 / 6)
+  })
+
+  it.each([
+    { layout: 'first', shape: [2, 3], values: [9, 0, 0, 0, 9, 9] },
+    { layout: 'last', shape: [3, 2], values: [9, 0, 0, 9, 0, 9] },
+  ])('scores a mask with the class axis $layout, without ignored positions', ({ shape, values }) => {
+    const label = { shape: [1, 3], classes: 2, ignores: true }
+    expect(score('SoftmaxCrossEntropy', label, shape, [values, [0, 1, -1]])).toMatchObject({
+      accuracy: 1,
+      dice: 1,
+    })
+  })
+
+  it('scores numbers in raw units', () => {
+    const metrics = score(
+      'MeanSquaredError',
+      { shape: [1, 1] },
+      [1],
+      [
+        [1, 5],
+        [4, 2],
+      ],
+    )
+    expect(metrics).toMatchObject({ meanAbsoluteError: 3, rootMeanSquaredError: 3, r2: -8 })
+  })
+
+  it('does not guess the class axis', () => {
+    const label = { shape: [1, 2], classes: 2 }
+    expect(() =>
+      score(
+        'SoftmaxCrossEntropy',
+        label,
+        [2, 2],
+        [
+          [1, 2, 3, 4],
+          [0, 1],
+        ],
+      ),
+    ).toThrow('no single axis of 2 classes')
+  })
+
+  it('rejects predictions that are not finite', () => {
+    expect(() => score('MeanSquaredError', { shape: [1, 1] }, [1], [[NaN], [1]])).toThrow('not finite')
+  })
+})

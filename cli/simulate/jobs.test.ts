@@ -1,0 +1,208 @@
+// Simulates small jobs from generated files, and checks what the user is told about them.
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pino } from 'pino'
+import { describe, expect, it } from 'vitest'
+import { startModelCompiler } from '#hub/compiler/compiler.ts'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
+import type { RunResult } from '#simulation/engine/engine.ts'
+import { prepareSimulation } from '#simulation/prepare.ts'
+import { simulate } from '#simulation/simulate.ts'
+import { int, ints } from '#training/graph/graph.ts'
+import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
+import { node, weight, x } from '#training/testdata/models.ts'
+import { ANOMALIES, EVALUATION, RARE_CLASS, REGRESSION, STATISTICS } from '../testing/job-folder.ts'
+import { generateRows, linearModel, noise, toCsv, train, writeJob, type Job } from '../testing/job-folder.ts'
+import { formatSummary } from './summary.ts'
+
+const ENTRY = resolveEntry(new URL('../main.ts', import.meta.url))
+const REGRESSION_TEST = { 'test.csv': toCsv(generateRows(REGRESSION.row, 2000, 30)) }
+
+async function simulateJob(job: Job): Promise<{ runs: RunResult[]; output: string }> {
+  await using dir = await mkdtempDisposable(join(tmpdir(), 'tributary-job-'))
+  writeJob(dir.path, job)
+  const runs = await simulate(await prepareSimulation(dir.path), {
+    pool: { entry: ENTRY, shardEntry: ENTRY, threads: 1 },
+    startCompiler: (folder) => startModelCompiler({ entry: ENTRY, folder }),
+    log: pino({ level: 'silent' }),
+    onRound: () => undefined,
+    buildsModel: true,
+    signal: new AbortController().signal,
+  })
+  return { runs, output: formatSummary(runs).join('\n') }
+}
+
+async function predict(model: Uint8Array | undefined, row: number[]): Promise<number[]> {
+  const session = await InferenceSession.create(model ?? new Uint8Array())
+  const outputs = await session.run({ x: new Tensor('float32', Float32Array.from(row), [1, row.length]) })
+  await session.release()
+  return [...(outputs['y']?.data as Float32Array)]
+}
+
+describe('simulated jobs', () => {
+  it('keeps the results of the other campaigns when one diverges, and names it', async () => {
+    const rounds = {
+      fast: { rounds: 9, ...train('MeanSquaredError', 4) },
+      slow: train('MeanSquaredError', 0.1),
+    }
+    // Large test rows make the test loss overflow before the training loss does.
+    const files = { 'test.csv': 'p,q,label\n1000,0,2000\n0,1000,-1000\n' }
+    const { runs, output } = await simulateJob({ ...REGRESSION, rounds, files })
+    expect(runs.map(({ round }) => round.status?.phase)).toEqual(['Failed', 'Completed'])
+    expect(output).toMatch(/\nphase +Failed +Completed\n/)
+    expect(output).toContain('warning: fast diverged: ')
+    expect(runs[1]?.final?.test?.['r2']).toBeGreaterThan(0.9)
+  })
+
+  it('warns about a class that is never found, and names the devices that were left out', async () => {
+    const files = { 'data/c/samples.csv': 'p,label\n1,ok\n2,ok\n3,ok\n' }
+    const { output } = await simulateJob({
+      ...RARE_CLASS,
+      rounds: { equal: train('SoftmaxCrossEntropy', 0.3) },
+      files,
+    })
+    expect(output).toMatch(/\n {2}metric +model +most frequent class +before round 1 +worst node/)
+    expect(output).toMatch(/\n {2}fraud +2 +- +0\.000 +2 +0\n/)
+    expect(output).toContain('warning: the model finds no held-out sample of class fraud (0 of 2)')
+    expect(output).toContain('warning: NoBetterThanBaseline: ')
+    expect(output).toMatch(/warning: c: left out: DatasetMismatch: .* 1 feature column/)
+  })
+
+  it("compares personal models on their nodes' samples, and says that the test set judges the global model", async () => {
+    const personalization = { type: 'LocalParameters', localParameters: { names: ['layer.bias'] } }
+    const row = (index: number) => ({ p: noise(index), q: noise(index, 1), label: index < 1000 ? 3 : -3 })
+    const { runs, output } = await simulateJob({
+      ...{ ...REGRESSION, row, files: { 'test.csv': toCsv(generateRows(row, 985, 30)) } },
+      rounds: { personal: { ...train('MeanSquaredError', 0.1), personalization } },
+    })
+    expect(output).toMatch(
+      /\nloss after round +personal\nmodel, on held-out samples +personal\n(.*\n){2}3 +(0\.0|\S+e-)/,
+    )
+    expect(output).toContain('test set, global model')
+    expect(runs[0]?.final?.test?.['loss']).toBeGreaterThan(8)
+  })
+
+  it('surveys the labels of a forecast, and builds a model that returns raw units', async () => {
+    const load = (index: number): number => 4e6 + 1e6 * Math.sin(index / 2)
+    const scale = { type: 'Standard' }
+    const { runs, output } = await simulateJob({
+      model: linearModel(4, 2),
+      modelSpec: {
+        inputs: [{ columns: [{ name: 'label', scale }], window: { rows: 4, order: 'RowsFirst' } }],
+        outputs: [{ column: 'label', ahead: 1, steps: 2, scale }],
+      },
+      rounds: { forecast: train('MeanSquaredError', 0.2, { epochs: 4 }) },
+      row: (index) => ({ day: index, label: load(index) }),
+    })
+    expect(output).toMatch(/\n {2}metric +model +no change /)
+    const [first = 0, second = 0] = await predict(runs[0]?.final?.model, [0, 1, 2, 3].map(load))
+    expect([first / load(4), second / load(5)]).toEqual([expect.closeTo(1, 2), expect.closeTo(1, 2)])
+  })
+
+  it('stops after until.patience, and returns the model of the best round with publish BestRound', async () => {
+    // The held-out rows contradict the training rows, so the first round is the best.
+    const row = (index: number) => ({ p: 0, q: 0, label: index % 1000 < 96 ? 5 : -5 })
+    const stopping = { rounds: 20, until: { metric: 'loss', patience: 2 }, publish: 'BestRound' }
+    const rounds = { best: { ...train('MeanSquaredError', 0.01), ...stopping } }
+    const { runs, output } = await simulateJob({ ...REGRESSION, row, rounds })
+    const [{ rounds: all = [], final } = {}] = runs
+    expect([all.length, final?.round]).toEqual([3, 1])
+    expect(output).toContain('Results of best, round 1 ')
+    const [prediction = NaN] = await predict(final?.model, [0, 0])
+    expect((prediction + 5) ** 2).toBeCloseTo(all[0]?.metrics['loss'] ?? NaN, 2)
+  })
+
+  it('trains an autoencoder without labels, and rates it on a test set that marks anomalies', async () => {
+    const { runs, output } = await simulateJob(ANOMALIES)
+    expect(runs[0]?.final?.testStatus).not.toHaveProperty('anomalyThreshold')
+    expect(output).toContain('; anomaly threshold ')
+    expect(output).toMatch(/\n {2}test set: auc 1\.000, anomalies found 100\.0 %, false alarms \d\.\d %/)
+  })
+
+  it('trains on a loss that the model computes, without labels', async () => {
+    const nodes = [
+      node('Sub', ['x', 'center.weight'], 'y'),
+      node('ReduceSumSquare', ['y'], 'distance', { axes: ints([1]), keepdims: int(0) }),
+    ]
+    const { runs } = await simulateJob({
+      model: {
+        nodes,
+        initializers: { 'center.weight': weight(2) },
+        inputs: [x('batch', 2)],
+        outputs: ['y', 'distance'],
+      },
+      dataset: { labelColumns: undefined },
+      rounds: { center: train({ type: 'Model', model: { output: 'distance' } }, 0.1) },
+      row: (index) => ({ p: 3 + 0.01 * noise(index), q: -2 }),
+    })
+    expect(await predict(runs[0]?.final?.model, [3, -2])).toEqual([
+      expect.closeTo(0, 1),
+      expect.closeTo(0, 1),
+    ])
+  })
+
+  it('warns about a Tail split of rows sorted by label, and holds out every class with Stratified', async () => {
+    const row = (index: number) => ({
+      p: noise(index),
+      q: index % 1000 < 96 ? -1 : 1,
+      label: Number(index % 1000 >= 96),
+    })
+    const tail = train('SoftmaxCrossEntropy', 0.3)
+    const rounds = { tail, stratified: { ...tail, evaluation: { split: 'Stratified' } } }
+    const { runs, output } = await simulateJob({ model: linearModel(2, 2), row, rounds })
+    expect(output.split('\nResults of ').map((part) => part.includes('sorted by label'))).toEqual([
+      false,
+      true,
+      false,
+    ])
+    expect(runs[1]?.round.status?.evaluation?.classes?.map(({ recall }) => recall)).toEqual([1, 1])
+  })
+
+  it('does not count ignored labels', async () => {
+    const row = (index: number) => ({
+      p: noise(index),
+      q: 0,
+      label: index % 2 === 0 ? -100 : Number(noise(index) > 0),
+    })
+    const { runs } = await simulateJob({
+      ...{ model: linearModel(2, 2), modelSpec: { outputs: [{ ignore: [-100] }] }, row },
+      rounds: { partial: train('SoftmaxCrossEntropy', 0.3) },
+      files: { 'test.csv': toCsv(generateRows(row, 2000, 30)) },
+    })
+    expect(runs[0]?.final?.testStatus?.classes?.reduce((sum, { support }) => sum + support, 0)).toBe(15)
+  })
+
+  it('runs Evaluation and Statistics tasks', async () => {
+    const rounds = { evaluate: EVALUATION, count: STATISTICS }
+    const { runs, output } = await simulateJob({ ...REGRESSION, rounds, files: REGRESSION_TEST })
+    expect(runs.map(({ round }) => round.status?.phase)).toEqual(['Completed', 'Completed'])
+    expect(runs[0]?.round.status?.evaluation?.samples).toBe(240)
+    expect(output).toContain('\nResults of evaluate, version 1 on all samples of 2 nodes:\n')
+    expect(output).toMatch(/\nStatistics of count:\n[^]*\b240\b/)
+  })
+
+  it.each<[string, Partial<Job>, string]>([
+    ['a data set without a label column', { dataset: { labelColumns: undefined } }, 'no label column is set'],
+    ['an unreadable test set', { files: { 'test.csv': 'p,q\n1,2\n' } }, 'test.csv: '],
+    [
+      'a test set that does not fit the model',
+      { files: { 'test.csv': 'p,label\n1,2\n' } },
+      'does not fit the model',
+    ],
+    [
+      'an Evaluation of a later version',
+      { rounds: { later: { ...EVALUATION, task: { type: 'Evaluation', evaluation: { version: 2 } } } } },
+      'a simulation has only version 1',
+    ],
+  ])('rejects %s as invalid input', async (_, changes, message) => {
+    const failure = simulateJob({
+      ...REGRESSION,
+      rounds: { plain: train('MeanSquaredError', 0.1) },
+      ...changes,
+    })
+    await expect(failure).rejects.toThrow(InvalidFolderError)
+    await expect(failure).rejects.toThrow(message)
+  })
+})
