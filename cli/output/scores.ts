@@ -5,7 +5,7 @@ import { formatNumber } from '#simulation/report/units.ts'
 
 const PERCENTAGES = ['accuracy', 'balancedAccuracy']
 
-export const formatPercent = (value: number): string => `${(100 * value).toFixed(1)} %`
+const formatPercent = (value: number): string => `${(100 * value).toFixed(1)} %`
 
 /** Omits the loss unless it is the only metric, because it cannot be computed from an agent's predictions. */
 export function formatScores(metrics: Readonly<Record<string, number>>): string {
