@@ -68,7 +68,12 @@ export const getModelDataConfig = memoize(
 interface CampaignSettings {
   readonly training?:
     | {
-        readonly loss?: { readonly type: string; readonly labels?: readonly string[] | undefined } | undefined
+        readonly loss?:
+          | {
+              readonly type: string
+              readonly model?: { readonly labels?: readonly string[] | undefined } | undefined
+            }
+          | undefined
       }
     | undefined
   readonly evaluation?: { readonly split?: string } | undefined
@@ -77,7 +82,7 @@ interface CampaignSettings {
 /** Adds the campaign's needs to the model's. Returns the same object for the same needs, so that it can be a cache key. */
 export function withCampaignSettings(config: ModelDataConfig, spec: CampaignSettings): ModelDataConfig {
   const loss = spec.training?.loss
-  const labeled = loss?.type === 'Model' ? withLabelInputs(config, loss.labels) : config
+  const labeled = loss?.type === 'Model' ? withLabelInputs(config, loss.model?.labels) : config
   return spec.evaluation?.split === 'Stratified' ? withStratified(labeled) : labeled
 }
 
