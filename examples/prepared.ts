@@ -43,18 +43,22 @@ export function readLines(path: string, header: 'with header' | 'no header'): st
 export function writePrepared(
   request: PrepareRequest,
   header: string,
-  rows: { readonly test: readonly string[]; readonly nodes: readonly (readonly string[])[] },
+  rows: {
+    readonly test: readonly string[]
+    readonly testHeader?: string
+    readonly nodes: readonly (readonly string[])[]
+  },
 ): PreparedData {
-  const write = (path: string, lines: readonly string[]): PreparedFile => {
+  const write = (path: string, lines: readonly string[], first = header): PreparedFile => {
     mkdirSync(dirname(path), { recursive: true })
-    writeFileSync(path, [header, ...lines, ''].join('\n'))
+    writeFileSync(path, [first, ...lines, ''].join('\n'))
     return { path, rows: lines.length }
   }
   const nodes = request.nodes.map((node, index) => {
     const file = write(join(request.outDir, node, SAMPLES_FILE), rows.nodes[index] ?? [])
     return [node, file] as const
   })
-  return { nodes: new Map(nodes), test: write(join(request.outDir, 'test.csv'), rows.test) }
+  return { nodes: new Map(nodes), test: write(join(request.outDir, 'test.csv'), rows.test, rows.testHeader) }
 }
 
 export function toShuffled<T>(items: readonly T[], random: Random): T[] {

@@ -2,12 +2,14 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { prepare as prepareDigits } from '../../examples/digits/samples.ts'
+import { prepare as prepareMachines } from '../../examples/machines/logs.ts'
 import { getExampleDir, type PreparedData, type PrepareRequest } from '../../examples/prepared.ts'
 import { prepare as prepareTraffic } from '../../examples/traffic/samples.ts'
 import type { Example } from './examples.ts'
 
 const PREPARE: Readonly<Record<Example, (request: PrepareRequest) => PreparedData>> = {
   digits: prepareDigits,
+  machines: prepareMachines,
   traffic: prepareTraffic,
 }
 
