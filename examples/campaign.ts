@@ -8,6 +8,7 @@ import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { toTrainingSpec, type TrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { toSamples } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
 import { splitSamples } from '#datasets/split.ts'
@@ -25,13 +26,16 @@ import {
 
 import { getExampleDir, type PreparedData } from './prepared.ts'
 
-export interface Campaign extends Pick<BaselineInput, 'spec' | 'model' | 'compiled'> {
+export interface Campaign extends Pick<BaselineInput, 'model' | 'compiled'> {
+  readonly spec: TrainingSpec
   readonly columns: NodeDataset
 }
 
 export async function openExample(example: string): Promise<Campaign> {
   const folder = getExampleDir(example)
-  const spec = FederatedRoundSpec.parse(readSpec(join(folder, 'manifests/federated-round.yaml')))
+  const spec = toTrainingSpec(
+    FederatedRoundSpec.parse(readSpec(join(folder, 'manifests/federated-round.yaml'))),
+  )
   const profile = DeviceProfileSpec.parse(readSpec(join(folder, 'manifests/device-profile.yaml')))
   const { datasets } = withFiles({ namespace: 'default', name: example, spec: profile })
   const dataset = datasets.find(({ name }) => name === spec.dataset)
@@ -73,7 +77,7 @@ export async function runBaselines(
 }
 
 /** Concatenates the nodes' training rows. Repeats the last row, because a device must hold out at least one row. */
-function poolTrainingRows(tables: readonly Table[], spec: FederatedRoundSpec) {
+function poolTrainingRows(tables: readonly Table[], spec: TrainingSpec) {
   const split = { ...getHoldout(spec), seed: spec.training.seed }
   const parts = tables.map(
     ({ features: x, labels: y, rows: count, spans, path }) =>

@@ -2,7 +2,7 @@
  * Compares three ways to train an example: each node alone, all data pooled, and federated.
  * node examples/compare.ts digits [--seeds 1,2,3]
  * The seed determines the shared test set, the split across nodes and all shuffling. Exits with code 1 if, for any
- * seed, the federated model does not beat every single node or is more than one point below the pooled model.
+ * seed, the federated model does not beat every node and baseline, or is more than one point below the pooled model.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -23,6 +23,8 @@ import { prepare as prepareTraffic } from './traffic/samples.ts'
 
 interface Example {
   readonly prepare: (request: PrepareRequest) => PreparedData
+  /** The metric that the goals apply to. Default: accuracy. */
+  readonly metric?: 'macroF1'
   /** Predictors that need no training, by name. A model has to beat them. */
   readonly baselines: Readonly<Record<string, (test: Samples) => Int32Array>>
 }
@@ -39,6 +41,7 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
   digits: { prepare: prepareDigits, baselines: { 'most frequent class': predictMajority } },
   traffic: {
     prepare: prepareTraffic,
+    metric: 'macroF1',
     baselines: { 'most frequent class': predictMajority, 'as it is now': persistence },
   },
 }
@@ -54,12 +57,13 @@ interface Line {
 
 export interface Comparison {
   readonly seed: number
+  readonly metric: 'accuracy' | 'macroF1'
   readonly results: readonly BaselineResult[]
   readonly lines: readonly Line[]
 }
 
 export async function compare(example: string, seed: number, campaign: Campaign): Promise<Comparison> {
-  const { prepare, baselines } = getExample(example)
+  const { prepare, baselines, metric = 'accuracy' } = getExample(example)
   const outDir = mkdtempSync(join(tmpdir(), `tributary-${example}-`))
   try {
     const data = prepare({ nodes: NODES, outDir, seed })
@@ -75,26 +79,21 @@ export async function compare(example: string, seed: number, campaign: Campaign)
       const predicted = await predict(model, test, manifest.input.shape.slice(1))
       lines.push({ name: formatRunName(name), ...computeScores(test, predicted) })
     }
-    return { seed, results, lines }
+    return { seed, metric, results, lines }
   } finally {
     rmSync(outDir, { recursive: true, force: true })
   }
 }
 
-/** Lists unmet goals. The federated model must beat every node and trail the pooled model by at most one point. */
-export function listShortfalls({ seed, results }: Comparison): string[] {
-  const last = (name: string): number => results.find((result) => result.name === name)?.metrics.at(-1) ?? NaN
-  const [federated, pooled] = [last('federated'), last('pooled')]
-  const tooFar = !(federated >= pooled - TOLERANCE)
-  const notAbove = NODES.filter((node) => !(federated > last(node)))
-  return [
-    ...(tooFar
-      ? [`seed ${seed}: federated ${percent(federated)} is not within 1 point of pooled ${percent(pooled)}`]
-      : []),
-    ...notAbove.map(
-      (node) => `seed ${seed}: federated ${percent(federated)} is not above ${node} ${percent(last(node))}`,
-    ),
-  ]
+/** Lists unmet goals. The federated model must beat all other lines, and may trail the pooled model by one point. */
+export function listShortfalls({ seed, metric, lines }: Comparison): string[] {
+  const federated = lines.find(({ name }) => name === 'federated')?.[metric] ?? NaN
+  return lines.flatMap(({ name, [metric]: value }) => {
+    const isPooled = name === 'pooled'
+    if (name === 'federated' || (isPooled ? federated >= value - TOLERANCE : federated > value)) return []
+    const relation = isPooled ? 'within 1 point of' : 'above'
+    return [`seed ${seed}: federated ${percent(federated)} is not ${relation} ${name} ${percent(value)}`]
+  })
 }
 
 async function main(): Promise<void> {
@@ -118,7 +117,7 @@ async function main(): Promise<void> {
   }
   showMeans(comparisons)
   const shortfalls = comparisons.flatMap(listShortfalls)
-  const claim = 'federated is within 1 point of pooled and above every node alone, for each seed'
+  const claim = `federated ${comparisons[0]?.metric} is within 1 point of pooled and above all others, for each seed`
   print(shortfalls.length === 0 ? `\nShown: ${claim}.` : `\nNot shown:\n${shortfalls.join('\n')}`)
   process.exitCode = shortfalls.length === 0 ? 0 : 1
 }

@@ -8,6 +8,8 @@ spec:
   source:
     storageUri: configmap://traffic-model/model.onnx
     digest: sha256:196467ee06280a6adff91c1c96cb7f998707e2d7067f9a5db2e28c9d7c0bf0a8
+  outputs:
+    - { classes: ['0', '1', '2'] } # free, slow, jammed
   serving:
     nodeSelector:
       matchExpressions:
