@@ -1,0 +1,39 @@
+// Runs the short form of every recipe in docs/guides/recipes.md, from raw files and manifests alone.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, describe, expect, it } from 'vitest'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { readRecipes } from './folder.ts'
+import { type Job, JOBS } from './jobs.ts'
+import { runJob } from './run.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'tributary-jobs-'))
+const tool = fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))
+afterAll(() => rmSync(root, { recursive: true }))
+
+const runShortForm = (job: Job) =>
+  runJob(join(root, job.name), job, { seed: 1, size: 0.5, maxRounds: 10, tool })
+
+describe('recipes', () => {
+  it('has a job for each recipe', () => {
+    expect([...readRecipes().keys()].sort()).toEqual(JOBS.map(({ name }) => name).sort())
+  })
+
+  it.each(JOBS.filter(({ goal }) => goal))('$name reaches its goal', async (job) => {
+    const { metric = '', atLeast = -Infinity, atMost = Infinity } = job.goal ?? {}
+    const value = (await runShortForm(job)).evaluation?.metrics[metric]
+    expect(value).toBeGreaterThanOrEqual(atLeast)
+    expect(value).toBeLessThanOrEqual(atMost)
+  })
+
+  it.each(JOBS.filter(({ goal }) => !goal))('$name counts the rows of all nodes into bins', async (job) => {
+    const { statistics } = await runShortForm(job)
+    const rows = (3 * job.rows) / 2
+    expect(statistics).toMatchObject({ nodes: 3, rows, suppressedRows: 0 })
+    const { histogram = [], suppressed = NaN } = statistics?.columns[0] ?? {}
+    expect(histogram.reduce((sum, count) => sum + count, suppressed)).toBe(rows)
+    expect(suppressed).toBeLessThan(0.05 * rows)
+  })
+})
