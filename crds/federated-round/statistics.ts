@@ -33,6 +33,21 @@ const Column = z
     ),
   )
 
+/** CEL compares sets and map-type lists in any order, but not the results of map(). Nodes count by position. */
+const ORDERED_LISTS = [
+  'self.columns.map(c, c.name)',
+  'self.columns.map(c, has(c.binEdges) ? c.binEdges.map(x, x) : [])',
+  'self.columns.map(c, has(c.categories) ? c.categories.map(x, x) : [])',
+]
+const OPTIONAL_LISTS = { groupBy: 'self.groupBy.categories.map(x, x)', quantiles: 'self.quantiles.map(x, x)' }
+const isUnchanged = (list: string): string => `${list} == ${list.replace('self', 'oldSelf')}`
+const keepsOrder = [
+  ...ORDERED_LISTS.map(isUnchanged),
+  ...Object.entries(OPTIONAL_LISTS).map(
+    ([field, list]) => `(!has(self.${field}) || !has(oldSelf.${field}) || ${isUnchanged(list)})`,
+  ),
+].join(' && ')
+
 export const StatisticsTask = z
   .object({
     columns: z
@@ -86,6 +101,7 @@ export const StatisticsTask = z
         'quantiles are estimated from bins: set binEdges for at least one column',
         { fieldPath: '.quantiles' },
       ),
+      rule(keepsOrder, 'the lists cannot be changed or reordered: create another FederatedRound'),
     ),
   )
   .describe('The statistics to compute. There is no minimum or maximum, because each is a single cell.')
@@ -95,7 +111,7 @@ const ColumnResult = z.object({
   name: ColumnName.describe('Name of the column.'),
   count: count('Values that are not missing.'),
   missing: count('Missing values.'),
-  mean: z.number().optional().describe('Mean of the values.'),
+  mean: z.number().optional().describe('Mean of the values. Omitted, like deviation, if most are withheld.'),
   deviation: z.number().optional().describe('Sample standard deviation.'),
   withheldFromMean: count(
     'Values that mean and deviation omit, as they would reveal single cells.',
@@ -109,7 +125,12 @@ const ColumnResult = z.object({
     .array(
       z.object({
         quantile: z.number().describe('The requested quantile.'),
-        value: z.number().optional().describe('Interpolated within its bin. Omitted if outside the bins.'),
+        value: z
+          .number()
+          .optional()
+          .describe(
+            'Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed values.',
+          ),
       }),
     )
     .max(16)

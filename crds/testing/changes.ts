@@ -22,7 +22,29 @@ const hierarchyChange = (name: string, hierarchy: unknown): Change & { says: str
   says: 'hierarchy.type and hierarchy.zones.nodeLabel cannot be changed',
 })
 
+const [AGE, WARD] = [
+  { name: 'age', binEdges: [0, 50] },
+  { name: 'ward', categories: ['a', 'b'] },
+]
+const LISTS = {
+  columns: [AGE, WARD],
+  groupBy: { column: 'sex', categories: ['f', 'm'] },
+  quantiles: [0.25, 0.5],
+}
+
+const reordering = (list: string, statistics: object): Change & { says: string } => ({
+  name: `the order of the ${list} of a Statistics task`,
+  stored: statisticsRound({ task: { type: 'Statistics', statistics: LISTS } }, `ordered-${list}`),
+  change: { task: { statistics } },
+  says: 'the lists cannot be changed or reordered: create another FederatedRound',
+})
+
 export const INVALID_CHANGES: (Change & { says: string })[] = [
+  reordering('columns', { columns: [WARD, AGE] }),
+  reordering('edges', { columns: [{ ...AGE, binEdges: [50, 0] }, WARD] }),
+  reordering('categories', { columns: [AGE, { ...WARD, categories: ['b', 'a'] }] }),
+  reordering('groups', { groupBy: { categories: ['m', 'f'] } }),
+  reordering('quantiles', { quantiles: [0.5, 0.25] }),
   roundChange('modelRef', { name: 'other' }),
   {
     name: 'the version that a FederatedRound evaluates',

@@ -207,6 +207,15 @@ spec:
                         - rule: "!has(self.quantiles) || self.columns.exists(c, has(c.binEdges))"
                           message: "quantiles are estimated from bins: set binEdges for at least one column"
                           fieldPath: .quantiles
+                        - rule: "self.columns.map(c, c.name) == oldSelf.columns.map(c, c.name) && self.columns.map(c, has(c.binEdges) ?
+                            c.binEdges.map(x, x) : []) == oldSelf.columns.map(c, has(c.binEdges) ?
+                            c.binEdges.map(x, x) : []) && self.columns.map(c, has(c.categories) ?
+                            c.categories.map(x, x) : []) == oldSelf.columns.map(c, has(c.categories) ?
+                            c.categories.map(x, x) : []) && (!has(self.groupBy) || !has(oldSelf.groupBy) ||
+                            self.groupBy.categories.map(x, x) == oldSelf.groupBy.categories.map(x, x)) &&
+                            (!has(self.quantiles) || !has(oldSelf.quantiles) || self.quantiles.map(x, x) ==
+                            oldSelf.quantiles.map(x, x))"
+                          message: "the lists cannot be changed or reordered: create another FederatedRound"
                       description: The statistics to compute. There is no minimum or maximum, because each is a single cell.
                   x-kubernetes-validations:
                     - rule: "!has(self.evaluation) || self.type == 'Evaluation'"
@@ -2688,7 +2697,7 @@ spec:
                             minimum: 0
                             description: Missing values.
                           mean:
-                            description: Mean of the values.
+                            description: Mean of the values. Omitted, like deviation, if most are withheld.
                             type: number
                           deviation:
                             description: Sample standard deviation.
@@ -2731,7 +2740,8 @@ spec:
                                   type: number
                                   description: The requested quantile.
                                 value:
-                                  description: Interpolated within its bin. Omitted if outside the bins.
+                                  description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed
+                                    values.
                                   type: number
                               required:
                                 - quantile
@@ -2793,7 +2803,7 @@ spec:
                                   minimum: 0
                                   description: Missing values.
                                 mean:
-                                  description: Mean of the values.
+                                  description: Mean of the values. Omitted, like deviation, if most are withheld.
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -2836,7 +2846,8 @@ spec:
                                         type: number
                                         description: The requested quantile.
                                       value:
-                                        description: Interpolated within its bin. Omitted if outside the bins.
+                                        description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed
+                                          values.
                                         type: number
                                     required:
                                       - quantile
@@ -2894,7 +2905,7 @@ spec:
                                   minimum: 0
                                   description: Missing values.
                                 mean:
-                                  description: Mean of the values.
+                                  description: Mean of the values. Omitted, like deviation, if most are withheld.
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -2937,7 +2948,8 @@ spec:
                                         type: number
                                         description: The requested quantile.
                                       value:
-                                        description: Interpolated within its bin. Omitted if outside the bins.
+                                        description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed
+                                          values.
                                         type: number
                                     required:
                                       - quantile
@@ -2981,7 +2993,7 @@ spec:
                                         minimum: 0
                                         description: Missing values.
                                       mean:
-                                        description: Mean of the values.
+                                        description: Mean of the values. Omitted, like deviation, if most are withheld.
                                         type: number
                                       deviation:
                                         description: Sample standard deviation.
@@ -3024,7 +3036,8 @@ spec:
                                               type: number
                                               description: The requested quantile.
                                             value:
-                                              description: Interpolated within its bin. Omitted if outside the bins.
+                                              description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed
+                                                values.
                                               type: number
                                           required:
                                             - quantile
