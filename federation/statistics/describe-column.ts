@@ -53,24 +53,30 @@ export function describeColumn(
     ...common,
     ...describeMoments(counts),
     ...{ histogram: cells.slice(1, -1), below: first, above: last, suppressed },
-    quantiles: quantiles.map((quantile) => ({ quantile, ...findQuantile(binEdges, cells, quantile) })),
+    quantiles: quantiles.map((quantile) => ({ quantile, ...findQuantile(binEdges, counts, quantile) })),
   }
 }
 
+/** Nodes withhold depending on their values. For a rare flag, only those without any report, and their mean is 0. */
 function describeMoments({ count, summed, mean, squares }: ColumnCounts): Partial<ColumnResult> {
+  const coversHalf = 2 * summed >= count
   return {
-    ...(summed > 0 && { mean }),
-    ...(summed > 1 && { deviation: Math.sqrt(squares / (summed - 1)) }),
+    ...(coversHalf && summed > 0 && { mean }),
+    ...(coversHalf && summed > 1 && { deviation: Math.sqrt(squares / (summed - 1)) }),
     ...(summed < count && { withheldFromMean: count - summed }),
   }
 }
 
-/** Interpolates linearly within a bin. Returns no value if the quantile lies outside the bins. */
+/**
+ * Interpolates linearly within a bin. Returns no value if the quantile lies outside the bins, or if the suppressed
+ * values, which are mostly in the tails, could fill the whole tail beyond it.
+ */
 function findQuantile(
   edges: readonly number[],
-  cells: readonly number[],
+  { count: total, cells }: ColumnCounts,
   quantile: number,
 ): { value?: number } {
+  if (total - sum(cells) > total * Math.min(quantile, 1 - quantile)) return {}
   let rest = quantile * sum(cells)
   for (const [cell, count] of cells.entries()) {
     if (count > 0 && rest <= count) {

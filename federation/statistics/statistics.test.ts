@@ -169,6 +169,18 @@ describe('suppression', () => {
     expect(result.columns[0]).toMatchObject({ count: 95, histogram: [85, 0], suppressed: 10 })
   })
 
+  it('gives no mean for a rare flag, which only the nodes without any would report', () => {
+    const flags = (ones: number) => ['', { x: [...repeat(0, 100 - ones), ...repeat(1, ones)] }] as const
+    const [column] = summarize(BINNED, [0, 3, 4].map(flags), 10).columns
+    expect([column?.mean, column?.deviation, column?.withheldFromMean]).toEqual([undefined, undefined, 200])
+  })
+
+  it('gives no value for a quantile that may be among the suppressed values', () => {
+    const x = [...repeat(1, 85), ...repeat(7, 9), ...repeat(20, 6)]
+    const [column] = summarize({ ...BINNED, quantiles: [0.5, 0.9] }, [['', { x }]], 10).columns
+    expect(column?.quantiles).toEqual([{ quantile: 0.5, value: 2.5 }, { quantile: 0.9 }])
+  })
+
   it('never sends a cell, group or remainder below the floor', () => {
     const random = new Random(36, 0)
     const floor = 5
