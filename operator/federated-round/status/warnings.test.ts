@@ -87,6 +87,19 @@ const WARNINGS: [reason: string, text: string, Case][] = [
 const QUIET: [name: string, Case][] = [
   ['an ordinary campaign', {}],
   [
+    'a mean that covers other nodes than its baseline',
+    {
+      spec: { until: { metric: 'accuracy', atLeast: 1 } },
+      round: {
+        metrics: { accuracy: 0.9, macroF1: 0.7 },
+        details: EvaluationDetails.fromPartial({
+          ...{ nodes: 1, withheld: { TooFewSamples: 2 } },
+          baseline: { type: 'MostFrequentClass', metrics: commonest },
+        }),
+      },
+    },
+  ],
+  [
     'a model that trades accuracy for a rare class',
     { round: against({ accuracy: 0.98, macroF1: 0.7 }, commonest) },
   ],

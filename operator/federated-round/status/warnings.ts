@@ -12,6 +12,7 @@ import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { getParticipantStates } from '../next-round.ts'
 import { findBestRound, findLastDoneRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
+import { listFlaws } from './statistics.ts'
 
 /** These conditions are False when present. */
 export const WARNING_TYPES = [
@@ -32,8 +33,6 @@ export function keepWarnings({ campaign }: Observation): ConditionInput[] {
     ...{ type, status, reason: reason as Reason, message },
   }))
 }
-
-const MAX_SUPPRESSED_SHARE = 0.05
 
 type Warning = { reason: Reason; message: string } | undefined
 
@@ -120,14 +119,23 @@ function listBlockedThreshold(
     : []
 }
 
-function checkBaseline({ campaign }: Observation, { round, metrics, baseline }: EvaluationStatus): Warning {
+/** A mean cannot be compared with the baseline if over a tenth of its nodes sent no statistics. */
+function isComparable(name: string, { withheld = {}, nodes }: EvaluationStatus): boolean {
+  const lacking = Object.values(withheld).reduce((total, count) => total + count, 0)
+  return 9 * lacking <= nodes || !MEAN_METRICS.some((mean) => mean === name)
+}
+
+function checkBaseline({ campaign }: Observation, evaluation: EvaluationStatus): Warning {
+  const { round, metrics, baseline } = evaluation
   if (!baseline) return undefined
   const pairs = Object.entries(baseline.metrics).flatMap(([name, trivial]) => {
     const value = metrics[name]
     return value !== undefined && findMetric(name) ? [{ name, value, trivial }] : []
   })
   const isNoBetter = ({ name, value, trivial }: (typeof pairs)[number]) => !isBetter(name, value, trivial)
-  const target = pairs.filter(({ name }) => name === campaign.spec.until?.metric)
+  const target = pairs.filter(
+    ({ name }) => name === campaign.spec.until?.metric && isComparable(name, evaluation),
+  )
   // The means also cover nodes that the baseline does not. Ranking metrics hide a model that predicts only one class.
   const means = pairs.filter(({ name }) => MEAN_METRICS.some((mean) => mean === name))
   const pooled = pairs.filter(
@@ -163,19 +171,8 @@ function checkSplit(data: FederatedRoundStatus['data']): Warning {
 }
 
 function checkStatistics(statistics: FederatedRoundStatus['statistics']): Warning {
-  if (!statistics)
-    return { reason: 'StatisticsOmitted', message: 'the hub sent no result that this release can read' }
-  const { suppressedShare, omittedZones = 0 } = statistics
-  const share = (100 * suppressedShare).toFixed(1)
-  const omissions = [
-    ...(suppressedShare > MAX_SUPPRESSED_SHARE
-      ? [`nodes suppressed ${share} % of the values in small cells: use wider bins or fewer categories`]
-      : []),
-    ...(omittedZones > 0
-      ? [`${omittedZones} zones did not fit into the status: request fewer columns, bins or groups`]
-      : []),
-  ]
-  return omissions.length === 0 ? undefined : { reason: 'StatisticsOmitted', message: omissions.join('; ') }
+  const flaws = statistics ? listFlaws(statistics) : ['the hub sent no result that this release can read']
+  return flaws.length === 0 ? undefined : { reason: 'StatisticsOmitted', message: flaws.join('; ') }
 }
 
 function checkCompiler({ hub }: Observation): Warning {
