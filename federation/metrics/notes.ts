@@ -1,7 +1,9 @@
 // Says why a metric is missing, or covers less than all nodes.
-import type { Group } from './group.ts'
+import type { EvaluationDetails } from '../wire/generated/tributary.ts'
+import { METRICS } from './definitions/index.ts'
+import { finalizeAll, type Group } from './group.ts'
 import { type Metric, type Pooled, sum, type Target } from './metric.ts'
-import { isApplicable } from './settings.ts'
+import { isApplicable, MEAN_METRICS } from './settings.ts'
 import { STATISTICS } from './statistics/index.ts'
 
 const TARGETS = {
@@ -59,4 +61,21 @@ export function explainIgnored({ target, errors, outputs }: Pooled, others: numb
     )
   }
   return notes
+}
+
+/** The baseline covers fewer samples than the means beside it. Up to this share, that needs no note. */
+const MAX_UNCOVERED_SHARE = 0.1
+
+export function explainPartialBaseline(
+  baseline: EvaluationDetails['baseline'],
+  pooled: Pooled,
+  { group, others }: { group: Group; others: readonly { samples: number }[] },
+): string[] {
+  const total = group.samples + sum(others, ({ samples }) => samples)
+  if (!baseline || pooled.target.ignores || group.samples >= (1 - MAX_UNCOVERED_SHARE) * total) return []
+  const means = METRICS.filter(({ name }) => MEAN_METRICS.includes(name) && name in baseline.metrics)
+  const values = Object.entries(finalizeAll(means, pooled).values)
+  if (values.length === 0) return []
+  const listed = values.map(([name, value]) => `${name} ${Number(value.toPrecision(4))}`).join(', ')
+  return [`baseline: covers only ${group.samples} of ${total} samples; on those, the model has ${listed}`]
 }

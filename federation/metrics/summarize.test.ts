@@ -29,6 +29,16 @@ describe('summarizeEvaluations', () => {
     }
   })
 
+  it("gives the model's error on the samples of a baseline that covers few of them", () => {
+    const large = evaluateNode('a', createRows(NUMBER, [1, 3], [1.5, 3.5]), DEFAULTS)
+    const metrics = { meanSquaredError: 9 }
+    const small = { participant: 'b', samples: 1, metrics, statistics: withhold('TooFewSamples') }
+    const summary = summarizeEvaluations([{ ...large, metrics: { meanSquaredError: 0.25 } }, small], DEFAULTS)
+    expect(summary.details.notes).toEqual([
+      'baseline: covers only 2 of 3 samples; on those, the model has meanSquaredError 0.25',
+    ])
+  })
+
   it('gives the same bits in any order', () => {
     const nodes = [0.1, 1e7, 0.3, -7].map((label, at) => ({
       ...evaluateNode(`n${at}`, createRows(NUMBER, [label, label / 3], [0.7, 0.2])),

@@ -5,7 +5,13 @@ import { deriveBaseline } from './baseline.ts'
 import { computeSpreads, describeClasses, findAnomalyThreshold } from './details.ts'
 import { finalizeAll, Group } from './group.ts'
 import type { Metric, Pooled } from './metric.ts'
-import { explainIgnored, explainInapplicable, explainMissingSenders, explainNoStatistics } from './notes.ts'
+import {
+  explainIgnored,
+  explainInapplicable,
+  explainMissingSenders,
+  explainNoStatistics,
+  explainPartialBaseline,
+} from './notes.ts'
 import { type EvaluationSettings, listRequested, selectMetrics } from './settings.ts'
 import { decodeTarget, readWeight, StatisticsPool } from './statistics/index.ts'
 import { increment, type Vectors } from './statistics/statistic.ts'
@@ -95,6 +101,7 @@ export class EvaluationAggregator {
     const notes = [
       ...explainInapplicable(requested, group.target),
       ...explainIgnored(pooled, others.filter(({ samples }) => samples > 0).length),
+      ...explainPartialBaseline(details.baseline, pooled, { group, others }),
       ...details.notes,
     ]
     return { metrics, details: { ...details, withheld, spreads, notes } }
