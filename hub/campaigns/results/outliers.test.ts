@@ -77,6 +77,17 @@ describe('addOutliers', () => {
     expect(second.nodes).toEqual([{ node: 'n1', round: 1, message }])
   })
 
+  it.each([200, 10_000])('names only the faulty node among %i that differ widely', (length) => {
+    // Evenly spaced quantiles of a log-logistic distribution: a factor of 3 between the quartiles, and a long tail.
+    const norms = Array.from({ length }, (_, i) => Math.sqrt((i + 0.5) / (length - i - 0.5)))
+    expect(listNamed({ norms })).toEqual([])
+    expect(listNamed({ norms: [1000, ...norms] })).toEqual(['n0'])
+  })
+
+  it('stays as strict in a large fleet of similar nodes', () => {
+    expect(listNamed({ norms: [11, ...new Array<number>(1000).fill(1)] })).toEqual(['n0'])
+  })
+
   it('names at most 50 of 10,000 nodes', () => {
     const norms = Array.from({ length: 10_000 }, (_, i) => (i % 10 === 0 ? 1000 : 1))
     expect(listNamed({ norms })).toHaveLength(50)

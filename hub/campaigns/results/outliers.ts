@@ -1,6 +1,7 @@
 // Names the nodes whose update or loss is far above the others'. A value is an outlier if it exceeds both
 //  - a multiple of the round's typical value: the upper quartile, or the second highest of up to 5 nodes, and
 //  - the typical value of every earlier round, because nodes with easy data converge long before the others.
+// The multiple grows in a large and diverse fleet, whose most extreme healthy node is farther out.
 // Findings accumulate. Once a bad update is merged, all nodes have a high loss and the cause no longer stands out.
 import type { OutliersRecord } from '#federation/coordinator/store/results.ts'
 import { formatValue } from '#federation/coordinator/summary/largest-update.ts'
@@ -33,6 +34,7 @@ interface Rule {
 }
 
 export const MAX_OUTLIERS = 50
+const SMALL_FLEET = 10
 const NORM = { label: 'update norm', factor: 10, floor: 0 }
 /** Guessing among 20,000 classes has a cross-entropy of 10. */
 const CROSS_ENTROPY = { factor: 10, floor: 10 }
@@ -87,10 +89,11 @@ function compare(values: readonly NodeValue[], rule: Rule, peaks: Record<string,
   if (values.length < 2) return []
   const { label, factor, floor } = rule
   // A loss that the model computes itself can be negative.
-  const typical = findTypical(values.map(([, value]) => Math.abs(value)))
+  const sizes = values.map(([, value]) => Math.abs(value))
+  const typical = findTypical(sizes)
   const peak = peaks[label] ?? 0
   peaks[label] = Math.max(peak, typical)
-  const limit = Math.max(factor * typical, floor, peak)
+  const limit = Math.max(factor * computeAllowance(sizes) * typical, floor, peak)
   return values
     .filter(([, value]) => value > limit)
     .sort(([a, first], [b, second]) => second - first || (a < b ? -1 : 1))
@@ -101,7 +104,18 @@ function compare(values: readonly NodeValue[], rule: Rule, peaks: Record<string,
 }
 
 function findTypical(values: readonly number[]): number {
-  return Float64Array.from(values).sort()[Math.floor(0.75 * (values.length - 1))] ?? 0
+  return findQuantile(values, 0.75)
+}
+
+/** The squared ratio of the quartiles covers a log-normal tail. The cap keeps nodes with nearly 0 from hiding a fault. */
+function computeAllowance(values: readonly number[]): number {
+  const cap = Math.sqrt(Math.max(1, values.length / SMALL_FLEET))
+  const lower = findQuantile(values, 0.25)
+  return lower === 0 ? cap : Math.min(cap, (findTypical(values) / lower) ** 2)
+}
+
+function findQuantile(values: readonly number[], quantile: number): number {
+  return Float64Array.from(values).sort()[Math.floor(quantile * (values.length - 1))] ?? 0
 }
 
 /** If most nodes diverge, the cause is the campaign's settings and not a node. */
