@@ -18,12 +18,9 @@ export function chooseStratified(labels: ArrayLike<number>, order: Uint32Array, 
   return chosen
 }
 
-export function countByClass(labels: ArrayLike<number>): Map<number, number> {
+export function countByClass(labels: Iterable<number>): Map<number, number> {
   const counts = new Map<number, number>()
-  for (let at = 0; at < labels.length; at++) {
-    const label = labels[at] as number
-    counts.set(label, (counts.get(label) ?? 0) + 1)
-  }
+  for (const label of labels) counts.set(label, (counts.get(label) ?? 0) + 1)
   return counts
 }
 

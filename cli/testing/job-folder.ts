@@ -65,7 +65,11 @@ export function writeJob(folder: string, { model, modelSpec, dataset, rounds, ro
 
 const named = (...names: string[]) => [{ columns: names.map((name) => ({ name })) }]
 
-export const train = (loss: string | object, learningRate: number, others: object = {}) => ({
+export const train = (
+  loss: string | object,
+  learningRate: number,
+  others: object = {},
+): { training: object } => ({
   training: {
     loss: typeof loss === 'string' ? { type: loss } : loss,
     optimizer: { type: 'SGD', learningRate },

@@ -133,7 +133,7 @@ function createModelTasks(context: ProcessContext, options: ServerOptions) {
     serialized(restoreModels, RESTORE_INTERVAL_MS),
     serialized(refreshPersonalModels, HANDOVER_INTERVAL_MS),
     serialized(async () => await refreshPersonalModels(context, true), RESTORE_INTERVAL_MS),
-    serialized(async () => await tidyPersonalParameters(context, Date.now()), RELOAD_INTERVAL_MS),
+    serialized(async () => await tidyPersonalParameters(context, Date.now), RELOAD_INTERVAL_MS),
     createPeriodicTask(async () => await rollBackFailingCanaries(context), CANARY_INTERVAL_MS, options),
   ]
 }

@@ -48,15 +48,12 @@ export async function compileTraining(
   const { model, prepared: plain, settings } = prepareSupervised(given, readConfiguration(configuration))
   const whole = settings.adapters ? insertAdapters(plain, settings.adapters, getFrameworkNames(model)) : plain
   const analyzed = await analyzeModel(whole, settings)
-  const warnings = [
-    ...analyzed.warnings,
-    ...warnAboutLossWeights(plain),
-    ...collectWarnings(model, plain, whole.parameters),
-  ]
+  const hints = [...warnAboutLossWeights(plain), ...collectWarnings(model, plain, whole.parameters)]
+  const warnings = [...analyzed.warnings, ...hints]
   const { prepared, discovered } = analyzed
   const unsharded = await compileWithinLimit(settings.memoryLimitBytes, analyzed)
-  const graphs = (await compileInShards(analyzed, unsharded)) ?? { ...unsharded, shards: 1 }
-  const { training, evaluation, memory, shards } = graphs
+  const sharded = await compileInShards(analyzed, unsharded)
+  const { training, evaluation, memory, shards } = sharded ?? { ...unsharded, shards: 1 }
   const gpu = await compileForGpu(analyzed, training.plan)
   const counts = prepared.parameters.map(({ value }) => elementCount(value.shape))
   const manifest: TrainingManifest = {

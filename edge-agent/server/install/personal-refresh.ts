@@ -44,7 +44,10 @@ async function reload(context: PersonalizingContext, serving: ActiveModel): Prom
 }
 
 /** Stores handed-over parameters with their versions, and deletes those whose versions are gone. */
-export async function tidyPersonalParameters(context: PersonalizingContext, nowMs: number): Promise<void> {
+export async function tidyPersonalParameters(
+  context: PersonalizingContext,
+  now: () => number,
+): Promise<void> {
   const { personal } = context
   if (!(await personal.store.isUsed())) return
   const campaigns = new Set<string>()
@@ -52,7 +55,7 @@ export async function tidyPersonalParameters(context: PersonalizingContext, nowM
     if (manifest.campaign !== undefined) campaigns.add(manifest.campaign)
     await keepParameters(context, manifest)
   }
-  await personal.store.sweep(campaigns, nowMs)
+  await personal.store.sweep(campaigns, now())
 }
 
 async function keepParameters(

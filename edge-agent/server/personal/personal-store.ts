@@ -95,8 +95,8 @@ export class PersonalStore {
     for (const namespace of await listDirectory(this.#root)) {
       for (const name of await listDirectory(join(this.#root, namespace))) {
         const modelDir = this.#getModelDir({ namespace, name })
-        for (const campaign of await listDirectory(modelDir))
-          if (!storedCampaigns.has(campaign)) await sweepDir(join(modelDir, campaign), nowMs)
+        const unused = (await listDirectory(modelDir)).filter((campaign) => !storedCampaigns.has(campaign))
+        for (const campaign of unused) await sweepDir(join(modelDir, campaign), nowMs)
       }
     }
   }

@@ -77,7 +77,7 @@ class Agent {
     if (!personal) throw new Error('the server has no personal models')
     await passes.run(async () => {
       await refreshPersonalModels({ ...this.#context, personal })
-      await tidyPersonalParameters({ ...this.#context, personal }, nowMs)
+      await tidyPersonalParameters({ ...this.#context, personal }, () => nowMs)
     })
   }
 

@@ -91,7 +91,7 @@ describe('compileEvaluation', () => {
     ['steps', square(2), { steps: 2 }, 'MeanSquaredError', 0],
     ['several numbers, with a warning', square(2), {}, 'SoftmaxCrossEntropy', 1],
     ['one number, with a warning', square(1), {}, 'MeanSquaredError', 1],
-  ])('infers the loss from %s', async (_, model, data, type, warned) => {
+  ])('infers the loss from %s', async (...[, model, data, type, warned]) => {
     const { manifest, warnings } = await compileEvaluation(readModel(admit(model, data)), {})
     expect([manifest.loss.type, warnings.length]).toEqual([type, warned])
   })

@@ -93,8 +93,8 @@ function findPrediction(
 function findDependents(nodes: Model['nodes'], sources: readonly string[]): Set<string> {
   const found = new Set(sources)
   for (const node of nodes) {
-    if (dataInputs(node).some((name) => found.has(name)))
-      for (const name of node.outputs) if (name !== '') found.add(name)
+    if (!dataInputs(node).some((name) => found.has(name))) continue
+    for (const name of node.outputs) if (name !== '') found.add(name)
   }
   return found
 }
