@@ -40,7 +40,7 @@ describe('a model with its own loss', () => {
     const { problems, inputs, loss } = await inspectModel(await readModelFile(focal), { output: 'y' })
     expect({ problems, inputs, loss }).toMatchObject({
       problems: [],
-      inputs: [{ name: 'x' }],
+      inputs: [{ name: 'x' }, { name: 'label' }],
       loss: undefined,
     })
   })

@@ -66,9 +66,17 @@ interface Trial extends TrainabilityResult, Pick<Inspection, 'loss'> {
 }
 
 async function runTrial(given: Model, options: InspectOptions): Promise<Trial> {
-  const { frozen = [], output, lossOutput, labels } = options
-  const isNamed = lossOutput !== undefined || labels !== undefined
-  if (isNamed || (output === undefined && hasOwnLoss(given))) return await runOwnLossTrial(given, options)
+  const { output, lossOutput, labels } = options
+  if (lossOutput !== undefined || labels !== undefined) return await runOwnLossTrial(given, options)
+  if (output !== undefined || !hasOwnLoss(given)) return await runPlainTrial(given, options)
+  const own = await runOwnLossTrial(given, options)
+  if (own.problems.length === 0 || own.model.outputs.length > 1) return own
+  // The only output may be a prediction that is named "loss", such as packet loss.
+  const plain = await runPlainTrial(given, options)
+  return plain.problems.length === 0 ? plain : own
+}
+
+async function runPlainTrial(given: Model, { frozen = [], output }: InspectOptions): Promise<Trial> {
   const others = given.outputs.filter(({ name }) => name !== ANOMALY_SCORE)
   const trained = selectOutput(
     given,

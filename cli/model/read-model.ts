@@ -7,11 +7,9 @@ import { withFileErrors, readBounded } from '#lib/files/bounded.ts'
 import { type ExternalDataRef, inlineExternalData } from '#training/onnx/external-data.ts'
 import { type Model, ModelError, readModel } from '#training/index.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
-import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
 
-/** Returns the model as the hub admits it, so that a campaign gets the same result. */
 export async function readModelFile(file: string): Promise<Model> {
-  return readModel(withDetachedLoss(await readModelBytes(file)))
+  return readModel(await readModelBytes(file))
 }
 
 /** Returns the model as a single file, with its external data inlined. */

@@ -292,10 +292,10 @@ describe('label settings', () => {
     expect(descriptionIn(await readFile(second))?.anomaly).toEqual({})
   })
 
-  it('admits a model with its own loss without its labels, and evaluates it without a configuration', async () => {
-    const { described = scalar } = await compiler.admit(await writeTemp(getCase('Dice').model))
-    expect(readModel(await readFile(getPath(described))).inputs.map(({ name }) => name)).toEqual(['x'])
-    const compiled = await compiler.compile(getPath(described), { configuration: '', evaluationOnly: true })
+  it('admits a model with its own loss as it is, and evaluates it without a configuration', async () => {
+    const file = await writeTemp(getCase('Dice').model)
+    expect(await compiler.admit(file)).not.toHaveProperty('described')
+    const compiled = await compiler.compile(file, { configuration: '', evaluationOnly: true })
     expect((await loadManifest(compiled.manifest)).loss).toEqual({
       type: 'Model',
       output: 'loss',

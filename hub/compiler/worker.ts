@@ -23,7 +23,7 @@ import { encodeQuantizedDelta } from '#federation/codecs/deltas/quantized-delta.
 import { openFile } from '#federation/codecs/source.ts'
 import { withAnomalyThreshold } from '#training/data/anomaly-score.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
-import { prepareForServing, withLearnedScales } from '#training/data/data.ts'
+import { prepareForServing, withClassThreshold, withLearnedScales } from '#training/data/data.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
@@ -54,7 +54,8 @@ async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[k
       const manifest = readManifest(JSON.parse(await readFile(job.manifest, 'utf8')))
       const parameters = await readFile(job.parameters)
       const published = await publishModel(await readFile(job.model), manifest, parameters)
-      return output(withAnomalyThreshold(published, job.anomalyThreshold))
+      const described = manifest.loss.type === 'Model' ? withClassThreshold(published) : published
+      return output(withAnomalyThreshold(described, job.anomalyThreshold))
     }
     case 'delta': {
       const parameters = [await readFloats(job.base), await readFloats(job.next)] as const
@@ -128,9 +129,7 @@ async function rewriteForServing(
   data: string,
   output: WriteOutput,
 ): Promise<OutputFile | undefined> {
-  const given = await readFile(path)
-  const rewritten = prepareForServing(given, data)
-  return rewritten === given ? undefined : output(rewritten)
+  return data === '' ? undefined : output(prepareForServing(await readFile(path), data))
 }
 
 /** Admission checks only that nodes can serve the model. Compilation reports whether a campaign can train it. */

@@ -1,5 +1,6 @@
 /* Embeds an EdgeModel's data settings in the ONNX file, as preprocessing nodes and as metadata for serving. */
 import { withAnomalyScore } from './anomaly-score.ts'
+import { listNewerSettings } from './newer-settings.ts'
 import { withCategories } from './categories.ts'
 import { type WindowShape, listWindowValues } from './windows.ts'
 import {
@@ -34,21 +35,27 @@ type PlannedColumn = NonNullable<PlannedData['columns']>[number]
 const MAX_SAMPLE_VALUES = 2 ** 22
 
 /**
- * Turns the user's file into version 1: sets its own loss aside, then applies the data settings, which may be ''.
- * Returns the same array if nothing changes.
+ * Turns the user's file into version 1. Its own loss is set aside only if the data settings require that: otherwise
+ * clients may rely on all of its inputs and outputs. Returns the same array if `data` is ''.
  */
 export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
-  const servable = withDetachedLoss(model)
-  return data === '' ? servable : applyDataSettings(servable, data)
+  if (data === '') return model
+  if (listNewerSettings(JSON.parse(data) as PlannedData).length > 0)
+    return applyDataSettings(withDetachedLoss(model), data)
+  try {
+    return applyDataSettings(model, data)
+  } catch (error) {
+    const detached = error instanceof ModelError ? withDetachedLoss(model) : model
+    if (detached === model) throw error
+    return applyDataSettings(detached, data)
+  }
 }
 
 /** @param data a PlannedData as JSON */
 export function applyDataSettings(model: Uint8Array, data: string): Uint8Array {
   const planned = readPlannedData(model, data)
   const { columns = [], window, reconstruct } = planned
-  const isScaled = columns.some(
-    ({ width, substitute, learnt }) => (width ?? substitute ?? learnt) !== undefined,
-  )
+  const isScaled = columns.some(hasScale)
   const extended = withOutputSettings(model, planned)
   const encoded = withCategories(extended, expandArrays(columns))
   if (reconstruct) assertNoIndices(columns, encoded !== extended)
@@ -82,11 +89,26 @@ export function withLearnedScales(
   return replaceLabelScale(scaled, withStatistics({ center: 0, width: 1, learnt: { scale: true } }, labels))
 }
 
-/** A single numeric column without a size is an array if the model takes more than one value per row. */
+/** A version of a campaign with loss Model has lost its loss output, so it may now end in a probability. */
+export function withClassThreshold(published: Uint8Array): Uint8Array {
+  const description = descriptionIn(published)
+  if (description?.classes === undefined) return published
+  return withDescription(published, { ...description, ...describeThresholds(published, description) })
+}
+
+function hasScale({ width, substitute, learnt }: PlannedColumn): boolean {
+  return (width ?? substitute ?? learnt) !== undefined
+}
+
+/**
+ * A single scaled column without a size is an array if the model takes more than one value per row. Without a scale,
+ * the agent infers the size, and the file keeps the digest that earlier releases gave it.
+ */
 function readPlannedData(model: Uint8Array, data: string): PlannedData {
   const planned = JSON.parse(data) as PlannedData
   const { columns: [only, ...others] = [], window = { rows: 1 } } = planned
   if (!only || others.length > 0 || only.size !== undefined || only.categories) return planned
+  if (!hasScale(only)) return planned
   const size = countSampleValues(model) / window.rows
   return Number.isInteger(size) && size > 1 ? { ...planned, columns: [{ ...only, size }] } : planned
 }

@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest'
 
+import { withClassThreshold } from '../../data/data.ts'
+import { descriptionIn } from '../../data/data-description.ts'
+import { withNamedLossDetached } from '../../onnx/transforms/detached-loss.ts'
 import { floatTensor, int, ints } from '../../graph/graph.ts'
 import { getScoring } from '../../manifest.ts'
 import { readModel } from '../../onnx/read.ts'
@@ -35,9 +38,24 @@ const REGRESSION = {
 const named = { type: 'Model', output: 'error' } as const
 
 describe('loss Model', () => {
-  it('serves version 1 and published versions without labels or loss', async () => {
+  it('keeps the labels and the loss in version 1 unless the data settings need a single input', () => {
+    const { model } = getCase('several heads')
+    expect(readModel(admit(model, { classes: ['a', 'b', 'c'] })).inputs).toEqual(readModel(model).inputs)
+  })
+
+  it('gives a published version that ends in a probability its class threshold', async () => {
+    const nodes = [...REGRESSION.nodes, node('Sigmoid', ['y'], 'probability')]
+    const file = admit(modelBytes({ ...REGRESSION, nodes, outputs: ['probability', 'error'] }), {
+      classes: ['no', 'yes'],
+    })
+    const detached = withNamedLossDetached(file, named)
+    expect(descriptionIn(withClassThreshold(file))?.threshold).toBeUndefined()
+    expect(descriptionIn(withClassThreshold(detached))?.threshold).toBe(0.5)
+  })
+
+  it('serves a scaled version 1 and published versions without labels or loss', async () => {
     const each = getCase('several heads')
-    const file = admit(each.model, each.data)
+    const file = admit(each.model, { ...each.data, columns: [{ name: 'x', center: 0, width: 1 }] })
     const compiled = await compile(file, each.settings)
     const { published } = await trainAndPublish(file, compiled, toSamples(each, compiled.manifest))
     for (const version of [file, published]) {
@@ -51,7 +69,7 @@ describe('loss Model', () => {
     async (each) => {
       let file = admit(each.model, each.data)
       const losses: number[] = []
-      for (let campaign = 0; campaign < each.losses.length; campaign++) {
+      while (losses.length < each.losses.length) {
         const compiled = await compile(file, each.settings)
         const result = await trainAndPublish(file, compiled, toSamples(each, compiled.manifest), {
           epochs: 1,

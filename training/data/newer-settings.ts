@@ -1,0 +1,17 @@
+/* Recognizes the data settings that 0.2.0 and older releases lack. */
+
+interface Settings {
+  readonly columns?: readonly { readonly size?: number | undefined }[] | undefined
+}
+
+const OUTPUT_FIELDS = { steps: 'steps', labelScale: 'scale', ignore: 'ignore', reconstruct: 'reconstruct' }
+
+/** Returns the EdgeModel's fields behind such settings of a PlannedData. */
+export function listNewerSettings(planned: Settings): string[] {
+  const outputs = Object.entries(OUTPUT_FIELDS).filter(([key]) => key in planned)
+  const hasArrays = planned.columns?.some(({ size }) => size !== undefined) === true
+  return [
+    ...(hasArrays ? ['spec.inputs[0].columns[].size'] : []),
+    ...outputs.map(([, field]) => `spec.outputs[0].${field}`),
+  ]
+}
