@@ -167,7 +167,7 @@ export const REASONS = {
     StatisticsOmitted: {
       conditions: ['StatisticsComplete'],
       meaning:
-        'Nodes suppressed more than 5 % of the values, or some zones did not fit into `status.statistics`.',
+        'Nodes suppressed more than 5 % of all values or of a column, bins are too narrow for float32, or some zones did not fit into `status.statistics`.',
     },
     CompilerWarning: {
       conditions: ['CompiledCleanly'],

@@ -34,9 +34,9 @@ export const MODEL_REASONS = {
     meaning: 'The hub does not respond: see [operations.md](../guides/operations.md).',
   },
   HubOutdated: {
-    conditions: ['RolledOut', 'Published'],
+    conditions: ['Admitted', 'RolledOut', 'Published'],
     meaning:
-      'The hub is too old to support `spec.rollout`, one of its fields, or `spec.publishTo`. Upgrade it. A hub without any `rollout` support publishes no version until then.',
+      'The hub is too old to support `spec.rollout`, `spec.publishTo`, or another field that the message names. Upgrade it. A hub without any `rollout` support publishes no version until then.',
   },
   RollingOut: { conditions: ['RolledOut'], meaning: 'Agents are loading or shadowing the version.' },
   NoMatchingNodes: {

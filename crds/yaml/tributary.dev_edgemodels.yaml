@@ -319,7 +319,10 @@ spec:
                           type: number
                           minimum: -1000000000000000
                           maximum: 1000000000000000
-                        x-kubernetes-list-type: set
+                        x-kubernetes-list-type: atomic
+                        x-kubernetes-validations:
+                          - rule: self.all(a, self.exists_one(b, a == b))
+                            message: must not have the same number twice
                       later:
                         type: object
                         properties:
@@ -399,7 +402,10 @@ spec:
                           type: number
                           minimum: -1000000000000000
                           maximum: 1000000000000000
-                        x-kubernetes-list-type: set
+                        x-kubernetes-list-type: atomic
+                        x-kubernetes-validations:
+                          - rule: self.all(a, self.exists_one(b, a == b))
+                            message: must not have the same number twice
                       reconstruct:
                         description: "Trains an autoencoder: the scaled input is the target, and no label column is read. The model
                           gains the output anomaly_score."

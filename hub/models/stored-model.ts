@@ -200,6 +200,7 @@ export class Model {
       places: this.exportQueue?.states ?? [],
       drift: this.base && { version: this.base.version, ...this.agents.drift(this.base.digest) },
       history: this.historyState(),
+      supportsLabelSettings: true,
     }
   }
 
@@ -255,7 +256,8 @@ function pickReason({ reason, message }: { reason: string; message: string }): {
 
 export function unknownModel(uid: string): ModelState {
   const phase = ModelState_Phase.UNKNOWN
-  return { uid, phase, reason: '', message: '', versions: [], agents: [], parameterCount: 0, places: [] }
+  const empty = { reason: '', message: '', versions: [], agents: [], parameterCount: 0, places: [] }
+  return { uid, phase, ...empty, supportsLabelSettings: true }
 }
 
 export function toModelVersion(record: VersionRecord): ModelVersion {

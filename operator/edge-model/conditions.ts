@@ -4,6 +4,7 @@ import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { hubUnreachable, buildKstatusConditions } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
+import { listUnsupportedSettings } from './data-spec.ts'
 import { buildPublishedConditions } from './export.ts'
 import { evaluateRecovery } from './recovery.ts'
 import type { AgentIssue, AgentSummary } from './agent-summary.ts'
@@ -23,7 +24,7 @@ export const BENIGN_REASONS = [...OFFLINE_REASONS, 'NotLoadedYet', 'NotConnected
 
 export function buildConditions(observed: Observation, rollout: AgentSummary | undefined): ConditionInput[] {
   const recovery = evaluateRecovery(observed)
-  const admitted = recovery ?? evaluateAdmitted(observed)
+  const admitted = recovery ?? evaluateHubSupport(observed) ?? evaluateAdmitted(observed)
   const rolledOut = recovery ?? evaluateRolledOut(observed, rollout)
   const ready =
     admitted.status === 'True' ? appendUnlistedCounts(evaluateReady(rolledOut, rollout), rollout) : admitted
@@ -49,6 +50,13 @@ function appendUnlistedCounts(verdict: ConditionState, rollout: AgentSummary | u
   const byFrequency = [...counts].sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
   const reasons = byFrequency.map(([reason, count]) => `${count} ${reason}`).join(', ')
   return { ...verdict, message: `${verdict.message}; ${unlisted.length} not in status.agents: ${reasons}` }
+}
+
+function evaluateHubSupport(observed: Observation): ConditionState | undefined {
+  const fields = listUnsupportedSettings(observed)
+  if (fields.length === 0) return undefined
+  const message = `the hub runs an older release that does not support ${fields.join(', ')}: upgrade it`
+  return { status: 'False', reason: 'HubOutdated', message }
 }
 
 function evaluateAdmitted({ hub }: Observation): ConditionState {

@@ -3,6 +3,8 @@
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { PlannedData } from '#training/data/data.ts'
+import { listNewerSettings } from '#training/data/newer-settings.ts'
+import type { Observation } from './types.ts'
 
 type Input = NonNullable<EdgeModelSpec['inputs']>[number]
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
@@ -17,6 +19,13 @@ export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inpu
     ...(output && toPlannedOutput(output)),
   }
   return JSON.stringify(data)
+}
+
+/** Lists the fields that the hub would ignore. It admits a model only once, so an upgrade would not apply them either. */
+export function listUnsupportedSettings({ hub, model }: Pick<Observation, 'hub' | 'model'>): string[] {
+  if (hub.kind !== 'known' || hub.state.supportsLabelSettings) return []
+  const data = serializeDataSpec(model.spec)
+  return data === '' ? [] : listNewerSettings(JSON.parse(data) as PlannedData)
 }
 
 function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct }: Output): PlannedData {

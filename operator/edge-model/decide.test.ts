@@ -244,3 +244,26 @@ describe('EdgeModel events', () => {
     ])
   })
 })
+
+describe('settings that an older hub would ignore', () => {
+  const source = { storageUri: 'configmap://digits/model.onnx' }
+  const model = aModel({ spec: EdgeModelSpec.parse({ source, outputs: [{ reconstruct: true }] }) })
+
+  it('are not sent to such a hub, and the status names them', () => {
+    const { actions, status, requeueAfterMs } = decide(anObservation({ phase: Phase.UNKNOWN }, { model }))
+    expect(actions).toEqual([])
+    expect(requeueAfterMs).toBeDefined()
+    expect(status?.conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
+      status: 'False',
+      reason: 'HubOutdated',
+      message: 'the hub runs an older release that does not support spec.outputs[0].reconstruct: upgrade it',
+    })
+  })
+
+  it('are sent once the hub is upgraded', () => {
+    const { actions } = decide(
+      anObservation({ phase: Phase.UNKNOWN, supportsLabelSettings: true }, { model }),
+    )
+    expect(actions).toMatchObject([{ kind: 'applyModel', plan: { data: '{"reconstruct":true}' } }])
+  })
+})

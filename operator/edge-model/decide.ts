@@ -4,7 +4,7 @@ import { FINALIZER } from '#crds/common/names.ts'
 import type { ModelPlan } from '#federation/wire/generated/tributary.ts'
 import { selectNodes } from '../runtime/nodes.ts'
 import type { EdgeModel, NodeView } from '../runtime/types.ts'
-import { serializeDataSpec } from './data-spec.ts'
+import { listUnsupportedSettings, serializeDataSpec } from './data-spec.ts'
 import type { Decision, Observation } from './types.ts'
 import { isExportUnacknowledged, buildExportPlan } from './export.ts'
 import { isHubUnconfirmed, serializeHistory } from './recovery.ts'
@@ -41,8 +41,8 @@ export function decide(observed: Observation): Decision {
   return {
     actions: [
       ...(hasFinalizer ? [] : [{ kind: 'addFinalizer' as const }]),
-      // If the observation could not reach the hub, skip the plan: sending it would fail too.
-      ...(observed.hub.kind === 'known'
+      // Skip the plan if the hub is unreachable, or would admit the model without some of its settings.
+      ...(observed.hub.kind === 'known' && listUnsupportedSettings(observed).length === 0
         ? [{ kind: 'applyModel' as const, plan: buildModelPlan(model, serving, status) }]
         : []),
       ...(retraining?.actions ?? []),

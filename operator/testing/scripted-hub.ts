@@ -43,6 +43,7 @@ export class ScriptedHub implements HubClient {
       const state =
         known?.state ??
         ModelState.fromPartial({
+          supportsLabelSettings: true,
           uid: plan.uid,
           phase: Phase.READY,
           versions: [{ version: 1, digest: 'sha256:1' }],
@@ -54,7 +55,9 @@ export class ScriptedHub implements HubClient {
 
   getModel(uid: string): Promise<ModelState> {
     return this.#respond(
-      () => this.models.get(uid)?.state ?? ModelState.fromPartial({ uid, phase: Phase.UNKNOWN }),
+      () =>
+        this.models.get(uid)?.state ??
+        ModelState.fromPartial({ uid, phase: Phase.UNKNOWN, supportsLabelSettings: true }),
     )
   }
 

@@ -1146,7 +1146,11 @@ export interface ModelState {
     | DriftState
     | undefined;
   /** absent: a hub of an older release */
-  history?: HistoryState | undefined;
+  history?:
+    | HistoryState
+    | undefined;
+  /** absent from hubs of 0.2.0 and older, which ignore newer keys of ModelPlan.data */
+  supportsLabelSettings?: boolean | undefined;
 }
 
 export const ModelState_Phase = {
@@ -10597,6 +10601,7 @@ function createBaseModelState(): ModelState {
     places: [],
     drift: undefined,
     history: undefined,
+    supportsLabelSettings: undefined,
   };
 }
 
@@ -10634,6 +10639,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.history !== undefined) {
       HistoryState.encode(message.history, writer.uint32(90).fork()).join();
+    }
+    if (message.supportsLabelSettings !== undefined) {
+      writer.uint32(96).bool(message.supportsLabelSettings);
     }
     return writer;
   },
@@ -10739,6 +10747,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.history = HistoryState.decode(reader, reader.uint32());
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.supportsLabelSettings = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10773,6 +10789,7 @@ export const ModelState: MessageFns<ModelState> = {
     message.history = (object.history !== undefined && object.history !== null)
       ? HistoryState.fromPartial(object.history)
       : undefined;
+    message.supportsLabelSettings = object.supportsLabelSettings ?? undefined;
     return message;
   },
 };
