@@ -7,7 +7,7 @@ import { selectSamples } from '#datasets/windows/select.ts'
 import { describeData } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
-import { findTestSet } from '#local/folder/test-set.ts'
+import { findTestSet, getStandardTestName } from '#local/folder/test-set.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { readSharedTable } from './fleet/tables.ts'
 
@@ -24,7 +24,7 @@ export interface TestSet {
   readonly warnings: readonly string[]
 }
 
-/** Throws InvalidFolderError if the test set is ambiguous or unreadable. */
+/** Throws InvalidFolderError if test.csv is unreadable. Other files may be unrelated, so they only cause a warning. */
 export async function readTestSet(
   folder: string,
   dataset: NodeDataset,
@@ -32,9 +32,27 @@ export async function readTestSet(
 ): Promise<TestSet> {
   const { path, warnings } = findTestSet(folder, dataset)
   if (path === undefined) return { table: undefined, warnings }
+  const name = relative(folder, path)
+  try {
+    const test = await readTestSamples(path, name, dataset, model)
+    return { ...test, warnings: [...warnings, ...test.warnings] }
+  } catch (error) {
+    if (!(error instanceof InvalidFolderError) || name === getStandardTestName(dataset)) throw error
+    return {
+      table: undefined,
+      warnings: [...warnings, `${name}: not used as the test set: ${error.message}`],
+    }
+  }
+}
+
+async function readTestSamples(
+  path: string,
+  name: string,
+  dataset: NodeDataset,
+  model: EdgeModelSpec,
+): Promise<TestSet> {
   const marked = model.outputs?.[0]?.reconstruct ? await readMarkedSamples(path, dataset) : undefined
   const whole = marked ?? (await readSharedTable(path, dataset).catch(rethrowAsInvalidFolder))
-  const name = relative(folder, path)
   if (whole.rows === 0)
     throw new InvalidFolderError([`${path}: the test set has no samples; add rows or remove it`])
   const lines = describeData(toDataReport(whole))
@@ -45,7 +63,7 @@ export async function readTestSet(
   return {
     table: marked ? { ...table, labels: new Float32Array(), labelColumns: [], classes: 0 } : table,
     anomalies: marked && table.labels,
-    warnings: [...warnings, ...lines.map((line) => `${name}: ${line}`)],
+    warnings: lines.map((line) => `${name}: ${line}`),
   }
 }
 

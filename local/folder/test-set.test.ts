@@ -53,7 +53,10 @@ describe('findTestSet', () => {
     })
   })
 
-  it('rejects several files if none is preferred', () => {
-    expect(() => find(['test.npz', 'test.parquet'], CSV)).toThrow('test.npz and test.parquet could each be')
+  it('uses none of several files if none is preferred, and says so', () => {
+    expect(find(['test.npz', 'test.parquet'], CSV)).toEqual({
+      path: undefined,
+      warnings: ['test.npz and test.parquet: not used, because each could be the test set; keep one'],
+    })
   })
 })

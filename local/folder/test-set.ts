@@ -3,7 +3,6 @@ import { existsSync, globSync, readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 import { resolveDatasetPath } from '../device-data.ts'
-import { InvalidFolderError } from './errors.ts'
 
 type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files' | 'collected'>
 
@@ -18,10 +17,13 @@ export interface TestSetLocation {
   readonly warnings: readonly string[]
 }
 
-/** Throws InvalidFolderError if several files could be the test set. */
+/** Only a file of this name is certainly meant as the test set. Sensor readings are stored in SQLite, as on the devices. */
+export function getStandardTestName({ collected }: Pick<FileDataset, 'collected'>): string {
+  return collected ? 'test.sqlite' : 'test.csv'
+}
+
 export function findTestSet(folder: string, dataset: DatasetLocation): TestSetLocation {
-  // Sensor readings are stored in SQLite, as on the devices.
-  const standard = dataset.collected ? 'test.sqlite' : 'test.csv'
+  const standard = getStandardTestName(dataset)
   const likeData = `test${/\..*$/.exec(basename(dataset.files ?? dataset.hostPath))?.[0] ?? '.csv'}`
   const files = readdirSync(folder)
     .filter(
@@ -31,7 +33,10 @@ export function findTestSet(folder: string, dataset: DatasetLocation): TestSetLo
   const name = [standard, likeData].find((preferred) => files.includes(preferred)) ?? files[0]
   if (name === undefined) return findInDirectory(join(folder, 'test'), dataset)
   if (files.length > 1 && ![standard, likeData].includes(name))
-    throw new InvalidFolderError([`${folder}: ${files.join(' and ')} could each be the test set; keep one`])
+    return {
+      path: undefined,
+      warnings: [`${files.join(' and ')}: not used, because each could be the test set; keep one`],
+    }
   const path = join(folder, name)
   return {
     // Spark and pandas write a partitioned table as a directory named like a file.
