@@ -107,7 +107,7 @@ describe('simulated jobs', () => {
     const stopping = { rounds: 20, until: { metric: 'loss', patience: 2 }, publish: 'BestRound' }
     const rounds = { best: { ...train('MeanSquaredError', 0.01), ...stopping } }
     const { runs, output } = await simulateJob({ ...REGRESSION, row, rounds })
-    const [{ rounds: all = [], final } = {}] = runs
+    const [all, final] = [runs[0]?.rounds ?? [], runs[0]?.final]
     expect([all.length, final?.round]).toEqual([3, 1])
     expect(output).toContain('Results of best, round 1 ')
     const [prediction = NaN] = await predict(final?.model, [0, 0])
