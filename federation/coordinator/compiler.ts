@@ -47,6 +47,8 @@ export interface CompileSettings {
   readonly survey?: SurveyedScales | undefined
   /** Compiles for an Evaluation task. `configuration` may then be '' or lack any field, and nothing can be published. */
   readonly evaluationOnly?: boolean | undefined
+  /** The model's data settings, if they need a survey that this campaign does not run. */
+  readonly unsurveyed?: string | undefined
 }
 
 interface SurveyedScales {

@@ -190,7 +190,7 @@ function getCompileSettings(
   surveyed: Statistics | undefined,
 ): CompileSettings {
   const { task, training } = campaign.plan
-  if (task) return { configuration: training.training, evaluationOnly: true }
+  if (task) return { configuration: training.training, evaluationOnly: true, unsurveyed: data }
   const survey = surveyed &&
     data !== undefined && { survey: { data, columns: surveyed.columns, labels: surveyed.labels?.columns } }
   const configuration = resolveConfiguration(campaign, surveyed)

@@ -23,7 +23,12 @@ import { encodeQuantizedDelta } from '#federation/codecs/deltas/quantized-delta.
 import { openFile } from '#federation/codecs/source.ts'
 import { withAnomalyThreshold } from '#training/data/anomaly-score.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
-import { prepareForServing, withClassThreshold, withLearnedScales } from '#training/data/data.ts'
+import {
+  listUnlearnedScales,
+  prepareForServing,
+  withClassThreshold,
+  withLearnedScales,
+} from '#training/data/data.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
@@ -166,12 +171,26 @@ async function compile(
   { model: path, settings }: CompilerJob & { kind: 'compile' },
   output: WriteOutput,
 ): Promise<CompiledTraining> {
-  const { survey, ...others } = settings
+  const { survey, unsurveyed, ...others } = settings
+  if (unsurveyed !== undefined) {
+    const warnings = warnOfUnlearnedScales(listUnlearnedScales(await readFile(path), unsurveyed))
+    const compiled = await compileFile(path, others, output)
+    return { ...compiled, warnings: [...warnings, ...(compiled.warnings ?? [])] }
+  }
   if (!survey) return compileFile(path, others, output)
   const scaled = await output(
     withLearnedScales(await readFile(path), survey.data, survey.columns, survey.labels),
   )
   return { ...(await compileFile(scaled.path, others, output)), model: scaled }
+}
+
+function warnOfUnlearnedScales([first, ...others]: readonly string[]): string[] {
+  if (first === undefined) return []
+  const names = others.length === 0 ? first : `${first} and ${others.length} more`
+  return [
+    `no campaign has learned scale Standard or missing Mean for this version (${names}), so it is evaluated on ` +
+      'unscaled values, with 0 for missing ones; train it first, or declare Fixed numbers',
+  ]
 }
 
 async function compileFile(

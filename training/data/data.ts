@@ -14,6 +14,7 @@ import { type ColumnStatistics, type LearnedFields, withStatistics } from './lea
 import { readModel } from '../onnx/read.ts'
 import { type Scale, replaceScales, withScaledInput } from './scaled-input.ts'
 import { replaceLabelScale, withScaledOutput } from './scaled-output.ts'
+import { awaitsSurvey, hasSameLayout, readStoredScales, satisfies } from './stored-scales.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
@@ -30,6 +31,7 @@ export interface PlannedData extends Omit<DataDescription, 'anomaly'> {
 }
 
 type PlannedColumn = NonNullable<PlannedData['columns']>[number]
+type ValueScale = PlannedColumn & Scale
 
 /** Limits the constants that one scale per input value adds to the file. */
 const MAX_SAMPLE_VALUES = 2 ** 22
@@ -55,6 +57,8 @@ export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
 export function applyDataSettings(model: Uint8Array, data: string): Uint8Array {
   const planned = readPlannedData(model, data)
   const { columns = [], window, reconstruct } = planned
+  if (isPreparedFor(model, planned))
+    return withDescription(model, { ...planned, ...describeThresholds(model, planned) })
   const isScaled = columns.some(hasScale)
   const extended = withOutputSettings(model, planned)
   const encoded = withCategories(extended, expandArrays(columns))
@@ -65,7 +69,43 @@ export function applyDataSettings(model: Uint8Array, data: string): Uint8Array {
   })
 }
 
-/** Applies survey statistics to a model produced by `applyDataSettings`. All label values share one entry. */
+/** Whether the file is a published version that has all the nodes that the settings would add. */
+function isPreparedFor(model: Uint8Array, planned: PlannedData): boolean {
+  const { columns = [], window, labelScale, reconstruct } = planned
+  if (!hasSameLayout(model, planned, reconstruct)) return false
+  const isScaled = columns.some(hasScale)
+  if (!isScaled && !labelScale) return true
+  const stored = readStoredScales(model)
+  const scales = isScaled ? expandScales(columns, window) : []
+  const other = scales.find((scale, index) => !satisfies(stored.input(index), scale))
+  if (other && stored.input(0)) {
+    throw new ModelError(
+      `the model's input is already scaled, and column ${quote(other.name)} declares another scale or missing; ` +
+        'declare those that the model was trained with',
+    )
+  }
+  return !other && (!labelScale || satisfies(stored.label, toLabelScale(labelScale)))
+}
+
+function toLabelScale({ center = 0, width = 1, learnt }: NonNullable<PlannedData['labelScale']>) {
+  return { center, width, ...(learnt && { learnt: { scale: true } }) }
+}
+
+/** Names the columns and the label whose scale or mean no survey has written into the file yet. */
+export function listUnlearnedScales(model: Uint8Array, data: string): string[] {
+  const { columns = [], window, labelScale } = readPlannedData(model, data)
+  const stored = readStoredScales(model)
+  const waiting = expandScales(columns, window).filter(({ learnt }, index) =>
+    awaitsSurvey(stored.input(index), learnt),
+  )
+  const names = [...new Set(waiting.map(({ name }) => name))].map((name) => `column ${quote(name)}`)
+  return labelScale?.learnt && awaitsSurvey(stored.label, { scale: true }) ? [...names, 'the label'] : names
+}
+
+/**
+ * Applies survey statistics to a model produced by `applyDataSettings`. All label values share one entry. A source that
+ * was published by an earlier campaign keeps the scales that it was trained with.
+ */
 export function withLearnedScales(
   model: Uint8Array,
   data: string,
@@ -77,10 +117,15 @@ export function withLearnedScales(
     const found = statistics[index]
     return found ? withStatistics(column, found) : column
   })
+  const stored = readStoredScales(model)
+  const keepLearned = (scale: ValueScale, index: number): Scale => {
+    const known = stored.input(index)
+    return known && !awaitsSurvey(known, scale.learnt) ? known : scale
+  }
   const scaled = columns.some((column) => column.learnt)
-    ? replaceScales(model, expandScales(learnt, window))
+    ? replaceScales(model, expandScales(learnt, window).map(keepLearned))
     : model
-  if (!labelScale?.learnt) return scaled
+  if (!labelScale?.learnt || !awaitsSurvey(stored.label, { scale: true })) return scaled
   if (!labels?.count) {
     throw new ModelError(
       'outputs[0].scale is Standard, but the survey found no labels: upgrade the nodes, or declare a Fixed scale',
@@ -149,7 +194,7 @@ function expandArrays<Column extends PlannedColumn>(columns: readonly Column[]):
 }
 
 /** Returns one scale per value of a sample. */
-function expandScales(columns: readonly PlannedColumn[], window: WindowShape | undefined): Scale[] {
+function expandScales(columns: readonly PlannedColumn[], window: WindowShape | undefined): ValueScale[] {
   const scales = expandArrays(columns.map((column) => ({ center: 0, width: 1, ...column })))
   if (!window) return scales
   assertWithinLimit(scales.length * window.rows)

@@ -93,7 +93,7 @@ describe('label scale', () => {
 
   it('rejects a second scale, several outputs, a width of 0 and a loss for classes', async () => {
     const file = admit(mlp, { labelScale })
-    expect(() => admit(file, { labelScale })).toThrow('already scaled')
+    expect(() => admit(file, { labelScale: { ...labelScale, center: 0 } })).toThrow('already scaled')
     expect(() => admit(modelBytes({ ...MLP, outputs: ['y', 'h'] }), { labelScale })).toThrow(
       '2 float32 outputs',
     )

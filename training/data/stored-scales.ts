@@ -1,0 +1,79 @@
+/* Reads the scales that a file already has, so that a published version can be the source of an EdgeModel. */
+import { CENTERS, LABEL_CENTERS, LABEL_WIDTHS, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
+import { readModel } from '../onnx/read.ts'
+import { type DataDescription, descriptionIn } from './data-description.ts'
+import type { LearnedFields } from './learned-scales.ts'
+import type { Scale } from './scaled-input.ts'
+
+/** The fields that `learnt` names are placeholders. */
+type PlannedScale = Scale & { readonly learnt?: LearnedFields | undefined }
+
+export interface StoredScales {
+  /** Returns the scale of a sample's value, or undefined if the input is not scaled. */
+  input(index: number): Scale | undefined
+  readonly label: Scale | undefined
+}
+
+export function readStoredScales(bytes: Uint8Array): StoredScales {
+  const { nodes, initializers } = readModel(bytes)
+  const read = (name: string): ArrayLike<number | bigint> => {
+    const value = nodes.find(({ outputs }) => outputs[0] === name)?.attributes['value']
+    return (value?.kind === 'tensor' ? value.value : initializers.get(name))?.data ?? []
+  }
+  const [centers, widths, substitutes] = [read(CENTERS), read(WIDTHS), read(SUBSTITUTES)]
+  return {
+    input: (index) => toScale(centers[index], widths[index], substitutes[index]),
+    label: toScale(read(LABEL_CENTERS)[0], read(LABEL_WIDTHS)[0], undefined),
+  }
+}
+
+type Stored = number | bigint | undefined
+
+function toScale(center: Stored, width: Stored, substitute: Stored): Scale | undefined {
+  if (center === undefined || width === undefined) return undefined
+  const imputes = !Number.isNaN(Number(substitute))
+  return { center: Number(center), width: Number(width), ...(imputes && { substitute: Number(substitute) }) }
+}
+
+/** Whether the file has the declared numbers. Any number satisfies a field that a survey would learn. */
+export function satisfies(stored: Scale | undefined, planned: PlannedScale): boolean {
+  if (!stored) return false
+  const { scale = false, substitute = false } = planned.learnt ?? {}
+  const isSame = (field: keyof Scale): boolean => {
+    const value = planned[field]
+    return stored[field] === (value === undefined ? undefined : Math.fround(value))
+  }
+  const hasScale = scale || (isSame('center') && isSame('width'))
+  return hasScale && (substitute ? stored.substitute !== undefined : isSame('substitute'))
+}
+
+/** Whether the file still has the placeholders for `learnt`. Weights that were trained with a scale must keep it. */
+export function awaitsSurvey(stored: Scale | undefined, learnt: LearnedFields | undefined): boolean {
+  if (!stored || !learnt) return false
+  const isIdentity = stored.center === 0 && stored.width === 1
+  return (!learnt.scale || isIdentity) && (!learnt.substitute || stored.substitute === 0)
+}
+
+/** Whether the file describes the same columns, categories and window, and has an anomaly score if one is wanted. */
+export function hasSameLayout(model: Uint8Array, planned: DataDescription, wantsScore = false): boolean {
+  const stored = findDescription(model)
+  if (!stored || (wantsScore && !stored.anomaly)) return false
+  return describeLayout(stored) === describeLayout(planned)
+}
+
+/** Later steps explain why a file cannot be read. */
+function findDescription(model: Uint8Array): DataDescription | undefined {
+  try {
+    return descriptionIn(model)
+  } catch {
+    return undefined
+  }
+}
+
+function describeLayout({ columns = [], window }: DataDescription): string {
+  const layout = columns.map(({ name, size, categories, optional }) => [
+    ...[name, size, categories],
+    categories && optional,
+  ])
+  return JSON.stringify([layout, window?.rows, window?.order])
+}
