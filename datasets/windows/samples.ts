@@ -8,6 +8,7 @@ import { MismatchError } from '../table/errors.ts'
 import { type Breaks, type WindowSet, type WindowSpec, cutWindows, createBreaks } from './windows.ts'
 import { TIME_REMEDIES } from './duplicates.ts'
 import { type DelayedLabels, findLatest } from './delayed-labels.ts'
+import { noteSpannedGaps } from './gap-note.ts'
 import { withReport } from '../table/report.ts'
 import { type RowOrder, sortRows } from './row-order.ts'
 import { checkSize } from './size-limit.ts'
@@ -77,7 +78,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
   }
   if (window) checkWindows(table, cut, settings)
   return {
-    ...withReport(content, { skipped, notes: noteShortGroups(all) }),
+    ...withReport(content, { skipped, notes: [...noteShortGroups(all), ...noteSpannedGaps(cut)] }),
     ...(window ? gatherWindows(table, cut, window) : gatherRows(table, cut)),
     rows: cut.begins.length,
     labels,
