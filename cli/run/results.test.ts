@@ -1,4 +1,4 @@
-import { mkdtempDisposable, readdir, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, readdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
@@ -7,6 +7,7 @@ import { validateOutDir } from '../output/files.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
 import { printLocalBaselines } from './local-only-baselines.ts'
 import { MetricHistory } from './metric-history.ts'
+import { copyModels } from './results.ts'
 import { readTestSets } from './test-results.ts'
 
 it('rejects an --out that is a file or below a file, and creates nothing', async () => {
@@ -16,6 +17,16 @@ it('rejects an --out that is a file or below a file, and creates nothing', async
     await expect(validateOutDir(join(dir.path, out))).rejects.toThrow(`${out}: not a directory`)
   for (const out of ['.', 'new/below']) await validateOutDir(join(dir.path, out))
   expect(await readdir(dir.path)).toEqual(['file'])
+})
+
+it('saves no model from an agent that has received none', async () => {
+  await using dir = await mkdtempDisposable(join(tmpdir(), 'results-'))
+  const models = join(dir.path, 'models')
+  const saved: string[] = []
+  await copyModels(models, dir.path, saved)
+  await mkdir(join(models, 'default', 'downloading'), { recursive: true })
+  await copyModels(models, dir.path, saved)
+  expect(saved).toEqual([])
 })
 
 it('reports that the baseline of a device without a data file is skipped', async () => {

@@ -1,4 +1,5 @@
 // Saves a local run's published models, their signed manifests, the public signing key and all Kubernetes objects.
+import { existsSync } from 'node:fs'
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
@@ -42,10 +43,13 @@ export async function saveResults(campaign: LocalCampaign, root: string, out: st
 }
 
 /** Copies the verified models from an agent's disk: <namespace>/<name>/<version>/{manifest.json,model.onnx}. */
-async function copyModels(models: string, out: string, saved: string[]): Promise<void> {
+export async function copyModels(models: string, out: string, saved: string[]): Promise<void> {
+  // An agent has no such directory until it receives a version, which it never does if the hub refuses the model.
+  if (!existsSync(models)) return
   for (const namespace of await readdir(models)) {
     for (const name of await readdir(join(models, namespace))) {
       const dir = join(models, namespace, name)
+      if (!existsSync(join(dir, 'current'))) continue
       const current = join(dir, await readFile(join(dir, 'current'), 'utf8'))
       await cp(join(current, 'model.onnx'), join(out, `${name}.onnx`))
       await cp(join(current, 'manifest.json'), join(out, `${name}.manifest.json`))
