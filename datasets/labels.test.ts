@@ -31,6 +31,23 @@ function read(content: Columns | string, settings: object, format = 'CSV') {
 const count = (length: number, from = 0): number[] => Array.from({ length }, (_, at) => from + at)
 const TAIL = { kind: HoldoutSplit.TAIL, seed: 0 }
 
+describe('the message for invalid cells', () => {
+  it('names an array once, and counts its lines', async () => {
+    const lines = '{"x":1,"y":[7,7,7]}\n'.repeat(3)
+    const { message } = (await read(lines, { labelClasses: ['a', 'b'] }).catch(
+      (error: unknown) => error,
+    )) as Error
+    expect(message.match(/array "y"/g)).toHaveLength(1)
+    expect(message).toContain('(and 2 more lines like it)')
+  })
+
+  it('suggests categories for text in a named column', async () => {
+    await expect(read('x,y\nshop,1\nweb,0\n', { featureColumns: ['x'] })).rejects.toThrow(
+      "list them in the column's categories",
+    )
+  })
+})
+
 describe('a forecast', () => {
   const series = { x: count(7), y: count(7, 10) }
   const window = { rows: 2, order: 'RowsFirst' }

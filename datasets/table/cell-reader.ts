@@ -11,6 +11,7 @@ import { Problems, type Unit } from './problems.ts'
 import type { TableSettings } from './settings.ts'
 import { toNotesField } from './notes.ts'
 import {
+  LIST_CATEGORIES,
   NAME_COLUMNS,
   DECLARED_MISSING,
   TEXT_LABEL,
@@ -137,8 +138,10 @@ export class CellReader {
     place: number,
     role?: ColumnRole,
   ): Parameters<Problems['add']> {
-    const useful = this.#areFeaturesNamed ? remedies.filter((remedy) => remedy !== NAME_COLUMNS) : remedies
-    return [`${role?.column} ${kind}`, `${this.#formatLocation(place, role)} ${what}`, useful]
+    const useless = this.#areFeaturesNamed ? NAME_COLUMNS : LIST_CATEGORIES
+    const useful = remedies.filter((remedy) => remedy !== useless)
+    // The elements of an array share a title, and so count as one problem.
+    return [`${role?.title} ${kind}`, `${this.#formatLocation(place, role)} ${what}`, useful]
   }
 
   #formatWarning({ what, remedies }: Diagnosis, place: number, role?: ColumnRole): string {

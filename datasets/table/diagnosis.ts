@@ -16,6 +16,8 @@ export const DECLARED_MISSING: Diagnosis = {
 }
 /** Suggested only if the model does not name its inputs yet. */
 export const NAME_COLUMNS = "name the model's columns in the EdgeModel's inputs, so that others are not read"
+/** Suggested only if the columns are named, as a category needs a name. */
+export const LIST_CATEGORIES = "if the column holds categories, list them in the column's categories"
 
 export interface Diagnosis {
   readonly what: string
@@ -38,7 +40,7 @@ const KINDS: readonly (readonly [form: RegExp, diagnosis: Diagnosis])[] = [
     { what: 'is not a plain number: it has a unit, spaces or other characters', remedies: [NUMBER] },
   ],
 ]
-const TEXT: Diagnosis = { what: 'is not a number', remedies: [NUMBER, WORD, NAME_COLUMNS] }
+const TEXT: Diagnosis = { what: 'is not a number', remedies: [NUMBER, WORD, LIST_CATEGORIES, NAME_COLUMNS] }
 
 export function diagnoseCell(cell: string, fallback = TEXT): Diagnosis {
   const text = cell.trim()

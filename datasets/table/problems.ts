@@ -17,6 +17,8 @@ interface Problem {
   readonly text: string
   readonly remedies: readonly string[]
   lines: number
+  /** The latest occurrence. Several elements of an array may report the same one. */
+  last: string
 }
 
 export type Unit = 'line' | 'row'
@@ -78,8 +80,11 @@ export class Problems {
 
   #record(kind: string, text: string, remedies: readonly string[]): void {
     const known = this.#found.get(kind)
-    if (known) known.lines += 1
-    else this.#found.set(kind, { text, remedies, lines: 1 })
+    if (!known) this.#found.set(kind, { text, remedies, lines: 1, last: text })
+    else if (text !== known.last) {
+      known.lines += 1
+      known.last = text
+    }
   }
 
   #formatMessage(): string {

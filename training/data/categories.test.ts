@@ -90,6 +90,20 @@ describe('categorical columns', () => {
       says: '2 numeric columns and 4 categories, which is 6 inputs one-hot encoded, or 3 as indices; the model takes 5',
     },
     {
+      what: 'a label input whose loss is not per sample',
+      model: modelBytes({
+        inputs: [x('batch', 6), { ...x('batch', 6), name: 'label' }],
+        nodes: [
+          node('Relu', ['x'], 'y'),
+          node('Sub', ['y', 'label'], 'd'),
+          node('ReduceMean', ['d'], 'loss'),
+        ],
+        outputs: ['y', 'loss'],
+      }),
+      columns: COLUMNS,
+      says: "one value per sample (reduction='none')",
+    },
+    {
       what: 'a duplicate category',
       model: positions(2),
       columns: [{ name: 'wind', categories: ['N', 'N'] }],

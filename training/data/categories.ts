@@ -18,7 +18,8 @@ export function withCategories(bytes: Uint8Array, columns: readonly DescribedCol
   if (width === columns.length) return withIndices(bytes, categorical)
   if (inputs.length > 1)
     throw new ModelError(
-      `the model has ${inputs.length} inputs; categorical columns need either a single input tensor or one index value per column`,
+      `the model has ${inputs.length} inputs; categorical columns need either a single input tensor or one index value per column. ` +
+        `Label inputs do not count if only the output "loss" needs them, and it has one value per sample (reduction='none')`,
     )
   const elements = columns.flatMap(toEncodedElements)
   if (width !== elements.length || inputs[0]?.shape.at(-1) !== width) throw widthMismatchError(columns, width)
