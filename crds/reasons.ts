@@ -159,6 +159,10 @@ export const REASONS = {
       meaning:
         'The metrics describe personalized models that agents do not serve. See [personalization.md](../guides/personalization.md).',
     },
+    GlobalModelEvaluated: {
+      conditions: ['PersonalizationServed'],
+      meaning: 'An `Evaluation` task measured the global model of a version that nodes serve personalized.',
+    },
     SortedByLabel: {
       conditions: ['SplitRepresentative'],
       meaning:

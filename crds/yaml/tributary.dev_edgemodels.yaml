@@ -321,7 +321,7 @@ spec:
                           maximum: 1000000000000000
                         x-kubernetes-list-type: atomic
                         x-kubernetes-validations:
-                          - rule: self.all(a, self.exists_one(b, a == b))
+                          - rule: self.all(x, self.indexOf(x) == self.lastIndexOf(x))
                             message: must not have the same number twice
                       later:
                         type: object
@@ -404,7 +404,7 @@ spec:
                           maximum: 1000000000000000
                         x-kubernetes-list-type: atomic
                         x-kubernetes-validations:
-                          - rule: self.all(a, self.exists_one(b, a == b))
+                          - rule: self.all(x, self.indexOf(x) == self.lastIndexOf(x))
                             message: must not have the same number twice
                       reconstruct:
                         description: "Trains an autoencoder: the scaled input is the target, and no label column is read. The model

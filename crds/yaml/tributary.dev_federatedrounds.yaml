@@ -125,7 +125,10 @@ spec:
                                   type: number
                                   minimum: -1000000000000000000
                                   maximum: 1000000000000000000
-                                x-kubernetes-list-type: set
+                                x-kubernetes-list-type: atomic
+                                x-kubernetes-validations:
+                                  - rule: self.all(x, self.indexOf(x) == self.lastIndexOf(x))
+                                    message: must not have the same number twice
                               categories:
                                 description: Values to count, written as in the column. All other values are counted together.
                                 minItems: 2
@@ -2369,7 +2372,8 @@ spec:
                   type: string
                   format: date-time
                 metric:
-                  description: "METRIC column: metric of the last finished round."
+                  description: "METRIC column: metric of the last finished round, or of the best round once BestRound has
+                    published it."
                   type: string
                   maxLength: 32
                 metricName:

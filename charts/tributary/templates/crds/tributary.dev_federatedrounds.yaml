@@ -130,7 +130,10 @@ spec:
                                   type: number
                                   minimum: -1000000000000000000
                                   maximum: 1000000000000000000
-                                x-kubernetes-list-type: set
+                                x-kubernetes-list-type: atomic
+                                x-kubernetes-validations:
+                                  - rule: self.all(x, self.indexOf(x) == self.lastIndexOf(x))
+                                    message: must not have the same number twice
                               categories:
                                 description: Values to count, written as in the column. All other values are counted together.
                                 minItems: 2
@@ -210,7 +213,7 @@ spec:
                         - rule: "!has(self.quantiles) || self.columns.exists(c, has(c.binEdges))"
                           message: "quantiles are estimated from bins: set binEdges for at least one column"
                           fieldPath: .quantiles
-                        - rule: "self.columns.map(c, c.name) == oldSelf.columns.map(c, c.name) && self.columns.map(c, has(c.binEdges) ? c.binEdges.map(x, x) : []) == oldSelf.columns.map(c, has(c.binEdges) ? c.binEdges.map(x, x) : []) && self.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) == oldSelf.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) && (!has(self.groupBy) || !has(oldSelf.groupBy) || self.groupBy.categories.map(x, x) == oldSelf.groupBy.categories.map(x, x)) && (!has(self.quantiles) || !has(oldSelf.quantiles) || self.quantiles.map(x, x) == oldSelf.quantiles.map(x, x))"
+                        - rule: "self.columns.map(c, c.name) == oldSelf.columns.map(c, c.name) && self.columns.map(c, has(c.binEdges) ? c.binEdges : []) == oldSelf.columns.map(c, has(c.binEdges) ? c.binEdges : []) && self.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) == oldSelf.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) && (!has(self.groupBy) || !has(oldSelf.groupBy) || self.groupBy.categories.map(x, x) == oldSelf.groupBy.categories.map(x, x)) && (!has(self.quantiles) || !has(oldSelf.quantiles) || self.quantiles.map(x, x) == oldSelf.quantiles.map(x, x))"
                           message: "the lists cannot be changed or reordered: create another FederatedRound"
                       description: The statistics to compute. There is no minimum or maximum, because each is a single cell.
                   x-kubernetes-validations:
@@ -2175,7 +2178,7 @@ spec:
                   type: string
                   format: date-time
                 metric:
-                  description: "METRIC column: metric of the last finished round."
+                  description: "METRIC column: metric of the last finished round, or of the best round once BestRound has published it."
                   type: string
                   maxLength: 32
                 metricName:
