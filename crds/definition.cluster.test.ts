@@ -18,6 +18,7 @@ import {
   minimalRound,
   modelWithRetraining,
   modelWithRollout,
+  statisticsRound,
   type Manifest,
 } from './testing/manifests.ts'
 import { INVALID_MANIFESTS } from './testing/invalid-manifests.ts'
@@ -147,6 +148,18 @@ describe('the CRDs on an API server', () => {
 
     it.each(VALID_CHANGES)('accept a change to $name', async (change) => {
       expect((await patchSpec(change)).spec).toMatchObject(change.change)
+    })
+
+    // The task has the largest lists that are allowed, so its rules have their highest cost.
+    const binEdges = Array.from({ length: 129 }, (_, edge) => edge)
+    const columns = Array.from({ length: 64 }, (_, column) => ({ name: `c${column}`, binEdges }))
+    it.each([
+      minimalModel({ outputs: [{ column: 'tag', ignore: [-100] }] }, 'whole-ignore'),
+      minimalModel({ outputs: [{ column: 'load', below: [5, 2] }] }, 'whole-below'),
+      statisticsRound({ task: { type: 'Statistics', statistics: { columns } } }, 'whole-edges'),
+    ])('accept a write that keeps an immutable list of whole numbers ($metadata.name)', async (manifest) => {
+      const { kind, metadata } = await applyManifest(manifest)
+      expect(await kubectl(['label', kind, metadata.name, 'written=yes'])).toContain('labeled')
     })
   })
 

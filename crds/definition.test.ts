@@ -30,6 +30,9 @@ const FORBIDDEN_KEYWORDS = [
 const isObject = (value: unknown): value is SchemaNode =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
+const isProperFraction = ({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: SchemaNode): boolean =>
+  minimum === 0 && maximum === 1 && exclusiveMinimum === true && exclusiveMaximum === true
+
 /** Each check examines a single schema node. Its key names the problem that it detects. */
 const CHECKS: Record<string, (node: SchemaNode) => boolean> = {
   'additionalProperties beside properties': (node) =>
@@ -43,6 +46,9 @@ const CHECKS: Record<string, (node: SchemaNode) => boolean> = {
   // It also converts the bound to an int64, which overflows.
   'a bound exceeds int64': (node) =>
     ['minimum', 'maximum'].some((bound) => Math.abs(Number(node[bound])) >= 2 ** 63),
+  // See DISTINCT_NUMBERS. No whole number lies between 0 and 1.
+  'a set of type number may have whole numbers': ({ items, 'x-kubernetes-list-type': type }) =>
+    type === 'set' && isObject(items) && items['type'] === 'number' && !isProperFraction(items),
   'no type': (node) => node['type'] === undefined && node['x-kubernetes-int-or-string'] !== true,
   'not one type': (node) => Array.isArray(node['type']) || node['type'] === 'null',
   'no items': (node) => node['type'] === 'array' && !isObject(node['items']),

@@ -1,7 +1,7 @@
 // spec.outputs of an EdgeModel: the label that the model learns to predict.
 import { z } from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
-import { rule, seconds, validations } from '../common/rules.ts'
+import { DISTINCT_NUMBERS, rule, seconds, validations } from '../common/rules.ts'
 import { Scale } from './inputs.ts'
 
 const Later = z
@@ -84,7 +84,7 @@ const Output = z
       .array(z.number().min(-1e15).max(1e15))
       .min(1)
       .max(64)
-      .meta({ 'x-kubernetes-list-type': 'set' })
+      .meta(DISTINCT_NUMBERS)
       .optional()
       .describe(
         'Thresholds that bin a number into classes. With [0.67, 0.4], values from 0.67 are class 0, from 0.4 class 1, and the rest class 2.',
@@ -97,7 +97,7 @@ const Output = z
       .array(z.number().min(-1e15).max(1e15))
       .min(1)
       .max(64)
-      .meta({ 'x-kubernetes-list-type': 'set' })
+      .meta(DISTINCT_NUMBERS)
       .optional()
       .describe(
         'Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels.',

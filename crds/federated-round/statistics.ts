@@ -1,7 +1,7 @@
 // spec.task.statistics and status.statistics of a FederatedRound.
 import { z } from 'zod'
 import { LabelKey } from '../common/kubernetes.ts'
-import { rule, validations } from '../common/rules.ts'
+import { DISTINCT_NUMBERS, rule, validations } from '../common/rules.ts'
 
 /** Limits the size of the status: columns × (groups + 2). */
 const MAX_TABLES = 256
@@ -15,7 +15,7 @@ const count = (description: string) => z.int().min(0).describe(description)
 const Column = z
   .object({
     name: ColumnName.describe('Name of the column in the data set.'),
-    binEdges: BinEdges.meta(SET)
+    binEdges: BinEdges.meta(DISTINCT_NUMBERS)
       .optional()
       .describe(
         'Edges of the histogram, from which quantiles are estimated. A bin includes its lower edge, and the last bin both edges. If unset, a number has only a mean and deviation.',
@@ -36,7 +36,7 @@ const Column = z
 /** CEL compares sets and map-type lists in any order, but not the results of map(). Nodes count by position. */
 const ORDERED_LISTS = [
   'self.columns.map(c, c.name)',
-  'self.columns.map(c, has(c.binEdges) ? c.binEdges.map(x, x) : [])',
+  'self.columns.map(c, has(c.binEdges) ? c.binEdges : [])',
   'self.columns.map(c, has(c.categories) ? c.categories.map(x, x) : [])',
 ]
 const OPTIONAL_LISTS = { groupBy: 'self.groupBy.categories.map(x, x)', quantiles: 'self.quantiles.map(x, x)' }

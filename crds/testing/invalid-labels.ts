@@ -24,4 +24,9 @@ export const labels: InvalidManifest[] = [
     manifest: output({ anomalyQuantile: 0.9 }),
     says: ['spec.outputs[0].anomalyQuantile', 'requires reconstruct: true'],
   },
+  ...['below', 'ignore'].map((field) => ({
+    name: `a duplicate number in ${field}`,
+    manifest: output({ column: 'load', [field]: [2, 0.5, 2] }),
+    says: [`spec.outputs[0].${field}`, 'must not have the same number twice'],
+  })),
 ]

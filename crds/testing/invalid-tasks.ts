@@ -93,6 +93,13 @@ export const tasks: InvalidManifest[] = [
     says: ['spec.publish', '"Never"', 'needs a published version'],
   },
   {
+    name: 'a duplicate bin edge',
+    manifest: statisticsRound({
+      task: { type: 'Statistics', statistics: { columns: [{ name: 'age', binEdges: [0, 50, 50] }] } },
+    }),
+    says: ['spec.task.statistics.columns[0].binEdges', 'must not have the same number twice'],
+  },
+  {
     name: 'personalized serving of Ditto with adapters',
     manifest: minimalRound({
       personalization: { ...ditto, serve: 'Personalized' },

@@ -1,4 +1,4 @@
-// Evaluates CEL, with the Kubernetes quantity functions that our rules use.
+// Evaluates CEL, with the Kubernetes quantity and list functions that our rules use.
 import { Environment, type ParseResult } from '@marcbachmann/cel-js'
 import { parseQuantity } from '../common/quantity.ts'
 
@@ -24,6 +24,10 @@ class Quantity {
 
 const environment = new Environment({ unlistedVariablesAreDyn: true })
   .registerType('Quantity', { ctor: Quantity, fields: {} })
+  .registerFunction('list.indexOf(double): int', (list: unknown[], x: number) => BigInt(list.indexOf(x)))
+  .registerFunction('list.lastIndexOf(double): int', (list: unknown[], x: number) =>
+    BigInt(list.lastIndexOf(x)),
+  )
   .registerFunction('isQuantity(string): bool', (text: string) => parseQuantity(text) !== undefined)
   .registerFunction('quantity(string): Quantity', (text: string) => Quantity.of(text))
   .registerFunction('Quantity.compareTo(Quantity): int', (a: Quantity, b: Quantity) => a.compareTo(b))

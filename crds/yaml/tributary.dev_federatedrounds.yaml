@@ -211,13 +211,13 @@ spec:
                           message: "quantiles are estimated from bins: set binEdges for at least one column"
                           fieldPath: .quantiles
                         - rule: "self.columns.map(c, c.name) == oldSelf.columns.map(c, c.name) && self.columns.map(c, has(c.binEdges) ?
-                            c.binEdges.map(x, x) : []) == oldSelf.columns.map(c, has(c.binEdges) ?
-                            c.binEdges.map(x, x) : []) && self.columns.map(c, has(c.categories) ?
-                            c.categories.map(x, x) : []) == oldSelf.columns.map(c, has(c.categories) ?
-                            c.categories.map(x, x) : []) && (!has(self.groupBy) || !has(oldSelf.groupBy) ||
-                            self.groupBy.categories.map(x, x) == oldSelf.groupBy.categories.map(x, x)) &&
-                            (!has(self.quantiles) || !has(oldSelf.quantiles) || self.quantiles.map(x, x) ==
-                            oldSelf.quantiles.map(x, x))"
+                            c.binEdges : []) == oldSelf.columns.map(c, has(c.binEdges) ? c.binEdges : []) &&
+                            self.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) ==
+                            oldSelf.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) &&
+                            (!has(self.groupBy) || !has(oldSelf.groupBy) || self.groupBy.categories.map(x, x)
+                            == oldSelf.groupBy.categories.map(x, x)) && (!has(self.quantiles) ||
+                            !has(oldSelf.quantiles) || self.quantiles.map(x, x) == oldSelf.quantiles.map(x,
+                            x))"
                           message: "the lists cannot be changed or reordered: create another FederatedRound"
                       description: The statistics to compute. There is no minimum or maximum, because each is a single cell.
                   x-kubernetes-validations:
