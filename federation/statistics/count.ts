@@ -52,13 +52,31 @@ function selectRows(values: Float32Array, rows: readonly number[]): Float32Array
 
 function countColumn(column: RequestedColumn, all: Float32Array, floor: number): ColumnCounts {
   const values = all.filter((value) => !Number.isNaN(value))
-  const hasMoments = !column.categories && !isRevealing(values, floor)
+  const hasMoments =
+    !column.categories && !isRevealing(values, floor) && !revealsSmallBins(column, values, floor)
   return {
     count: values.length,
     missing: all.length - values.length,
     ...(hasMoments ? computeMoments(values) : { summed: 0, mean: 0, squares: 0 }),
     cells: suppressSmallCounts(fillCells(column, values), floor),
   }
+}
+
+/** If each visible bin has one distinct value, as with counts, subtracting them leaves the moments of the small bins. */
+function revealsSmallBins({ binEdges }: RequestedColumn, values: Float32Array, floor: number): boolean {
+  if (!binEdges) return false
+  const edges = binEdges.map((edge) => Math.fround(edge))
+  const bins = new Map<number, { count: number; readonly first: number; varies: boolean }>()
+  for (const value of values) {
+    const cell = findCell(edges, value)
+    const bin = bins.get(cell) ?? { count: 0, first: value, varies: false }
+    bin.count += 1
+    bin.varies ||= value !== bin.first
+    bins.set(cell, bin)
+  }
+  if ([...bins.values()].some(({ count, varies }) => count >= floor && varies)) return false
+  const hidden = values.filter((value) => (bins.get(findCell(edges, value))?.count ?? 0) < floor)
+  return hidden.length > 0 && isRevealing(hidden, floor)
 }
 
 function computeMoments(values: Float32Array): Pick<ColumnCounts, 'summed' | 'mean' | 'squares'> {

@@ -181,6 +181,16 @@ describe('suppression', () => {
     expect(column?.quantiles).toEqual([{ quantile: 0.5, value: 2.5 }, { quantile: 0.9 }])
   })
 
+  it.each([
+    ['withholds', 'a suppressed value follows from it', [7], 0],
+    ['sends', 'no bin is suppressed', [], 240],
+    ['sends', 'the visible bins have no known sum', [0.5, 7], 242],
+  ])('%s the mean of a binned column if %s', (_verb, _name, more, summed) => {
+    const request = StatisticsRequest.parse({ columns: [{ name: 'x', binEdges: [0, 1, 2, 3, 20] }] })
+    const x = [...range(240).map((row) => row % 3), ...more]
+    expect(decodeCounts(request, respond(request, { x }, 10)).groups[0]?.[0]?.summed).toBe(summed)
+  })
+
   it('never sends a cell, group or remainder below the floor', () => {
     const random = new Random(36, 0)
     const floor = 5
