@@ -48,6 +48,18 @@ describe('failed campaign status', () => {
     expect(status?.participants).toEqual([...reported, late])
   })
 
+  it('does not blame a node for an attempt that closed early', () => {
+    const hub = aHubState({
+      current: aRoundState({ phase: Phase.SHORT, reason: 'QuorumOutOfReach', closedUnixMs: T0 + SECOND }),
+      participants: [aParticipant('c')],
+    })
+    expect(decideStatus({ hub })?.participants).toContainEqual({
+      node: 'c',
+      reason: 'Late',
+      message: 'was still working when round 1 closed early, because too many other nodes had failed',
+    })
+  })
+
   it('stays the same after the pods and the hub data are gone', () => {
     const status = decideStatus({ hub: belowQuorum })
     const later = decideStatus({ hub: aHubState({ known: false }), pods: [], nodes: [] }, status)

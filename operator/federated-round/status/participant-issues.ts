@@ -95,7 +95,13 @@ function diagnoseNode(facts: NodeFacts): Cause | undefined {
   const podIssue = diagnosePod(facts)
   if (podIssue) return podIssue
   if (isOpen(round) || facts.buffered) return undefined
-  return { reason: 'Late', message: `sent no update before round ${round.round} closed` }
+  return { reason: 'Late', message: describeLateness(round) }
+}
+
+function describeLateness({ round, reason }: RoundState): string {
+  return reason === 'QuorumOutOfReach'
+    ? `was still working when round ${round} closed early, because too many other nodes had failed`
+    : `sent no update before round ${round} closed`
 }
 
 function isOpen({ phase }: RoundState): boolean {
