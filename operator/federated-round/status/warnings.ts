@@ -12,6 +12,7 @@ import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { getParticipantStates } from '../next-round.ts'
 import { findBestRound, findLastDoneRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
+import { checkEvaluatedModel } from './evaluated-model.ts'
 import { listFlaws } from './statistics.ts'
 
 /** These conditions are False when present. */
@@ -44,7 +45,7 @@ export function buildWarnings(
   const warnings: Record<(typeof WARNING_TYPES)[number], Warning> = {
     Evaluated: checkEvaluated(observed, evaluation),
     BetterThanBaseline: isComplete && evaluation ? checkBaseline(observed, evaluation) : undefined,
-    PersonalizationServed: checkPersonalization(observed),
+    PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
     SplitRepresentative: checkSplit(data),
     CompiledCleanly: checkCompiler(observed),
     StatisticsComplete:
