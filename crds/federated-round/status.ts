@@ -131,7 +131,13 @@ export const FederatedRoundStatus = z
       .optional()
       .describe('Time since which the campaign has been waiting for its model or for nodes, if it is.'),
     roundDeadline: z.iso.datetime().optional().describe('Deadline of the current round.'),
-    metric: z.string().max(32).optional().describe('METRIC column: metric of the last finished round.'),
+    metric: z
+      .string()
+      .max(32)
+      .optional()
+      .describe(
+        'METRIC column: metric of the last finished round, or of the best round once BestRound has published it.',
+      ),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
     modelVersion: z
       .string()

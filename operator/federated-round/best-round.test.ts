@@ -110,6 +110,13 @@ describe('publish', () => {
     )
   })
 
+  it.each([
+    { name: 'the last round until it is published', state: {}, metric: '0.500' },
+    { name: 'the published best round', state: { publishedVersion: 4, publishedRound: 2 }, metric: '0.300' },
+  ])('shows the metric of $name', ({ state, metric }) => {
+    expect(decideAfter(9, { publish }, state).status?.metric).toBe(metric)
+  })
+
   it('says so if a later round was published before the switch to BestRound', () => {
     const decision = decideAfter(9, { publish }, { publishedVersion: 7, publishedRound: 6 })
     expect(findReady(decision)?.message).toContain(

@@ -2,7 +2,7 @@
 import { getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
+import type { CampaignState, EvaluationSummary, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { buildCommonStatus, isConditionTrue, formatTimestamp } from '#operator/runtime/conditions.ts'
 import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
@@ -11,7 +11,7 @@ import { buildConditions } from './conditions.ts'
 import { buildResults } from './evaluation.ts'
 import { buildWarnings, keepWarnings } from './warnings.ts'
 import type { Observation } from '../types.ts'
-import { findLastDoneRound } from '../progress.ts'
+import { findBestRound, findLastDoneRound } from '../progress.ts'
 import { findLostProgress } from '../restore/restore.ts'
 import type { Situation } from '../situation.ts'
 import { buildSurveyStatus } from './survey.ts'
@@ -222,11 +222,20 @@ function buildMetricStatus(
   done: RoundState | undefined,
 ): Partial<FederatedRoundStatus> {
   if (!done) return {}
+  const { metrics } = findPublishedBestRound(observed) ?? done
   const wanted = [observed.campaign.spec.until?.metric, 'accuracy', 'loss'].find(
-    (name) => name !== undefined && done.metrics[name] !== undefined,
+    (name) => name !== undefined && metrics[name] !== undefined,
   )
   if (wanted === undefined) return {}
-  return { metric: (done.metrics[wanted] ?? 0).toFixed(3), metricName: wanted }
+  return { metric: (metrics[wanted] ?? 0).toFixed(3), metricName: wanted }
+}
+
+/** Beside the version in the MODEL column, the metric of a later and worse round would mislead. */
+function findPublishedBestRound(observed: Observation): EvaluationSummary | undefined {
+  const { hub, campaign } = observed
+  if (campaign.spec.publish !== 'BestRound' || hub.kind !== 'known') return undefined
+  const best = findBestRound(observed)
+  return best?.round === hub.state.publishedRound ? best : undefined
 }
 
 function buildHistory(
