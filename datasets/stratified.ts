@@ -5,7 +5,11 @@ import type { Samples } from '#training/index.ts'
  * Returns which samples are held out (1). `order` is a permutation of the samples; each class holds out its first ones.
  * Every class keeps a training sample, so fewer than `heldOut` are chosen if most classes have a single sample.
  */
-export function chooseStratified(labels: ArrayLike<number>, order: Uint32Array, heldOut: number): Uint8Array {
+export function chooseStratified(
+  labels: Float32Array | Int32Array,
+  order: Uint32Array,
+  heldOut: number,
+): Uint8Array {
   const quotas = allocateQuotas(countByClass(labels), heldOut / order.length, heldOut)
   const chosen = new Uint8Array(order.length)
   for (const sample of order) {
