@@ -49,7 +49,7 @@ const Fields = z.strictObject({
   ignoredLabels: z.array(z.number()).min(1).max(64).optional(),
   /** The model scales its labels, so their magnitude needs no warning. */
   scaledLabels: z.literal(true).optional(),
-  /** Set for a stratified split, so that older pods reject the configuration. The assignment selects the split. */
+  /** Makes a random split stratified. Older pods reject this key, and edge controllers relay the split as RANDOM. */
   stratified: z.literal(true).optional(),
   /** Builds each sample from several rows. Default: one row per sample. */
   window: z

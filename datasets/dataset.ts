@@ -30,6 +30,8 @@ export interface Dataset extends Table {
   readonly collected?: boolean | undefined
   /** The DeviceProfile's floor for the cells of a Statistics task. */
   readonly minCellCount?: number
+  /** Whether a random split is stratified. */
+  readonly stratified?: true
 }
 
 /** @param previous the extent of an earlier read; rows appended after that read are ignored */
@@ -37,7 +39,7 @@ export async function readDataset(
   configuration: DatasetConfiguration & Pick<TableOptions, 'onRows'>,
   previous?: Extent,
 ): Promise<Dataset> {
-  const { reread, path, labelColumns, minCellCount, ...options } = configuration
+  const { reread, path, labelColumns, minCellCount, stratified, ...options } = configuration
   const grows = reread === 'EachRound'
   const source = JSON.stringify([path, options.time])
   const known = previous?.source === source ? previous.ends : undefined
@@ -45,6 +47,7 @@ export async function readDataset(
   return {
     ...table,
     ...(minCellCount && { minCellCount }),
+    ...(stratified && { stratified }),
     grows,
     collected: options.collected,
     extent: { source, ends: grows ? ends : undefined },

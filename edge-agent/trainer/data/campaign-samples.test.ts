@@ -219,6 +219,12 @@ describe('a file that is sorted by label', () => {
     expect([report.notes, heldOut.count, [...heldOut.y].filter(Boolean).length]).toEqual([[], 30, 9])
   })
 
+  it('is stratified the same way if an edge controller relays the split as random', async () => {
+    const { heldOut } = await load(HoldoutSplit.STRATIFIED)
+    expect((await load(HoldoutSplit.RANDOM, { stratified: true })).heldOut).toEqual(heldOut)
+    expect((await load(HoldoutSplit.RANDOM)).heldOut).not.toEqual(heldOut)
+  })
+
   it.each([
     { settings: { reread: 'EachRound' }, model: classifier, says: 'it is reread every round' },
     { settings: {}, model: aManifest({ input: [1], label: [1] }), says: 'needs exactly one class label' },

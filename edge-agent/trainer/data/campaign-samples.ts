@@ -56,15 +56,15 @@ export class CampaignSamples {
     const record = await this.#records.load(device)
     const { round = record.round } = job
     const isSameRound = round === record.round
-    const split = getSplitOptions(job)
-    const key = JSON.stringify([graphs.manifest, split, device])
+    const key = JSON.stringify([graphs.manifest, getSplitOptions(job), device])
     if (this.#cached?.key === key && (isSameRound || !this.#cached.grows)) return this.#cached.samples
     // Release the old samples before loading new ones, to limit peak memory.
     this.#cached = undefined
-    const data = fitToModel(await this.#read(device, isSameRound ? record.extent : undefined), manifest)
+    const read = await this.#read(device, isSameRound ? record.extent : undefined)
+    const data = fitToModel(read, manifest)
     const { grows = false, extent } = data
     const border = record.extent?.source === extent?.source ? record.border : undefined
-    const { report, ...samples } = this.#divide(data, manifest, { ...split, border })
+    const { report, ...samples } = this.#divide(data, manifest, { ...getSplitOptions(job, read), border })
     await this.#records.save(device, {
       ...{ extent, border: samples.border ?? border },
       round: grows ? round : undefined,
@@ -81,7 +81,7 @@ export class CampaignSamples {
     const { features: x, labels: y, rows: count, spans, path } = data
     const whole = { x, y, count }
     const samples =
-      count < minimum ? whole : splitSamples(whole, { ...getSplitOptions(job), spans }, path).training
+      count < minimum ? whole : splitSamples(whole, { ...getSplitOptions(job, data), spans }, path).training
     return summarizeTable(data, samples, { minimum, columns, labels })
   }
 
@@ -131,8 +131,12 @@ function checkSplit(data: Dataset, manifest: TrainingManifest, kind: HoldoutSpli
   if (kind === HoldoutSplit.STRATIFIED && !mayBeClasses) throw notClassesError(data.path)
 }
 
-function getSplitOptions({ holdoutFraction: fraction, holdoutSplit: kind, campaignSeed: seed }: DataJob) {
-  return { fraction, kind, seed }
+function getSplitOptions(
+  { holdoutFraction: fraction, holdoutSplit, campaignSeed: seed }: DataJob,
+  data?: Dataset,
+) {
+  const isStratified = holdoutSplit === HoldoutSplit.RANDOM && data?.stratified === true
+  return { fraction, kind: isStratified ? HoldoutSplit.STRATIFIED : holdoutSplit, seed }
 }
 
 /** Unnamed columns hold row numbers and are never features, so they are excluded. */

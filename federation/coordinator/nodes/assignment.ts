@@ -18,7 +18,7 @@ import {
   getSettledRound,
   findTrainingRound,
 } from '../placement.ts'
-import type { CheckedCampaignPlan } from '../plan/plan.ts'
+import { withReleasedSplit } from '../plan/plan.ts'
 import type { StartRecord } from '../store/records.ts'
 import { assignTask } from './task-responses.ts'
 
@@ -43,13 +43,13 @@ function assignWork(campaign: Campaign, node: string): Assignment {
 
 /** The hub surveys the nodes directly. The nodes switch to their edge controllers when training starts. */
 function assignSurvey(campaign: Campaign, survey: Survey, node: string): Assignment {
-  const { current, plan } = campaign
+  const { current } = campaign
   if (!current?.isChosen(node) || current.isShort()) return idle('WaitingForRound')
   if (current.attempt.pausedMs !== undefined) return idle('RoundPaused')
   if (survey.has(node) || current.getFailure(node)) return idle('CompilingTraining')
   const value = {
     round: current.number,
-    training: getLocalTraining(plan, current),
+    training: getLocalTraining(campaign, current, node),
     minimumSamples: survey.plan.minimumSamples,
     columns: survey.plan.columns,
     labels: survey.plan.labels,
@@ -62,12 +62,13 @@ function assignRound(campaign: Campaign, node: string): Assignment {
   const { start, current } = campaign
   if (!start) return idle('CompilingTraining')
   if (!current) return idle('WaitingForRound')
-  if (!current.closed && current.awaitsEvaluation(node)) return assignEvaluation(campaign, current, start)
+  if (!current.closed && current.awaitsEvaluation(node))
+    return assignEvaluation(campaign, current, start, node)
   if (current.attempt.pausedMs !== undefined) return idle('RoundPaused')
   const round = findTrainingRound(campaign, node) ?? findRetainedUpdateRound(campaign, node)
-  if (round) return assignTraining(campaign, round, start)
+  if (round) return assignTraining(campaign, round, start, node)
   const reason = getIdleReason(campaign, current, node)
-  return reason === undefined ? assignTraining(campaign, current, start) : idle(reason)
+  return reason === undefined ? assignTraining(campaign, current, start, node) : idle(reason)
 }
 
 function getIdleReason(campaign: Campaign, current: Round, node: string): string | undefined {
@@ -81,12 +82,12 @@ function getIdleReason(campaign: Campaign, current: Round, node: string): string
   return 'round' in placeUpdate(campaign, current, node) ? undefined : 'NoRoomForUpdate'
 }
 
-function assignTraining(campaign: Campaign, round: Round, start: StartRecord): Assignment {
+function assignTraining(campaign: Campaign, round: Round, start: StartRecord, node: string): Assignment {
   const value = {
     round: round.number,
     graphs: getGraphs(start),
     parameters: round.attempt.base,
-    training: getLocalTraining(campaign.plan, round),
+    training: getLocalTraining(campaign, round, node),
     deadlineUnixMs: campaign.getDeadline(round),
     serverControl: campaign.strategy.sections.includes('control')
       ? round.attempt.state['control']
@@ -100,12 +101,12 @@ function assignTraining(campaign: Campaign, round: Round, start: StartRecord): A
   return { kind: { $case: 'train', value } }
 }
 
-function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord): Assignment {
+function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord, node: string): Assignment {
   const value = {
     round: round.number,
     graphs: getGraphs(start),
     parameters: round.result?.parameters,
-    training: getLocalTraining(campaign.plan, round),
+    training: getLocalTraining(campaign, round, node),
     deadlineUnixMs: round.result?.evaluationDeadlineMs ?? 0,
     deltas: round.result?.deltas ?? [],
     ...getKeptParameters(campaign, start),
@@ -126,8 +127,9 @@ function getGraphs(start: StartRecord): CompiledGraphs {
 }
 
 /** Uses the scheduled learning rate that was fixed when the round opened. */
-function getLocalTraining(plan: CheckedCampaignPlan, { attempt: { learningRate } }: Round): LocalTraining {
-  return { ...plan.training.local, learningRate }
+function getLocalTraining({ plan, presence }: Campaign, { attempt }: Round, node: string): LocalTraining {
+  const local = { ...plan.training.local, learningRate: attempt.learningRate }
+  return presence.get(node).lacksTasks ? withReleasedSplit(local) : local
 }
 
 function idle(reason: string): Assignment {

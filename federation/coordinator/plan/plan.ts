@@ -223,6 +223,18 @@ export function hasControllers({
   return !finished || controllersStay
 }
 
+/**
+ * Programs of 0.2.0 and older cannot decode a message with STRATIFIED. They get RANDOM instead: the pod's data set
+ * configuration then selects the stratified split, and makes an older pod report a failure.
+ */
+export function withReleasedSplit<Local extends { readonly holdoutSplit: HoldoutSplit }>(
+  local: Local,
+): Local {
+  return local.holdoutSplit === HoldoutSplit.STRATIFIED
+    ? { ...local, holdoutSplit: HoldoutSplit.RANDOM }
+    : local
+}
+
 const IMMUTABLE_FIELDS = ['namespace', 'name', 'modelUid', 'training', 'lateUpdates', 'task'] as const
 
 /** Throws if the new plan changes a setting that the campaign's records depend on. */

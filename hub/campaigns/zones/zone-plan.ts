@@ -11,6 +11,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getSettledRound } from '#federation/coordinator/placement.ts'
 import type { StartRecord } from '#federation/coordinator/store/records.ts'
+import { withReleasedSplit } from '#federation/coordinator/plan/plan.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
 
@@ -68,7 +69,8 @@ function buildCampaignPlan(
 ): CampaignPlan {
   const members = getZoneMap(plan).members(name)
   const participants = plan.participants.filter(({ node }) => members.has(node))
-  return { ...plan, participants, round, tiers: [] }
+  const training = { ...plan.training, local: withReleasedSplit(plan.training.local) }
+  return { ...plan, training, participants, round, tiers: [] }
 }
 
 function toCampaignStart({ tensors, localRanges, ...start }: StartRecord): CampaignStart {
