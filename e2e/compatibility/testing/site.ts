@@ -44,6 +44,8 @@ interface Job {
   readonly campaign: string
   readonly csv: string
   readonly labelColumns: readonly string[]
+  /** Further fields of TRIBUTARY_DATASET. */
+  readonly settings?: object
   readonly preloads?: readonly URL[]
 }
 
@@ -155,7 +157,7 @@ export class Site {
         ...this.#hubEnvironment(),
         TRIBUTARY_CAMPAIGN: campaign,
         TRIBUTARY_NODE_NAME: node,
-        TRIBUTARY_DATASET: JSON.stringify({ path, labelColumns }),
+        TRIBUTARY_DATASET: JSON.stringify({ path, labelColumns, ...job.settings }),
       },
     })
   }

@@ -11,6 +11,8 @@ export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefi
   'fixed32.onnx': MODELS['dynbatch-fixed32']?.onnx,
   'argmax.onnx': MODELS['argmax-only']?.onnx,
   'varying.onnx': MODELS['varying-length']?.onnx,
+  'with-loss.onnx': MODELS['output-named-loss']?.onnx,
+  'packet-loss.onnx': MODELS['prediction-named-loss']?.onnx,
   'settings.json': JSON.stringify({
     loss: { type: 'Huber', delta: 0.5 },
     optimizer: { type: 'AdamW', weightDecay: 0.05 },
@@ -23,6 +25,10 @@ export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefi
   'campaign/model.onnx': MODELS['dense']?.onnx,
   'campaign/data/device-1/samples.csv': SAMPLES,
   'campaign/test.csv': SAMPLES,
+  'untidy/manifests/all.yaml': readCorpusFile('campaign.yaml'),
+  'untidy/model.onnx': MODELS['dense']?.onnx,
+  'untidy/data/device-1/samples.csv': SAMPLES,
+  'untidy/test.txt': 'try a lower learning rate\n',
 }
 
 const FIRST_TOOL = 'federation/cli/main.ts'
@@ -43,12 +49,15 @@ const CASES: readonly CommandCase[] = [
   { line: `${TOOL} watch --help`, prints: 'help' },
   { line: `${TOOL} run --help`, prints: 'help' },
   { line: `${TOOL} model inspect model.onnx --output y --frozen w1 b* --json`, prints: 'json' },
+  { line: `${TOOL} model inspect with-loss.onnx --output loss --json`, prints: 'json' },
+  { line: `${TOOL} model inspect packet-loss.onnx` },
   { line: `${TOOL} model compile model.onnx ${TRAINING} --batch-size 8 --memory-limit 64Mi --threads 2` },
   { line: `${TOOL} model compile model.onnx --out out --configuration settings.json` },
   { line: `${TOOL} model pack varying.onnx --out packed.onnx --size T=3` },
   { line: `${TOOL} check campaign/manifests/all.yaml` },
   { line: `${TOOL} new digits mine --devices a b c` },
   { line: `${TOOL} simulate campaign --csv rounds.csv --plot rounds.svg` },
+  { line: `${TOOL} simulate untidy` },
   { line: `${TOOL} run campaign --out out` },
   { line: `${EDGE} --help`, prints: 'help' },
   { line: `${EDGE} agent --help`, prints: 'help' },

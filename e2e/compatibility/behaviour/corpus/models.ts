@@ -13,6 +13,15 @@ const dense = (changes: Partial<Graph> = {}): Uint8Array => encodeModel({ ...DEN
 const withBatch = (batch: number): Uint8Array =>
   dense({ inputs: [value('x', [batch, 4])], outputs: [value('y', [batch, 2])] })
 const LINEAR = [weight('w', 4, 2)]
+const WITH_LOSS = dense({
+  inputs: [value('x', ['N', 4]), value('target', ['N', 2])],
+  outputs: [value('y', ['N', 2]), value('loss', ['N'])],
+  nodes: [
+    ...[node('y = MatMul x w'), node('error = Sub y target'), node('squared = Mul error error')],
+    node('loss = ReduceMean squared', { axes: [1], keepdims: 0 }),
+  ],
+  initializers: LINEAR,
+})
 
 export const MODELS: Readonly<Record<string, ModelCase>> = {
   dense: { onnx: dense(), training: { features: 4 } },
@@ -105,5 +114,20 @@ export const MODELS: Readonly<Record<string, ModelCase>> = {
       initializers: [weight('table', 8, 2)],
     }),
   },
+  'output-named-loss': { onnx: WITH_LOSS, training: { features: 6, targets: 1, output: 'loss' } },
+  'described-with-loss': {
+    onnx: WITH_LOSS,
+    data: { columns: ['a', 'b', 'c', 'd'].map((name) => ({ name })), classes: ['free', 'jammed'] },
+    training: { features: 6, output: 'y' },
+  },
+  'prediction-named-loss': {
+    onnx: dense({
+      outputs: [value('loss', ['N', 2])],
+      nodes: [node('loss = MatMul x w')],
+      initializers: LINEAR,
+    }),
+    training: { features: 4, targets: 2 },
+  },
+  'one-column-for-four-values': { onnx: dense(), data: { columns: [{ name: 'a' }] } },
   ...SERVED_MODELS,
 }

@@ -1,0 +1,44 @@
+// Formats that no release has written yet. Today's readers must not misread a later version of them.
+import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { expect, it } from 'vitest'
+
+import { InitialEvaluationFile } from '#edge-agent/trainer/participant/initial-evaluation.ts'
+import { ClosedRecord } from '#federation/coordinator/store/results.ts'
+import { StatisticsFiles } from '#federation/coordinator/store/statistics-files.ts'
+import { readRecord, writeRecord } from '#lib/files/records.ts'
+
+const createDirectory = async () => await mkdtempDisposable(join(tmpdir(), 'tributary-marked-'))
+
+it('rejects newer results in closed.json', async () => {
+  await using dir = await createDirectory()
+  const path = join(dir.path, 'closed.json')
+  const results = { summary: { evaluations: 0, metrics: {} }, outliers: { nodes: [], peaks: {} } }
+  await writeRecord(path, { closedMs: 1, results })
+  expect(await readRecord(path, ClosedRecord)).toEqual({ closedMs: 1, results })
+  await writeRecord(path, { closedMs: 1, results: { ...results, formatVersion: 2 } })
+  await expect(readRecord(path, ClosedRecord)).rejects.toThrow(/format version 2 /)
+})
+
+it('rejects a newer statistics file', async () => {
+  await using dir = await createDirectory()
+  const files = new StatisticsFiles(dir.path)
+  const statistics = { values: {}, withheld: 'TooFewSamples' }
+  await files.write('a', { statistics })
+  expect(await files.read('a')).toEqual({ statistics })
+  const path = join(dir.path, 'statistics', 'a.bin')
+  await writeFile(path, (await readFile(path)).fill(2, 0, 1))
+  await expect(files.read('a')).rejects.toThrow(/format version 2 /)
+})
+
+it('treats a newer initial.json as absent', async () => {
+  await using dir = await createDirectory()
+  const path = join(dir.path, 'initial.json')
+  const file = new InitialEvaluationFile(path, 'campaign')
+  await file.save({ samples: 1, metrics: { loss: 1 } })
+  expect(await file.exists()).toBe(true)
+  await writeFile(path, (await readFile(path, 'utf8')).replace('"formatVersion":1', '"formatVersion":2'))
+  expect(await file.take(1)).toBeUndefined()
+})

@@ -1,0 +1,158 @@
+// Gives the programs of a release features that they lack. Each must work, or the status must say why it does not.
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+
+import {
+  type CampaignPlan,
+  HoldoutSplit,
+  ModelState_Phase,
+  type ParticipantState,
+  type TrainingPlan,
+} from '#federation/wire/generated/tributary.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
+import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
+import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+
+import { MODELS } from '../behaviour/corpus/models.ts'
+import { observeDataFile } from '../behaviour/observe/data.ts'
+import { observeRequest } from '../behaviour/observe/requests.ts'
+import { ensureSources, hasCommit, PRESENT, RELEASED, RELEASES } from '../release.ts'
+import { buildPlan, CAMPAIGN, generateSamples, type NodeName } from '../testing/campaign.ts'
+import { Site } from '../testing/site.ts'
+
+const [ZONE_NODE, OLD_NODE, NEW_NODE] = ['edge-a', 'edge-e', 'edge-f'] as const
+const TIMEOUT_MS = 15 * 60_000
+const EVALUATION = JSON.stringify({ minimumSamples: 1 })
+const SCALED = { columns: ['a', 'b', 'c', 'd'].map((name) => ({ name, center: 0, width: 1 })) }
+
+let site: Site
+beforeEach(async () => {
+  site = await Site.open()
+})
+afterEach(async () => {
+  await site.close()
+})
+
+async function admit(changes: Parameters<Site['applyModel']>[1] = {}): Promise<void> {
+  await site.startHub(PRESENT)
+  await site.applyModel(undefined, changes)
+  await site.until(async () => (await site.model()).phase === ModelState_Phase.READY, 'admission')
+}
+
+function plan(
+  nodes: readonly NodeName[],
+  changes: Partial<TrainingPlan> = {},
+  split = HoldoutSplit.TAIL,
+): CampaignPlan {
+  const { training, tiers, ...others } = buildPlan(1, nodes)
+  const local = training?.local && { ...training.local, holdoutSplit: split, evaluation: EVALUATION }
+  return {
+    ...others,
+    training: training && { ...training, personalization: undefined, local, ...changes },
+    tiers: nodes.includes(ZONE_NODE) ? tiers.filter(({ name }) => name === 'east') : [],
+  }
+}
+
+async function waitForFailure(node: NodeName): Promise<ParticipantState | undefined> {
+  const find = async () =>
+    (await site.campaign()).participants.find((each) => each.node === node && each.failureReason !== '')
+  await site.until(async () => (await find()) !== undefined, `${node} to fail`)
+  return await find()
+}
+
+describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
+  'newer features with programs of release %s',
+  { timeout: TIMEOUT_MS },
+  (release) => {
+    let released: string
+    beforeAll(async () => {
+      released = await ensureSources(release)
+    }, TIMEOUT_MS)
+
+    it('counts the nodes whose pod or controller sends no statistics, and keeps their loss', async () => {
+      await admit()
+      await site.apply(plan([ZONE_NODE, OLD_NODE, NEW_NODE]))
+      await site.startController(released, 'east')
+      await site.startPod(released, OLD_NODE)
+      for (const node of [ZONE_NODE, NEW_NODE]) await site.startPod(PRESENT, node)
+      await site.waitForRound(1)
+      const { current } = await site.campaign()
+      expect(current).toMatchObject({ evaluations: 3, details: { nodes: 1, withheld: { NotSupported: 2 } } })
+      expect(Object.keys(current?.metrics ?? {})).toEqual(expect.arrayContaining(['loss', 'r2']))
+    })
+
+    it('relays a stratified split through a controller, and fails a pod that lacks it', async () => {
+      await admit()
+      await site.apply(plan([ZONE_NODE, OLD_NODE], {}, HoldoutSplit.STRATIFIED))
+      await site.startController(released, 'east')
+      const job = { campaign: CAMPAIGN, labelColumns: ['target', 'other'], settings: { stratified: true } }
+      await site.startTraining(PRESENT, ZONE_NODE, { ...job, csv: generateSamples(ZONE_NODE) })
+      await site.startTraining(released, OLD_NODE, { ...job, csv: generateSamples(OLD_NODE) })
+      expect((await waitForFailure(OLD_NODE))?.failureMessage).toContain('"stratified"')
+      // The model predicts numbers, so only a pod that stratifies reports this.
+      expect((await waitForFailure(ZONE_NODE))?.failureMessage).toContain('needs exactly one class label')
+    })
+
+    it.each([
+      { output: { column: 'label', scale: { type: 'Standard' } }, key: 'scaledLabels' },
+      { output: { column: 'label', ignore: [-1] }, key: 'ignoredLabels' },
+      { output: { column: 'label', ahead: 1, steps: 2 }, key: 'steps' },
+      { output: { reconstruct: true }, key: 'unlabeled' },
+    ])('has pods that reject a data set with $key', async ({ output, key }) => {
+      const source = { storageUri: 'configmap://model/model.onnx' }
+      const settings = getModelDataConfig(EdgeModelSpec.parse({ source, outputs: [output] }))
+      const outcome = await observeDataFile(released, { content: 'a,label\n1,2\n3,4\n5,6\n', settings })
+      expect(outcome).toMatchObject({ accepted: false, why: expect.stringContaining(`"${key}"`) as unknown })
+    })
+
+    it('fails a pod that cannot run a task', async () => {
+      await admit()
+      await site.apply({
+        ...plan([OLD_NODE]),
+        task: { kind: { $case: 'evaluation', value: { version: 0 } } },
+      })
+      await site.startPod(released, OLD_NODE)
+      expect(await waitForFailure(OLD_NODE)).toMatchObject({ failureReason: 'TaskNotSupported' })
+    })
+
+    it('reports a pod and a controller that lack loss Model, and serves a file with a stored loss', async () => {
+      const onnx = MODELS['output-named-loss']?.onnx ?? new Uint8Array()
+      await admit({ storageUri: site.addModel('own-loss', onnx), data: JSON.stringify(SCALED) })
+      const training = JSON.stringify({ loss: { type: 'Model' }, optimizer: { type: 'SGD' }, batchSize: 8 })
+      await site.apply(plan([ZONE_NODE, OLD_NODE], { training }))
+      const port = await findStablePort()
+      await site.startController(released, 'east')
+      await site.startPod(released, OLD_NODE)
+      await site.startAgent(released, port)
+      expect(await waitForFailure(OLD_NODE)).toMatchObject({ failureReason: 'GraphsUnusable' })
+      const isReported = async () => (await site.campaign()).tiers[0]?.problemReason === 'PlanNotFollowed'
+      await site.until(isReported, 'the controller to reject the plan')
+      await site.waitForAgent(1)
+      expect(await infer(port)).toMatchObject({ result: { outputs: [{ name: 'y', shape: [1, 2] }] } })
+    })
+
+    it('has agents that serve a scaled label in raw units', async () => {
+      const onnx = MODELS['dense']?.onnx ?? new Uint8Array()
+      const data = JSON.stringify({ steps: 2, labelScale: { center: 1000, width: 0.001 } })
+      await admit({ storageUri: site.addModel('scaled', onnx), data })
+      const port = await findStablePort()
+      await site.startAgent(released, port)
+      await site.waitForAgent(1)
+      const near = expect.closeTo(1000, 1) as unknown
+      expect(await infer(port)).toMatchObject({ result: { outputs: [{ data: [near, near] }] } })
+    })
+
+    it('has a hub that does not claim to support them', async () => {
+      await site.startHub(released)
+      expect((await site.model()).supportsLabelSettings).toBeUndefined()
+      expect((await site.campaign()).supportsTasks).toBeUndefined()
+      await site.startHub(PRESENT)
+      expect((await site.model()).supportsLabelSettings).toBe(true)
+      expect((await site.campaign()).supportsTasks).toBe(true)
+    })
+  },
+)
+
+async function infer(port: number): Promise<unknown> {
+  const inputs = [{ name: 'x', datatype: 'FP32', shape: [1, 4], data: [1, 2, 3, 4] }]
+  return await observeRequest(port, { path: '/v2/models/traffic/infer', body: JSON.stringify({ inputs }) })
+}
