@@ -67,10 +67,7 @@ export const seconds = (minimum: number, maximum: number): z.ZodInt => z.int().m
  * Metadata for a list of distinct numbers. It cannot be a list of type set: the API server finds a set of type number
  * unequal to itself if it has a whole number, so an immutable one would block every write to its object.
  */
-export const DISTINCT_NUMBERS = {
-  'x-kubernetes-list-type': 'atomic',
+export const DISTINCT_NUMBERS = validations(
   // A nested comprehension would take seconds for the largest Statistics task.
-  ...validations(
-    rule('self.all(x, self.indexOf(x) == self.lastIndexOf(x))', 'must not have the same number twice'),
-  ),
-}
+  rule('self.all(x, self.indexOf(x) == self.lastIndexOf(x))', 'must not have the same number twice'),
+)

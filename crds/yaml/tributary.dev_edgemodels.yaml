@@ -319,7 +319,6 @@ spec:
                           type: number
                           minimum: -1000000000000000
                           maximum: 1000000000000000
-                        x-kubernetes-list-type: atomic
                         x-kubernetes-validations:
                           - rule: self.all(x, self.indexOf(x) == self.lastIndexOf(x))
                             message: must not have the same number twice
@@ -402,7 +401,6 @@ spec:
                           type: number
                           minimum: -1000000000000000
                           maximum: 1000000000000000
-                        x-kubernetes-list-type: atomic
                         x-kubernetes-validations:
                           - rule: self.all(x, self.indexOf(x) == self.lastIndexOf(x))
                             message: must not have the same number twice

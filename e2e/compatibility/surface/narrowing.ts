@@ -55,9 +55,13 @@ interface Change {
   readonly stored: unknown
 }
 
+const hasDuplicates = (value: unknown): boolean => Array.isArray(value) && new Set(value).size < value.length
+
 /** Generates sample updates. Half of them leave the stored value unchanged. */
 function sampleChanges(schema: Schema, rules: readonly string[]): Change[] {
-  const values = sampleValues({ ...schema, 'x-kubernetes-validations': [] }, rules)
+  const values = sampleValues({ ...schema, 'x-kubernetes-validations': [] }, rules).filter(
+    (value) => schema['x-kubernetes-list-type'] !== 'set' || !hasDuplicates(value),
+  )
   return values.map((value, index) => ({ value, stored: values[index - (index % 2)] }))
 }
 

@@ -102,6 +102,13 @@ it.each([
   expect(findBreakingChanges(before, after).join()).toContain(`the rule ${rule} rejects`)
 })
 
+it('accepts a rule against duplicates only for a list that was a set', () => {
+  const list = { type: 'array', items: { type: 'number' } }
+  const after = { ...list, ...rules('self.all(x, self.indexOf(x) == self.lastIndexOf(x))') }
+  expect(findBreakingChanges({ ...list, 'x-kubernetes-list-type': 'set' }, after)).toEqual([])
+  expect(findBreakingChanges(list, after).join()).toContain('which was accepted')
+})
+
 const text = (more: Schema): Schema => ({ type: 'string', ...more })
 const PAIR = { a: { type: 'integer' }, kind: text({ enum: ['x', 'y'] }) }
 
