@@ -138,7 +138,8 @@ export function withLearnedScales(
 export function withClassThreshold(published: Uint8Array): Uint8Array {
   const description = descriptionIn(published)
   if (description?.classes === undefined) return published
-  return withDescription(published, { ...description, ...describeThresholds(published, description) })
+  const { classes } = description
+  return withDescription(published, { ...description, ...describeThresholds(published, { classes }) })
 }
 
 function hasScale({ width, substitute, learnt }: PlannedColumn): boolean {
