@@ -8,21 +8,6 @@ import { PRESENT, RECORDED, RELEASES } from '../release.ts'
 import { findBreakingChanges } from './schemas.ts'
 import { type Surface, readSurface } from './surface.ts'
 
-const BELOW = 'edgemodels/v1alpha1 .spec.outputs[].below'
-
-/** Schema changes that fix a defect of a release. Each needs its changelog entry. */
-const CORRECTIONS = [
-  {
-    release: '4c8f96b',
-    changelog: 'Fixed: an EdgeModel with a whole number in `below` could not be updated or admitted',
-    changes: [
-      `${BELOW}: x-kubernetes-list-type was "set" and is "atomic"`,
-      // The samples ignore the list type, which rejected duplicates before.
-      `${BELOW}: the rule self.all(x, self.indexOf(x) == self.lastIndexOf(x)) rejects [1,1], which was accepted`,
-    ],
-  },
-]
-
 let present: Surface
 beforeAll(async () => {
   present = await readSurface(PRESENT)
@@ -46,9 +31,7 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
         return findBreakingChanges(schema, now).map((loss) => `${plural}/${version} ${loss}`)
       }),
     )
-    expect(lost).toEqual(
-      CORRECTIONS.filter((each) => each.release === release).flatMap(({ changes }) => changes),
-    )
+    expect(lost).toEqual([])
   })
 
   it('keeps the resource names and scopes that kubectl and RBAC use', () => {
@@ -72,8 +55,4 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
   it('keeps every command-line flag', () => {
     expect(missing(released.names.flags, present.names.flags)).toEqual([])
   })
-})
-
-it.each(CORRECTIONS)('the changelog says $changelog', async ({ changelog }) => {
-  expect(await readFile(`${PRESENT}/CHANGELOG.md`, 'utf8')).toContain(changelog)
 })
