@@ -41,7 +41,7 @@ async function admit(changes: Parameters<Site['applyModel']>[1] = {}): Promise<v
 function plan(
   nodes: readonly NodeName[],
   changes: Partial<TrainingPlan> = {},
-  split = HoldoutSplit.TAIL,
+  split: HoldoutSplit = HoldoutSplit.TAIL,
 ): CampaignPlan {
   const { training, tiers, ...others } = buildPlan(1, nodes)
   const local = training?.local && { ...training.local, holdoutSplit: split, evaluation: EVALUATION }
