@@ -107,7 +107,7 @@ def compare_statistics(folder: Path) -> Comparison:
 def compare_survival(folder: Path) -> Comparison:
     result = read_status(folder)["statistics"]
     died, censored = (np.array(group["columns"][0]["histogram"]) for group in result["groups"][:2])
-    at_risk = (died + censored)[::-1].cumsum()[::-1]
+    at_risk = (died + censored)[::-1].cumsum()[::-1] + result["columns"][0]["above"]
     curve = np.cumprod(1 - died / (at_risk - censored / 2))
     table = pd.concat(map(pd.read_csv, features.list_node_files(folder)))
     exact = stats.ecdf(stats.CensoredData.right_censored(table["months"], table["outcome"] == "censored")).sf

@@ -23,11 +23,11 @@ Loss = Callable[[Tensor, Tensor], Tensor]
 STEPS, BATCH = 3000, 32
 
 
-def fit(name: str, x: np.ndarray, y: np.ndarray, seed: int, loss: Loss) -> Predictor:
-    """Trains the recipe's model from the same initial weights, with Adam and a cosine schedule."""
+def fit(name: str, x: np.ndarray, y: np.ndarray, seed: int, loss: Loss, sgd: bool = False) -> Predictor:
+    """Trains the recipe's model from the same initial weights, with a cosine schedule."""
     model: nn.Module = create_model(name)
     torch.manual_seed(seed)
-    optimizer = torch.optim.Adam(model.parameters(), 0.01)
+    optimizer = torch.optim.SGD(model.parameters(), 0.3) if sgd else torch.optim.Adam(model.parameters(), 0.01)
     schedule = torch.optim.lr_scheduler.CosineAnnealingLR(optimizer, STEPS)
     inputs, labels = torch.tensor(x), torch.tensor(y)
     for rows in torch.randint(len(inputs), (STEPS, BATCH)):
@@ -79,7 +79,8 @@ def train_fraud(name: str, x: np.ndarray, y: np.ndarray, seed: int) -> Predictor
 
 
 def train_recommender(name: str, x: np.ndarray, y: np.ndarray, seed: int) -> Predictor:
-    predict = fit(name, x.astype(np.int64), y[:, None], seed, functional.mse_loss)
+    # Adam ends in a poor local minimum here.
+    predict = fit(name, x.astype(np.int64), y[:, None], seed, functional.mse_loss, sgd=True)
     return lambda batch: predict(batch.astype(np.int64))
 
 

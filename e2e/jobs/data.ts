@@ -164,7 +164,7 @@ export function generateSpectra({ random, site, rows }: Site): Row[] {
 export function generatePatients({ random, site, rows }: Site): Row[] {
   return range(rows).map(() => {
     const death = -(25 + 5 * site) * Math.log(uniform(random))
-    const exit = Math.min(60, -70 * Math.log(uniform(random)))
+    const exit = Math.min(72, -70 * Math.log(uniform(random)))
     return { months: Math.min(death, exit), outcome: death < exit ? 'died' : 'censored' }
   })
 }

@@ -32,8 +32,8 @@ describe('recipes', () => {
     const { statistics } = await runShortForm(job)
     const rows = (3 * job.rows) / 2
     expect(statistics).toMatchObject({ nodes: 3, rows, suppressedRows: 0 })
-    const { histogram = [], suppressed = NaN } = statistics?.columns[0] ?? {}
-    expect(histogram.reduce((sum, count) => sum + count, suppressed)).toBe(rows)
+    const { histogram = [], above = NaN, suppressed = NaN } = statistics?.columns[0] ?? {}
+    expect(histogram.reduce((sum, count) => sum + count, above + suppressed)).toBe(rows)
     expect(suppressed).toBeLessThan(0.05 * rows)
   })
 })
