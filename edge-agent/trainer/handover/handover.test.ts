@@ -21,7 +21,8 @@ import {
 } from '#training/index.ts'
 import { MLP, modelBytes, someNumbers } from '#training/testdata/models.ts'
 
-import { extractLocalParameters, PERSONAL_MODEL, withLocalParameters } from '../onnx/personalization.ts'
+import { extractLocalParameters, withLocalParameters } from '../onnx/personalization.ts'
+import { PERSONAL_MODEL } from '../onnx/state-keys.ts'
 import { HandoverState } from './handover.ts'
 import { findObsoleteFiles } from './retention.ts'
 

@@ -22,7 +22,7 @@ import { describeDataFreeError } from '#lib/redact-errors.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { readManifest } from '#training/manifest.ts'
 
-import { LOCAL_PARAMETERS, PERSONAL_MODEL } from '../onnx/personalization.ts'
+import { LOCAL_PARAMETERS, PERSONAL_MODEL } from '../onnx/state-keys.ts'
 import { ClientState, type StateVector } from '../outbox/client-state.ts'
 import { describeLayout } from './layout.ts'
 import { findObsoleteFiles } from './retention.ts'

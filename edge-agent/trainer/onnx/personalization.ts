@@ -3,13 +3,10 @@
 import type { LocalTrainer, TrainRequest, TrainingManifest } from '#training/index.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 
+import { LOCAL_PARAMETERS, PERSONAL_MODEL } from './state-keys.ts'
+
 /** Vectors that a node keeps between rounds, by name. */
 export type ClientVectors = Readonly<Record<string, Float32Array>>
-
-/** State key of the local parameters' values, concatenated. */
-export const LOCAL_PARAMETERS = 'localParameters'
-/** State key of the personal model's parameters. */
-export const PERSONAL_MODEL = 'personalModel'
 
 export function withLocalParameters(
   manifest: TrainingManifest,
