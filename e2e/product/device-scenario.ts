@@ -9,6 +9,7 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { DISTRICTS, MINUTES_PER_DAY } from '../../examples/traffic/history.ts'
 import { type Report, generateReports } from '../../examples/traffic/reports.ts'
+import { withSpec } from './campaign-namespace.ts'
 import { type Ref, type RoundObject, waitForCompletion, waitForRollout } from './campaign-status.ts'
 import { applyModelFile, exampleFolder, readManifest, type Manifest } from './example.ts'
 import { edgeNodes, getObject, namespaceManifest } from './install.ts'
@@ -47,7 +48,8 @@ export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<Dev
     await publishDay(cluster, client, end - MINUTES_PER_DAY * MINUTE_MS)
     const collecting = await waitForProfile(cluster, ref, 'Collecting', ROADS)
     const round = await readManifest('traffic', 'federated-round')
-    await apply(cluster, ref, round)
+    // Class weights trade accuracy for recall, and the test compares the accuracy with that of unweighted training.
+    await apply(cluster, ref, withSpec(round, { training: { classWeights: undefined } }))
     const completed = await waitForCompletion(cluster, ref, 5 * MINUTE_MS)
     await waitForRollout(cluster, ref, 2 * MINUTE_MS, 'v2')
     await apply(cluster, ref, withSignals(profile, broker.address))
