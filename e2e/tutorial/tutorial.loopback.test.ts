@@ -93,7 +93,7 @@ describe('docs/tutorial.md', () => {
     const output = await followPage()
 
     const [, shown = 'no output block'] = /^```text\n(.*?)^```$/ms.exec(PAGE) ?? []
-    for (const line of shown.split('\n')) expect(mask(output)).toContain(mask(line))
+    for (const line of shown.split('\n')) expect(mask(output)).toContain(mask(line.replace(/…$/, '')))
     for (const result of ['"data":["ok","worn"]', ...(PYTHON === undefined ? [] : ['tensor([0, 1])'])]) {
       expect(PAGE).toContain(result)
       expect(output).toContain(result)
