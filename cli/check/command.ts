@@ -4,7 +4,7 @@ import { runAndReportErrors } from '../errors.ts'
 export function createCheckCommand(): Command {
   return new Command('check')
     .description(
-      'validate manifests as the API server would (exit status 2 on errors) and warn about sensors and actuators that cannot work; references between objects are not checked',
+      'validate manifests as the API server would (exit status 2 on errors) and warn about sensors, actuators and until targets that cannot work; references between objects are not checked',
     )
     .argument('<file...>', 'YAML or JSON files; objects of other API groups are skipped')
     .option('--json', 'print the counts, errors and warnings as one JSON object')

@@ -1,6 +1,6 @@
 // spec.until of a FederatedRound, and the rules that match metrics to the loss.
 import { z } from 'zod'
-import { listMetricNames, MetricName } from '#federation/metrics/settings.ts'
+import { findMetric, listMetricNames, MetricName } from '#federation/metrics/settings.ts'
 import { listLosses } from '#training/configuration.ts'
 import { celList, rule, validations, type Rule } from '../common/rules.ts'
 
@@ -30,6 +30,18 @@ export const Until = z
     ),
   )
   .describe('Stops the campaign early when a metric reaches its target or stops improving.')
+
+/** A target on the wrong side is only a warning, because released versions accept it. */
+export function untilWarnings({ metric, atLeast, atMost }: z.infer<typeof Until>): string[] {
+  const [wrong, value, better, right] =
+    findMetric(metric)?.better === 'Higher'
+      ? ['atMost', atMost, 'higher', 'atLeast']
+      : ['atLeast', atLeast, 'lower', 'atMost']
+  if (value === undefined) return []
+  return [
+    `spec.until.${wrong}: ${better} ${metric} is better, so the campaign stops once it is ${value} or worse; use ${right}`,
+  ]
+}
 
 /** A loss of type Model may predict either kind. The status then reports metrics that do not apply. */
 function buildRules(kind: 'Classes' | 'Numbers', otherKind: 'Classes' | 'Numbers'): Rule[] {

@@ -1,5 +1,7 @@
 /* Reads manifest files and validates them as the API server would. Objects of other API groups are not validated. */
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { untilWarnings } from '#crds/federated-round/until.ts'
 import { isTributaryManifest, validate } from '#crds/validation/validate.ts'
 import { MAX_MANIFEST_BYTES, readManifests } from '#crds/validation/read.ts'
 import type { Fields } from '#crds/validation/schema.ts'
@@ -32,7 +34,7 @@ export async function readAndValidate(file: string): Promise<ValidatedFile> {
   const valid = results.filter(({ errors }) => errors.length === 0).map(({ object }) => object)
   return {
     errors: results.flatMap(({ object, errors }) =>
-      errors.map((error) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${error}`)),
+      errors.map((error) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${addRemedy(error)}`)),
     ),
     warnings: valid.flatMap((object) =>
       getWarnings(object).map((warning) =>
@@ -44,7 +46,18 @@ export async function readAndValidate(file: string): Promise<ValidatedFile> {
   }
 }
 
+/** The API server's message for a list that is too long names no remedy. */
+function addRemedy(error: string): string {
+  return error.includes('.labelColumns: Too many')
+    ? `${error}; store the labels as an array, whose name stands for all its elements`
+    : error
+}
+
 function getWarnings({ kind, spec }: Fields): string[] {
+  if (kind === 'FederatedRound' && spec) {
+    const { until } = spec as FederatedRoundSpec
+    return until ? untilWarnings(until) : []
+  }
   return kind === 'DeviceProfile' && spec ? profileWarnings(spec as DeviceProfileSpec) : []
 }
 
