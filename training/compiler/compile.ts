@@ -13,7 +13,7 @@ import { buildEvaluation, type CompiledEvaluation, shrinkEvaluation } from './ev
 import { ModelError } from '../errors.ts'
 import { collectWarnings, describeBuffers } from './hints.ts'
 import { withDivergenceNote } from '../onnx/divergence-note.ts'
-import { warnAboutLossWeights } from './labels/own-loss.ts'
+import { warnAboutLossWeights, warnAboutUnusedLoss } from './labels/own-loss.ts'
 import { prepareSupervised } from './labels/resolve.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { countHeldElements, estimateTrainingBytes } from './memory/estimate.ts'
@@ -49,7 +49,7 @@ export async function compileTraining(
   const whole = settings.adapters ? insertAdapters(plain, settings.adapters, getFrameworkNames(model)) : plain
   const analyzed = await analyzeModel(whole, settings)
   const hints = [...warnAboutLossWeights(plain), ...collectWarnings(model, plain, whole.parameters)]
-  const warnings = [...analyzed.warnings, ...hints]
+  const warnings = [...warnAboutUnusedLoss(given, settings), ...analyzed.warnings, ...hints]
   const { prepared, discovered } = analyzed
   const unsharded = await compileWithinLimit(settings.memoryLimitBytes, analyzed)
   const sharded = await compileInShards(analyzed, unsharded)

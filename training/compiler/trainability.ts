@@ -27,7 +27,8 @@ export async function checkTrainability(
   const problems = findProblems(model, frozen)
   if (problems.length > 0) return { problems, warnings: [] }
   // The data description may require another loss. This one accepts an output of any shape.
-  const { dataDescription: _, ...plain } = model
+  // It is not the user's choice, so it must not cause a warning about an unused stored loss.
+  const { dataDescription: _, storedLoss: _stored, ...plain } = model
   return await tryCompiling(plain, { loss: { type: 'MeanSquaredError' }, frozen: [...frozen] })
 }
 

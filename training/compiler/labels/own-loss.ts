@@ -99,6 +99,14 @@ function findDependents(nodes: Model['nodes'], sources: readonly string[]): Set<
   return found
 }
 
+export function warnAboutUnusedLoss({ storedLoss }: Model, { loss }: TrainingConfiguration): string[] {
+  if (!storedLoss || loss.type === 'Model') return []
+  return [
+    `the model's own loss ${quote(storedLoss.output)} is unused, because training.loss.type is ${loss.type}; ` +
+      'set it to Model to train with that loss',
+  ]
+}
+
 /** Class weights and similar buffers look like parameters in an ONNX file. Training would shrink them, and the loss. */
 export function warnAboutLossWeights({ supervision, nodes, parameters }: PreparedModel): string[] {
   const labeled = findDependents(nodes, supervision?.ownLoss?.labels ?? [])
