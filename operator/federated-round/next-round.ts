@@ -1,5 +1,5 @@
 // Plans a campaign's next round or attempt, and counts the nodes that are available for it. Pure.
-import { getRounds } from '#crds/federated-round/spec-access.ts'
+import { getRounds, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { ParticipantState, RoundPlan } from '#federation/wire/generated/tributary.ts'
 import { listTrainingNodes, sampleParticipants } from './participants/participants.ts'
 import { getPool, getUsableNodes } from './participants/pool.ts'
@@ -38,9 +38,10 @@ export function countNodes(
   const usable = getUsableNodes(observed)
   const extra = new Set(kept)
   for (const { node } of usable) extra.delete(node.name)
+  const verb = isTrainingSpec(observed.campaign.spec) ? 'train' : 'take part'
   return {
     isEnough: usable.length + extra.size >= minUpdates,
-    message: `${usable.length} of ${getPool(observed).length} matching nodes can train, a round needs ${minUpdates}`,
+    message: `${usable.length} of ${getPool(observed).length} matching nodes can ${verb}, a round needs ${minUpdates}`,
   }
 }
 

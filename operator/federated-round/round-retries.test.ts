@@ -66,6 +66,13 @@ describe('round retry', () => {
     },
   )
 
+  it('names a single attempt in the singular', () => {
+    const campaign = aCampaign({ completion: { minUpdates: 2, maxAttempts: 1 } })
+    const hub = aHubState({ current: aRoundState({ phase: Phase.SHORT, attempt: 1 }) })
+    const { status } = decide(anObservation({ campaign, hub }))
+    expect(status?.conditions?.find(({ type }) => type === 'Failed')?.message).toMatch(/after 1 attempt\b/)
+  })
+
   it("includes a node's reported failure in the Failed condition after the last attempt", () => {
     const failure = { failureReason: 'TrainingDiverged', failureMessage: 'the loss is not finite' }
     const hub = aHubState({

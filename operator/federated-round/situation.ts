@@ -206,9 +206,10 @@ function checkAttemptsExhausted(observed: Observation): Situation | undefined {
   // Late updates may complete the quorum after the attempt has closed. Allow one extra attempt to merge them.
   const attempts = short.received < minUpdates ? maxAttempts : maxAttempts + 1
   if (short.attempt < attempts) return undefined
+  const made = short.attempt === 1 ? '1 attempt' : `${short.attempt} attempts`
   return toFailed(
     'QuorumNotReached',
-    `round ${short.round} received ${short.received} of ${minUpdates} required updates after ${short.attempt} attempts${formatBlocker(short)}${formatNodeFailure(observed)}`,
+    `round ${short.round} received ${short.received} of ${minUpdates} required updates after ${made}${formatBlocker(short)}${formatNodeFailure(observed)}`,
   )
 }
 

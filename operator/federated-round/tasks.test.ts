@@ -53,6 +53,13 @@ describe.each([
     expect(decision.status).toMatchObject({ task, phase, rounds: 1, roundProgress: '0/1' })
   })
 
+  it('counts the available nodes without saying that they train', () => {
+    const decision = decideWith({ ...base, nodes: [aNode('a')] })
+    expect(findCondition(decision, 'ParticipantsAvailable')?.message).toContain(
+      '1 of 1 matching nodes can take part',
+    )
+  })
+
   it('completes without publishing, notifies the hub and deletes the pods', () => {
     const hub = hubWith({ current: done, statistics: JSON.stringify(RESULT) })
     const decision = decideWith({ ...base, pods, hub })
