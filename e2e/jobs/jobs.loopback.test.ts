@@ -1,8 +1,10 @@
 // Runs the short form of every recipe in docs/guides/recipes.md, from raw files and manifests alone.
-import { mkdtempSync, rmSync } from 'node:fs'
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
 import { afterAll, describe, expect, it } from 'vitest'
 import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { readRecipes } from './folder.ts'
@@ -10,7 +12,8 @@ import { type Job, JOBS } from './jobs.ts'
 import { runJob } from './run.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'tributary-jobs-'))
-const tool = fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))
+const ENTRY = new URL('../../cli/main.ts', import.meta.url)
+const tool = fileURLToPath(resolveEntry(ENTRY))
 afterAll(() => rmSync(root, { recursive: true }))
 
 const runShortForm = (job: Job) =>
@@ -36,4 +39,16 @@ describe('recipes', () => {
     expect(histogram.reduce((sum, count) => sum + count, above + suppressed)).toBe(rows)
     expect(suppressed).toBeLessThan(0.05 * rows)
   })
+})
+
+it('finds the faults of the machines example, with few false alarms', async () => {
+  const [folder, out] = [join(root, 'machines'), join(root, 'machines-out')]
+  await promisify(execFile)(process.execPath, [fileURLToPath(ENTRY), 'new', 'machines', folder])
+  await promisify(execFile)(process.execPath, [tool, 'simulate', folder, '--out', out])
+  const { anomalies } = JSON.parse(readFileSync(join(out, 'machines.test.json'), 'utf8')) as {
+    anomalies: { auc: number; falseAlarmRate: number }
+  }
+  expect(anomalies.auc).toBeGreaterThanOrEqual(0.95)
+  expect(anomalies.falseAlarmRate).toBeGreaterThanOrEqual(0.005)
+  expect(anomalies.falseAlarmRate).toBeLessThanOrEqual(0.02)
 })
