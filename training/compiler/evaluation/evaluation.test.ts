@@ -16,7 +16,7 @@ import {
   serve,
   toSamples,
   trainAndPublish,
-} from '../labels/testdata/cases.ts'
+} from '../labels/testing/cases.ts'
 import { compileEvaluation } from './compile.ts'
 
 describe('evaluation graph', () => {

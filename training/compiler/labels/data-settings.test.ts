@@ -17,7 +17,7 @@ import {
   serve,
   toSamples,
   trainAndPublish,
-} from './testdata/cases.ts'
+} from './testing/cases.ts'
 
 const mlp = modelBytes(MLP)
 const inputs = someNumbers(3 * ROWS)

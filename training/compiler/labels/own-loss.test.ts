@@ -18,7 +18,7 @@ import {
   type Settings,
   toSamples,
   trainAndPublish,
-} from './testdata/cases.ts'
+} from './testing/cases.ts'
 
 const loss = { type: 'Model' } as const
 

@@ -28,7 +28,7 @@ import {
   toRequest,
   toSamples,
   trainAndPublish,
-} from './testdata/cases.ts'
+} from './testing/cases.ts'
 
 const TOLERANCE = 2e-5
 const DETERMINISTIC = CASES.filter(({ name }) => name !== 'VAE')

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { readModel } from '../../onnx/read.ts'
 import { withNamedLossDetached } from '../../onnx/transforms/detached-loss.ts'
 import { checkTrainability } from '../trainability.ts'
-import { compile, getCase } from './testdata/cases.ts'
+import { compile, getCase } from './testing/cases.ts'
 
 it('warns about a stored loss only if the campaign chooses a built-in loss', async () => {
   const model = withNamedLossDetached(getCase('Dice').model, {})

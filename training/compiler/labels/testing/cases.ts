@@ -29,7 +29,7 @@ const Case = z.object({
 })
 export type Case = z.infer<typeof Case>
 
-export const CASES = readFileSync(new URL('./losses.jsonl', import.meta.url), 'utf8')
+export const CASES = readFileSync(new URL('../testdata/losses.jsonl', import.meta.url), 'utf8')
   .trim()
   .split('\n')
   .map((line) => Case.parse(JSON.parse(line)))
