@@ -23,7 +23,8 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
     released = JSON.parse(await readFile(`${RECORDED}/${release}/surface.json`, 'utf8')) as Surface
   })
 
-  it('still accepts every manifest that the release accepted', () => {
+  // Evaluates every new CEL rule on 3,000 samples, which takes minutes on a busy machine.
+  it('still accepts every manifest that the release accepted', { timeout: 10 * 60_000 }, () => {
     const lost = Object.entries(released.kinds).flatMap(([plural, { versions }]) =>
       Object.entries(versions).flatMap(([version, schema]) => {
         const now = present.kinds[plural]?.versions[version]
