@@ -55,6 +55,18 @@ describe('until', () => {
     expect(findReady(decideAfter(round, { until, publish: 'Never' }))?.reason).toBe(reason)
   })
 
+  it('does not stop after a round that few nodes evaluated', () => {
+    const current = { ...aDoneRound(7), partlyEvaluated: true }
+    expect(findReady(decideAfter(7, { until: patience }, { current }))?.reason).toBe('RoundPlanned')
+  })
+
+  it.each([
+    { bestBy: 'loss', reason: 'RoundPlanned' },
+    { bestBy: 'macroF1', reason: 'StoppedImproving' },
+  ])('reports $reason if the hub ranked by $bestBy', ({ bestBy, reason }) => {
+    expect(findReady(decideAfter(7, { until: patience, publish: 'Never' }, { bestBy }))?.reason).toBe(reason)
+  })
+
   it('does not stop after a round without metrics', () => {
     const decision = decideAfter(7, { until: patience }, { current: aDoneRound(7, {}) })
     expect(findReady(decision)?.reason).toBe('RoundPlanned')
@@ -89,6 +101,20 @@ describe('publish', () => {
   ])('publishes round $published for $name', ({ round, spec, state, published }) => {
     expect(findPublished(decideAfter(round, spec, state))).toBe(published)
   })
+
+  it.each([{}, { publishedVersion: 4, publishedRound: 9 }])(
+    'has the hub rank by a changed metric before it chooses a round (%o)',
+    (state) => {
+      const spec = { publish, until: { metric: 'macroF1', patience: 3 } }
+      const { actions } = decideAfter(9, spec, { ...state, bestBy: 'loss' })
+      expect(
+        actions.filter(({ kind }) => kind === 'applyCampaign' || kind === 'publishVersion'),
+      ).toMatchObject([
+        { kind: 'applyCampaign', plan: { bestBy: 'macroF1', round: undefined, finished: false } },
+      ])
+      expect(findPublished(decideAfter(9, spec, { bestBy: 'macroF1' }))).toBe(2)
+    },
+  )
 
   it('names the best round in the status, the event and the completion record', () => {
     const decision = decideAfter(9, { publish }, { publishedVersion: 4, publishedRound: 2 })

@@ -9,6 +9,7 @@ import type { Candidate } from './participants/participants.ts'
 import { getPodName } from './participants/participants.ts'
 import { findIdlePods } from './training-pod/idle-pods.ts'
 import { buildCampaignPlan, rebuildRoundPlan } from './plan.ts'
+import { needsNewRanking } from './progress.ts'
 import { getPoolByName, getPool } from './participants/pool.ts'
 import { desiredConfigKey } from './training-pod/profile-config.ts'
 import { updateRecord } from './restore/update-record.ts'
@@ -79,6 +80,7 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
     case 'planning':
       return planRoundActions(observation, placed, situation.plan)
     case 'publishing': {
+      if (needsNewRanking(observation)) return [applyPlanWithoutRound(observation, placed)]
       const request = {
         modelUid: observation.model?.uid ?? '',
         campaign: observation.campaign.uid,
@@ -100,16 +102,20 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
 
 /** Cancels the planned first round. Otherwise the hub would open that round after compiling the model. */
 function withdrawFirstRound(observation: Observation, placed: Placement[]): Action[] {
-  const { hub, pods } = observation
+  const { hub } = observation
   if (!hasRequiredModel(observation) || hub.kind !== 'known' || !hub.state.known || hub.state.current)
     return []
-  const nodes = pods.map((pod) => pod.node).sort()
+  return [applyPlanWithoutRound(observation, placed)]
+}
+
+function applyPlanWithoutRound(observation: Observation, placed: Placement[]): Action {
+  const nodes = observation.pods.map((pod) => pod.node).sort()
   const plan = buildCampaignPlan(observation, {
     round: undefined,
     nodes,
     tiers: buildZonePlans(observation, placed, []),
   })
-  return [{ kind: 'applyCampaign', plan }]
+  return { kind: 'applyCampaign', plan }
 }
 
 /**

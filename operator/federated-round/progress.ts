@@ -12,9 +12,21 @@ export function findLastDoneRound(observed: Observation): RoundState | undefined
   return current?.phase === Phase.DONE ? current : history.find((round) => round.phase === Phase.DONE)
 }
 
-/** Returns the best finished round. Ignores one that the hub chose before until.metric changed and that lacks it. */
-export function findBestRound({ hub, campaign }: Observation): EvaluationSummary | undefined {
-  const best = hub.kind === 'known' ? hub.state.best : undefined
+/** Whether the hub still ranks the rounds by another metric. It learns of a new until.metric with the next plan. */
+function isRankingOutdated({ hub, campaign }: Observation): boolean {
+  const bestBy = hub.kind === 'known' ? hub.state.bestBy : undefined
+  return bestBy !== undefined && bestBy !== getBestMetric(campaign.spec)
+}
+
+/** Whether the hub needs the current plan before BestRound can choose a round. */
+export function needsNewRanking(observed: Observation): boolean {
+  return observed.campaign.spec.publish === 'BestRound' && isRankingOutdated(observed)
+}
+
+/** Returns the best finished round. Ignores one that the hub chose before until.metric changed. */
+export function findBestRound(observed: Observation): EvaluationSummary | undefined {
+  const { hub, campaign } = observed
+  const best = hub.kind === 'known' && !isRankingOutdated(observed) ? hub.state.best : undefined
   return best?.metrics[getBestMetric(campaign.spec)] === undefined ? undefined : best
 }
 
@@ -37,12 +49,12 @@ export function findCompletion(
   return { reason: 'RoundsDone', message: messages[getTaskType(spec)] }
 }
 
-/** A round without the metric shows nothing about progress, so it never ends the campaign. */
+/** A round that lacks the metric or most evaluations shows nothing about progress, so it never ends the campaign. */
 function describePlateau(observed: Observation, done: RoundState): string | undefined {
   const { until } = observed.campaign.spec
   const best = findBestRound(observed)
   if (until?.patience === undefined || !best || done.metrics[until.metric] === undefined) return undefined
-  if (done.round - best.round < until.patience) return undefined
+  if (done.partlyEvaluated || done.round - best.round < until.patience) return undefined
   return `${until.metric} has not improved from round ${best.round} to round ${done.round} (until.patience)`
 }
 

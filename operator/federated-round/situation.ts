@@ -5,7 +5,7 @@
 //   round open → Running                   round done → Publishing → Completed, or the next round
 //   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
 import type { Reason } from '#crds/reasons.ts'
-import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
+import type { CampaignState, RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue, formatTimestamp } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -16,6 +16,7 @@ import {
   findCompletion,
   findRoundToPublish,
   formatPublishedRound,
+  needsNewRanking,
 } from './progress.ts'
 import type { CampaignResult } from './restore/record.ts'
 import { getReportedRejection } from './training-pod/rejected-pods.ts'
@@ -155,15 +156,21 @@ function checkModelAdmitted(observed: Observation): Situation | undefined {
 
 function checkHubFailure({ hub }: Observation): Situation | undefined {
   if (hub.kind !== 'known' || hub.state.failureReason === '') return undefined
-  const { failureReason, failureMessage, outliers } = hub.state
+  const { failureReason, failureMessage } = hub.state
   if (failureReason !== 'MergeDiverged')
     return toFailed(
       failureReason === 'VersionNotFound' ? failureReason : 'TrainingNotPossible',
       failureMessage,
     )
-  const [outlier] = outliers?.nodes ?? []
-  const suspect = outlier ? `; check node ${outlier.node} (status.outliers): ${outlier.message}` : ''
-  return toFailed(failureReason, failureMessage + suspect)
+  return toFailed(failureReason, failureMessage + formatSuspect(hub.state))
+}
+
+/** Names only an outlier of the round that diverged. Earlier ones may be unrelated. */
+function formatSuspect({ outliers, current }: CampaignState): string {
+  const nodes = outliers?.nodes ?? []
+  const suspect = nodes.find(({ round }) => round === current?.round)
+  if (suspect) return `; check node ${suspect.node} (status.outliers): ${suspect.message}`
+  return nodes.length > 0 ? '; status.outliers lists nodes that stood out in earlier rounds' : ''
 }
 
 function checkRoundOpen({ hub }: Observation): Situation | undefined {
@@ -183,7 +190,8 @@ function checkHubOutdated(observed: Observation): Situation | undefined {
 function checkPublishDue(observed: Observation): Situation | undefined {
   const done = findLastDoneRound(observed)
   const round = done && findRoundToPublish(observed, done)
-  if (!done || round === undefined || getPublishedVersion(observed, round) !== undefined) return undefined
+  if (!done || round === undefined) return undefined
+  if (getPublishedVersion(observed, round) !== undefined && !needsNewRanking(observed)) return undefined
   if (!observed.model?.ignoresRollout) return { kind: 'publishing', round: done, publishedRound: round }
   const message = `cannot publish round ${round}: the hub runs an older release that does not support the EdgeModel's spec.rollout; upgrade it`
   return { kind: 'hubOutdated', message }

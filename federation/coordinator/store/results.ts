@@ -37,6 +37,8 @@ const FinishedRound = z.object({
   parameters: z.object({ digest: z.string(), size: z.number() }),
   participants: z.number(),
   samples: z.number(),
+  /** Fewer than half of the round's evaluators reported. */
+  isPartlyEvaluated: z.boolean().optional(),
   summary: SummaryRecord,
 })
 export type FinishedRound = z.infer<typeof FinishedRound>

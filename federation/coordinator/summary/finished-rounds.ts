@@ -58,17 +58,25 @@ export function findFinishedRound(campaign: CampaignRecords, number: number): Fi
 
 /**
  * The earliest finished round with the best value of the plan's `bestBy`. If `bestBy` has changed, the candidates are
- * the retained rounds and the best round by the previous metric.
+ * the retained rounds and the best round by the previous metric. A partly evaluated round counts only if no other round
+ * has the metric, because a few easy nodes would make it unbeatable.
  */
 export function findBestRound(campaign: CampaignRecords): FinishedRound | undefined {
   const { bestBy } = campaign.plan
   if (bestBy === undefined) return undefined
+  const measured = listFinishedRounds(campaign).filter(({ summary }) => bestBy in summary.metrics)
+  const preferred = measured.filter((round) => !round.isPartlyEvaluated)
   let best: { readonly round: FinishedRound; readonly value: number } | undefined
-  for (const round of listFinishedRounds(campaign)) {
+  for (const round of preferred.length > 0 ? preferred : measured) {
     const value = round.summary.metrics[bestBy]
     if (value !== undefined && (!best || isBetter(bestBy, value, best.value))) best = { round, value }
   }
   return best?.round
+}
+
+/** Whether the round closed with the evaluations of fewer than half of the nodes that were asked. */
+export function isPartlyEvaluated({ closed, result, evaluations }: RoundRecords): boolean {
+  return closed !== undefined && 2 * evaluations.size < (result?.evaluators.length ?? 0)
 }
 
 /** Oldest first. */
@@ -87,6 +95,7 @@ function toFinishedRound(round: RoundRecords): FinishedRound | undefined {
     parameters: result.parameters,
     participants: commit.updates.length,
     samples: commit.updates.reduce((sum, update) => sum + update.samples, 0),
+    ...(isPartlyEvaluated(round) && { isPartlyEvaluated: true }),
     summary: getSummary(round),
   }))
 }

@@ -1559,7 +1559,11 @@ export interface CampaignState {
     | boolean
     | undefined;
   /** absent: none */
-  warnings?: CompileWarnings | undefined;
+  warnings?:
+    | CompileWarnings
+    | undefined;
+  /** the metric that selected `best`; empty if the plan names none */
+  bestBy?: string | undefined;
 }
 
 /** The model trains, but probably not as intended. */
@@ -1782,7 +1786,11 @@ export interface RoundState {
     | EvaluationDetails
     | undefined;
   /** why a finished round has no metrics */
-  noMetrics?: string | undefined;
+  noMetrics?:
+    | string
+    | undefined;
+  /** the round is finished, and fewer than half of its evaluators reported */
+  partlyEvaluated?: boolean | undefined;
 }
 
 export const RoundState_Phase = {
@@ -13180,6 +13188,7 @@ function createBaseCampaignState(): CampaignState {
     statistics: undefined,
     supportsTasks: undefined,
     warnings: undefined,
+    bestBy: undefined,
   };
 }
 
@@ -13256,6 +13265,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.warnings !== undefined) {
       CompileWarnings.encode(message.warnings, writer.uint32(194).fork()).join();
+    }
+    if (message.bestBy !== undefined) {
+      writer.uint32(202).string(message.bestBy);
     }
     return writer;
   },
@@ -13465,6 +13477,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.warnings = CompileWarnings.decode(reader, reader.uint32());
             continue;
           }
+          case 25: {
+            if (tag !== 202) {
+              break;
+            }
+
+            message.bestBy = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -13520,6 +13540,7 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.warnings = (object.warnings !== undefined && object.warnings !== null)
       ? CompileWarnings.fromPartial(object.warnings)
       : undefined;
+    message.bestBy = object.bestBy ?? undefined;
     return message;
   },
 };
@@ -15598,6 +15619,7 @@ function createBaseRoundState(): RoundState {
     late: undefined,
     details: undefined,
     noMetrics: undefined,
+    partlyEvaluated: undefined,
   };
 }
 
@@ -15662,6 +15684,9 @@ export const RoundState: MessageFns<RoundState> = {
     }
     if (message.noMetrics !== undefined) {
       writer.uint32(162).string(message.noMetrics);
+    }
+    if (message.partlyEvaluated !== undefined) {
+      writer.uint32(168).bool(message.partlyEvaluated);
     }
     return writer;
   },
@@ -15842,6 +15867,14 @@ export const RoundState: MessageFns<RoundState> = {
             message.noMetrics = reader.string();
             continue;
           }
+          case 21: {
+            if (tag !== 168) {
+              break;
+            }
+
+            message.partlyEvaluated = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -15891,6 +15924,7 @@ export const RoundState: MessageFns<RoundState> = {
       ? EvaluationDetails.fromPartial(object.details)
       : undefined;
     message.noMetrics = object.noMetrics ?? undefined;
+    message.partlyEvaluated = object.partlyEvaluated ?? undefined;
     return message;
   },
 };

@@ -7,18 +7,20 @@ import {
   findBestRound,
   findNewestResults,
   getSummary,
+  isPartlyEvaluated,
 } from '#federation/coordinator/summary/finished-rounds.ts'
 import type { CampaignState, EvaluationSummary, RoundState } from '#federation/wire/generated/tributary.ts'
 import { listOutliers } from './round-outliers.ts'
 
 export function buildCampaignResults(
   campaign: Campaign,
-): Pick<CampaignState, 'initial' | 'best' | 'outliers' | 'statistics'> {
+): Pick<CampaignState, 'initial' | 'best' | 'bestBy' | 'outliers' | 'statistics'> {
   const { initial, statistics } = findNewestResults(campaign) ?? {}
   const best = findBestRound(campaign)
   return {
     initial: initial && toEvaluationSummary(0, initial),
     best: best && toEvaluationSummary(best.round, best.summary),
+    bestBy: campaign.plan.bestBy ?? '',
     outliers: listOutliers(campaign),
     statistics,
   }
@@ -27,7 +29,7 @@ export function buildCampaignResults(
 export function buildRoundResults(
   { rounds }: Campaign,
   round: Round,
-): Pick<RoundState, 'metrics' | 'evaluations' | 'details' | 'noMetrics'> {
+): Pick<RoundState, 'metrics' | 'evaluations' | 'details' | 'noMetrics' | 'partlyEvaluated'> {
   const summary = getSummary(round)
   const isSuperseded = [...rounds.values()].some(
     ({ number, closed }) => number > round.number && closed?.results?.summary.details !== undefined,
@@ -37,6 +39,7 @@ export function buildRoundResults(
     evaluations: summary.evaluations,
     details: isSuperseded ? undefined : decodeDetails(summary),
     noMetrics: round.closed?.results?.noMetrics,
+    ...(isPartlyEvaluated(round) && { partlyEvaluated: true }),
   }
 }
 

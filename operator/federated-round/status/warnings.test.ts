@@ -45,6 +45,11 @@ const sorted = { message: UNEVEN_SPLIT, count: 2, node: 'a' }
 
 const WARNINGS: [reason: string, text: string, Case][] = [
   ['NoEvaluations', 'no node evaluated round 3: a failed: the loss is NaN', { round: unevaluated }],
+  [
+    'NoEvaluations',
+    '1 node had no held-out samples',
+    { round: { evaluations: 1, metrics: {}, noMetrics: '1 node had no held-out samples' } },
+  ],
   ['NoEvaluations', 'within 120 s (evaluation.deadlineSeconds)', { round: { evaluations: 0 } }],
   [
     'NoEvaluations',
@@ -140,9 +145,18 @@ describe('warnings', () => {
 })
 
 describe('outliers', () => {
+  const failure = { failureReason: 'MergeDiverged', failureMessage: 'NaN' }
+  const earlier = { node: 'a', round: 1, message: 'its loss is high' }
+
+  it('does not blame a node of an earlier round for the failure', () => {
+    const { conditions } = buildStatus({ state: { ...failure, outliers: { nodes: [earlier] } } })
+    expect(conditions?.find(({ type }) => type === 'Failed')?.message).toBe(
+      'NaN; status.outliers lists nodes that stood out in earlier rounds',
+    )
+  })
+
   it('names the node in the status, an event and the failure', () => {
-    const nodes = [{ node: 'b', round: 1, message: 'its loss is 9000 times the median' }]
-    const failure = { failureReason: 'MergeDiverged', failureMessage: 'NaN' }
+    const nodes = [earlier, { node: 'b', round: 3, message: 'its loss is 9000 times the median' }]
     const status = buildStatus({ state: { ...failure, outliers: { nodes } } })
     expect(status).toMatchObject({ phase: 'Failed', outliers: nodes })
     expect(deriveEvents(undefined, status)).toEqual(

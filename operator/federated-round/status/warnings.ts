@@ -59,7 +59,7 @@ export function buildWarnings(
 function checkEvaluated(observed: Observation, evaluation: EvaluationStatus | undefined): Warning {
   const done = findLastDoneRound(observed)
   if (!done || getTaskType(observed.campaign.spec) === 'Statistics') return undefined
-  if (done.evaluations > 0) return checkMetrics(observed, done, evaluation)
+  if (done.evaluations > 0 && done.noMetrics === undefined) return checkMetrics(observed, done, evaluation)
   const cause = `no node evaluated round ${done.round}: ${explainNoEvaluations(observed, done)}`
   const effects = [...listBlockedSettings(observed, done), ...listBlockedThreshold(observed, undefined)]
   return { reason: 'NoEvaluations', message: [cause, ...effects].join('; ') }
