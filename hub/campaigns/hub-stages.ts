@@ -22,7 +22,7 @@ import { chooseDeltaBase, type Published } from '#federation/coordinator/merging
 import { getEvaluatedVersion, getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { describeLargestUpdate } from '#federation/coordinator/summary/largest-update.ts'
 import { listSurveyOutliers } from './results/round-outliers.ts'
-import { dropStatistics, summarizeRound } from './results/summarize-round.ts'
+import { dropFinalStatistics, dropStatistics, summarizeRound } from './results/summarize-round.ts'
 import { failOutdatedPods, skipMerge, validateVersion } from './tasks.ts'
 import { selectEvaluators } from './evaluators.ts'
 import { mergeRound, type Merged } from '#federation/coordinator/merging/merging.ts'
@@ -66,6 +66,7 @@ export class HubStages implements Stages {
     const { clock } = this.#context
     const { plan } = campaign
     await failOutdatedPods(campaign)
+    await dropFinalStatistics(campaign)
     if (campaign.start) return beginTraining(campaign, clock)
     if (campaign.failure || plan.finished || getStatisticsRequest(plan) !== undefined) return
     const base = this.#context.baseVersion(plan.modelUid, getEvaluatedVersion(plan))

@@ -18,7 +18,7 @@
 //       failures/<node>.json short.json      a node's failure; an attempt that ended below quorum
 //       commit.json result.json              the set of updates to merge; the merged parameters
 //       evaluations/<node>.json              a node's evaluation, or its response to a task
-//       statistics/<node>.bin                its statistics; deleted at close, unless the round has initial evaluations
+//       statistics/<node>.bin                its statistics; deleted when no summary can need them any more
 //       closed.json                          the round's summary, and the campaign's best round and outliers so far
 //   campaigns/<uid>/controllers/<zone>.json  the edge controller's endpoint and its fenced predecessors
 //

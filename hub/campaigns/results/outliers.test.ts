@@ -88,6 +88,13 @@ describe('addOutliers', () => {
     expect(listNamed({ norms: [11, ...new Array<number>(1000).fill(1)] })).toEqual(['n0'])
   })
 
+  it('gives the last place of a full list to a later round', () => {
+    const nodes = Array.from({ length: 50 }, (_, i) => ({ node: `old${i}`, round: 1, message: '' }))
+    const add = (norms: number[]) => addOutliers(toValues({ norms }, 2), { nodes, peaks: {} }).nodes
+    expect(add([1, 1])).toEqual(nodes)
+    expect(add([1, 1e9])).toMatchObject([...nodes.slice(0, 49), { node: 'n1', round: 2 }])
+  })
+
   it('names at most 50 of 10,000 nodes', () => {
     const norms = Array.from({ length: 10_000 }, (_, i) => (i % 10 === 0 ? 1000 : 1))
     expect(listNamed({ norms })).toHaveLength(50)

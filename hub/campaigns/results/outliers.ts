@@ -63,7 +63,9 @@ export function addOutliers(values: RoundValues, earlier = NO_OUTLIERS): Outlier
   const added = [...Map.groupBy(all, ({ node }) => node)]
     .filter(([node]) => !known.has(node))
     .map(([node, findings]) => ({ node, round, message: findings.map(({ message }) => message).join('; ') }))
-  return { nodes: [...earlier.nodes, ...added].slice(0, MAX_OUTLIERS), peaks }
+  // The last place goes to the newest round, so that a full list can still name the cause of a diverged merge.
+  const kept = added.length > 0 ? earlier.nodes.slice(0, MAX_OUTLIERS - 1) : earlier.nodes
+  return { nodes: [...kept, ...added].slice(0, MAX_OUTLIERS), peaks }
 }
 
 interface Finding {

@@ -1,4 +1,5 @@
 // Tests the results of training campaigns against a real hub with scripted training pods.
+import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -92,6 +93,57 @@ async function finish(round: number, ...results: Partial<EvaluationResult>[]): P
   return scenario.waitForPhase(RoundState_Phase.DONE)
 }
 
+/** Only the first node evaluates. Needs a third node, which is added to the round and fails to evaluate. */
+async function finishPartly(round: number, loss: number): Promise<CampaignState> {
+  const nodes = [...NODES, 'c']
+  const participants = nodes.map((node) => ({ node, pod: `pod-${node}` }))
+  await plan(round, {
+    participants,
+    round: { ...firstRound!, round, rounds: 20, participants: nodes, population: 3 },
+  })
+  const third = scenario.participant('c')
+  await third.waitFor('train', round)
+  await patch(scenario.endpoint, await scenario.buildUpdate(third, 'c', floats(1, 0, 0, 0)), {
+    token: podToken('c'),
+  })
+  await upload(round)
+  await respond(round, { samples: 5, metrics: { loss } })
+  for (const pod of [pods[1]!, third]) {
+    await pod.waitFor('evaluate', round)
+    pod.send({ kind: { $case: 'failure', value: { round, reason: 'DatasetUnreadable', message: '' } } })
+  }
+  return scenario.waitForPhase(RoundState_Phase.DONE)
+}
+
+describe('statistics with initial evaluations', () => {
+  const first = { ...evaluate([0, 2], 1), initial: evaluate([0, 2], 4) }
+  const areStored = (): boolean =>
+    existsSync(join(scenario.test.directory, 'campaigns', CAMPAIGN, 'rounds', '1', 'statistics'))
+
+  it('are deleted when the campaign finishes, but not before its last round closes', async () => {
+    await upload(1)
+    await respond(1, first)
+    await until(async () => (await scenario.campaign()).current?.evaluations === 1)
+    const { parameters } = await pods[1]!.waitFor('evaluate', 1)
+    await plan(1, { round: undefined, finished: true, finishedReason: 'DeadlineExceeded' })
+    const value = { round: 1, parametersDigest: parameters!.digest, ...first }
+    pods[1]!.send({ kind: { $case: 'evaluation', value } })
+    const { initial } = await scenario.waitForPhase(RoundState_Phase.DONE)
+    expect(initial).toMatchObject({ metrics: { loss: 16 }, details: { nodes: 2 } })
+    await expect.poll(areStored).toBe(false)
+  })
+
+  it('are deleted when the campaign fails', async () => {
+    await upload(1, [3e38, 3e38])
+    await respond(1, first, first)
+    await scenario.waitForPhase(RoundState_Phase.DONE)
+    await plan(2)
+    expect(areStored()).toBe(true)
+    await upload(2, [3e38, 3e38])
+    await expect.poll(areStored).toBe(false)
+  })
+})
+
 describe("a round's metrics", () => {
   it('include statistics that arrived before a restart, and survive the deletion of their files', async () => {
     await upload(1)
@@ -183,12 +235,22 @@ describe('the best round', () => {
     expect((await scenario.campaign()).publishedRound).toBe(2)
   })
 
+  it('is one that few nodes evaluated only while there is no other', async () => {
+    const evaluated = { samples: 5, metrics: { loss: 1 } }
+    await finish(1, {}, {})
+    expect(await finishPartly(2, 0)).toMatchObject({ best: { round: 2 }, current: { partlyEvaluated: true } })
+    await plan(3)
+    const { best, current } = await finish(3, evaluated, evaluated)
+    expect([best?.round, current?.partlyEvaluated]).toEqual([3, undefined])
+  })
+
   it('follows a change of the metric, in its direction', async () => {
     await finish(1, ...NODES.map(() => ({ samples: 5, metrics: { loss: 1, accuracy: 0.5 } })))
     await plan(2)
     const state = await finish(2, ...NODES.map(() => ({ samples: 5, metrics: { loss: 2, accuracy: 0.75 } })))
     await plan(2, { bestBy: 'accuracy' })
     expect([state.best?.round, (await scenario.campaign()).best?.round]).toEqual([1, 2])
+    expect([state.bestBy, (await scenario.campaign()).bestBy]).toEqual(['loss', 'accuracy'])
   })
 })
 
@@ -202,6 +264,18 @@ describe('outliers', () => {
     await scenario.restart()
     const message = 'its update norm is 500, against 1 on the other nodes'
     expect((await scenario.campaign()).outliers?.nodes).toEqual([{ node: 'b', round: 1, message }])
+  })
+
+  it.each([
+    { samples: 1, named: undefined },
+    { samples: 2, named: ['b'] },
+  ])('are $named for a high loss on $samples samples', async ({ samples, named }) => {
+    const { outliers } = await finish(
+      1,
+      { samples: 5, metrics: { loss: 1 } },
+      { samples, metrics: { loss: 1e6 } },
+    )
+    expect(outliers?.nodes.map(({ node }) => node)).toEqual(named)
   })
 
   it('name the node that makes a merge diverge', async () => {

@@ -5,6 +5,7 @@ import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import type { Outlier, OutliersRecord } from '#federation/coordinator/store/results.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import { formatValue } from '#federation/coordinator/summary/largest-update.ts'
+import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { Outliers } from '#federation/wire/generated/tributary.ts'
 import { memoizeLast } from '#lib/memoize.ts'
 import { getLossActivation } from '#training/configuration.ts'
@@ -35,12 +36,14 @@ export function addRoundOutliers(
   const isClassification = plan.task
     ? evaluations.some(({ metrics }) => 'accuracy' in metrics)
     : getLossActivation(parseTraining(plan.training).loss) !== undefined
+  // The loss of a node with few samples is noise, and would reveal those samples in the status.
+  const minimumSamples = readEvaluationSettings(plan.training.local.evaluation)?.minimumSamples ?? 0
   const values = {
     round: round.number,
     isClassification,
     updates: round.commit?.updates ?? [...counted.get(round.number).values()],
-    evaluationLosses: evaluations.flatMap(({ participant, metrics: { loss } }) =>
-      loss === undefined ? [] : [[participant, loss] as const],
+    evaluationLosses: evaluations.flatMap(({ participant, samples, metrics: { loss } }) =>
+      loss === undefined || samples < minimumSamples ? [] : [[participant, loss] as const],
     ),
     diverged: [...round.failedInTraining()].filter(
       (node) => round.getFailure(node)?.reason === 'TrainingDiverged',

@@ -50,6 +50,13 @@ export async function dropStatistics(round: Round): Promise<void> {
   if (!hasInitial(round)) await round.statistics.removeAll()
 }
 
+/** Deletes all statistics once the campaign has ended and no round can close any more. */
+export async function dropFinalStatistics({ plan, failure, current, rounds }: Campaign): Promise<void> {
+  const willClose = current?.commit !== undefined && !current.closed
+  if (!failure && (!plan.finished || willClose)) return
+  for (const round of [...rounds.values()]) await round.statistics.removeAll()
+}
+
 /** A slow node sends its initial evaluation in a later round. It is included as long as round 1 is retained. */
 async function summarizeInitial(campaign: Campaign, round: Round): Promise<SummaryRecord | undefined> {
   if (!campaign.rounds.has(1) || !hasInitial(round)) return undefined
