@@ -1,5 +1,6 @@
 // Compares the hub's metrics with those of the published model on the pooled held-out rows. The nodes differ in size
 // and in the mean of a label, sit behind two real edge controllers, and one update arrives a round late.
+import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -119,4 +120,9 @@ it('reports the metrics of the pooled rows with skewed nodes, zones and a late u
   expect(version.metrics).toEqual(current?.metrics)
   expect(initial).toMatchObject({ evaluations: 2, details: { nodes: 2 } })
   expect(outliers?.nodes).toMatchObject([{ node: SLOW, round: 2 }])
+  // A controller keeps only the newest round's statistics.
+  const rounds = join(tiers[1]!.folder, 'campaigns', CAMPAIGN, 'rounds')
+  await expect
+    .poll(() => ['1', '2'].map((round) => existsSync(join(rounds, round, 'statistics'))))
+    .toEqual([false, true])
 })

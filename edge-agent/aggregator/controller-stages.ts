@@ -28,6 +28,7 @@ export interface ControllerStagesContext {
 
 export class ControllerStages implements Stages {
   readonly #context: ControllerStagesContext
+  readonly #withoutStatistics = new WeakSet<Round>()
 
   constructor(context: ControllerStagesContext) {
     this.#context = context
@@ -44,6 +45,7 @@ export class ControllerStages implements Stages {
     })
     if (changed || campaign.hubRules?.takesLate) this.#context.onUpdates()
     if (changed) campaign.changed()
+    await this.#dropStatistics(campaign)
   }
 
   attemptToOpen(campaign: Campaign, nowMs: number): AttemptRecord | undefined {
@@ -53,6 +55,15 @@ export class ControllerStages implements Stages {
   async afterCommit(_campaign: Campaign, round: Round): Promise<boolean> {
     this.#context.onUpdates()
     return Promise.resolve(round.result !== undefined)
+  }
+
+  /** The hub has summarized every round before the newest, so their statistics are never relayed again. */
+  async #dropStatistics({ rounds, current }: Campaign): Promise<void> {
+    for (const round of [...rounds.values()]) {
+      if (round === current || !round.closed || this.#withoutStatistics.has(round)) continue
+      await round.statistics.removeAll()
+      this.#withoutStatistics.add(round)
+    }
   }
 
   async #start(campaign: Campaign, { start }: TierPlan): Promise<boolean> {

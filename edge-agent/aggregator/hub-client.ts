@@ -16,7 +16,7 @@ import {
 import { HubHttp, type HubRequest } from '#federation/wire/transfer/http.ts'
 import { EPOCH_FENCED } from '#federation/wire/protocol.ts'
 import { Pacer } from '#federation/wire/transfer/pacer.ts'
-import { keepStreamOpen } from '#federation/wire/stream.ts'
+import { keepStreamOpen, type Send } from '#federation/wire/stream.ts'
 
 import type { Hub } from './delivery.ts'
 
@@ -34,7 +34,7 @@ export interface HubClientOptions {
 export interface StreamListener {
   readonly hello: AggregatorHello
   /** Called with the send function of each newly opened stream. */
-  readonly attachStream: (send: (message: AggregatorMessage) => void) => void
+  readonly attachStream: (send: Send<AggregatorMessage>) => void
   readonly receive: (plan: TierPlan) => void
   readonly onFenced: (detail: string) => void
 }

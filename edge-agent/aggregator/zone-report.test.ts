@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 
 import { validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import { saveConflict, recordLateUpdates } from '#federation/coordinator/updates/accept-update.ts'
@@ -13,7 +13,7 @@ import { recordForwarded } from '#federation/coordinator/nodes/node-reports.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 
-import { listNodeMessages, buildZoneReport } from './zone-report.ts'
+import { listNodeMessages, buildZoneReport, Reporter } from './zone-report.ts'
 
 const [ACCEPTED, REFUSED] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`) as [string, string]
 const base = { digest: ACCEPTED, size: 16 }
@@ -175,4 +175,28 @@ it("forwards an evaluation to the hub, including the node's accelerator and the 
   expect([...listNodeMessages(zone)].map(([, { kind }]) => kind)).toMatchObject([
     { $case: 'evaluation', value: { node: 'a', result: evaluation } },
   ])
+})
+
+it('relays the statistics of the newest round only, and reads each file after the previous one is sent', async () => {
+  const zone = await createCampaign('zone')
+  const statistics = { values: {}, withheld: 'TooFewSamples' }
+  for (const round of zone.rounds.values()) {
+    for (const participant of ['a', 'b']) {
+      await round.statistics.write(participant, { statistics })
+      await round.addEvaluation({ participant, samples: 1, metrics: {}, stored: { initial: false } })
+    }
+  }
+  const read = vi.spyOn(zone.current!.statistics, 'read')
+  const sent: { value: unknown; onSent: (() => void) | undefined }[] = []
+  const reporter = new Reporter(zone, () => undefined)
+  reporter.attachStream(({ kind }, onSent) => {
+    if (kind?.$case === 'evaluation') sent.push({ value: kind.value, onSent })
+  })
+  await expect.poll(() => sent.length).toBeGreaterThan(0)
+  expect(read).toHaveBeenCalledTimes(1)
+  sent[0]!.onSent!()
+  await expect
+    .poll(() => sent.map(({ value }) => value))
+    .toMatchObject(['a', 'b'].map((node) => ({ node, result: { round: 2, statistics } })))
+  reporter.stop()
 })

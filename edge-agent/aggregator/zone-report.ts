@@ -5,6 +5,7 @@ import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { AggregatorMessage, TierReport } from '#federation/wire/generated/tributary.ts'
+import type { Send } from '#federation/wire/stream.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 
 const MIN_INTERVAL_MS = 1_000
@@ -107,16 +108,20 @@ function listRejections({ number: round, dropped, conflicts }: Round): KeyedMess
   return [...late, ...conflicting]
 }
 
-/** Returns a function that completes an evaluation with its statistics from disk, if it has any. */
+/**
+ * Returns a function that completes an evaluation with its statistics from disk, if it has any. That function returns
+ * undefined once a later round has begun, because the hub would discard the evaluation.
+ */
 function getStatisticsLoader(
-  { rounds }: Pick<Campaign, 'rounds'>,
+  campaign: Pick<Campaign, 'rounds' | 'current'>,
   { kind }: AggregatorMessage,
-): (() => Promise<AggregatorMessage>) | undefined {
+): (() => Promise<AggregatorMessage | undefined>) | undefined {
   if (kind?.$case !== 'evaluation' || !kind.value.result) return undefined
   const { node, result } = kind.value
-  const round = rounds.get(result.round)
+  const round = campaign.rounds.get(result.round)
   if (!round?.evaluations.get(node)?.stored) return undefined
   return async () => {
+    if (round !== campaign.current) return undefined
     const stored = await round.statistics.read(node).catch(() => UNREADABLE)
     return { kind: { $case: 'evaluation', value: { node, result: { ...result, ...stored } } } }
   }
@@ -128,7 +133,7 @@ export class Reporter {
   readonly #campaign: Campaign
   readonly #problem: () => Problem | undefined
   readonly #stopObserving: () => void
-  #send: ((message: AggregatorMessage) => void) | undefined
+  #send: Send<AggregatorMessage> | undefined
   readonly #sentKeys = new Set<string>()
   readonly #reads = new SerialQueue()
   #reported = ''
@@ -142,7 +147,7 @@ export class Reporter {
   }
 
   /** Attaches a new stream and resends everything on it. */
-  attachStream(send: (message: AggregatorMessage) => void): void {
+  attachStream(send: Send<AggregatorMessage>): void {
     this.#send = send
     this.#sentKeys.clear()
     this.#reported = ''
@@ -181,16 +186,17 @@ export class Reporter {
     }
   }
 
-  #relay(message: AggregatorMessage, send: (message: AggregatorMessage) => void): void {
+  #relay(message: AggregatorMessage, send: Send<AggregatorMessage>): void {
     const load = getStatisticsLoader(this.#campaign, message)
     if (!load) {
       send(message)
       return
     }
     this.#reads.add(async () => {
-      const complete = await load()
       // A new stream resends everything.
-      if (this.#send === send) send(complete)
+      const complete = this.#send === send ? await load() : undefined
+      // The disk is faster than the uplink, so wait for each message before reading the next.
+      if (complete && this.#send === send) await new Promise<void>((resolve) => send(complete, resolve))
     })
   }
 }

@@ -6,7 +6,7 @@ import { createHubClient } from './channel.ts'
 import type { HubEndpoint } from './endpoint.ts'
 import { type Assignment, ParticipationClient, type ParticipantMessage } from './generated/tributary.ts'
 import { createSelfSigned } from './self-signed.ts'
-import { type StreamOptions, keepStreamOpen } from './stream.ts'
+import { type Send, type StreamOptions, keepStreamOpen } from './stream.ts'
 import { Link } from './testing/link.ts'
 import { testCertificate } from './testing/certificate.ts'
 import { TestHub } from './testing/test-hub.ts'
@@ -52,7 +52,7 @@ afterEach(async () => {
 interface StreamLog {
   readonly messages: Assignment[]
   readonly errors: string[]
-  send: (message: ParticipantMessage) => void
+  send: Send<ParticipantMessage>
 }
 
 function openStream(
@@ -94,6 +94,18 @@ describe('keepStreamOpen', () => {
       ['Bearer token-2'],
       ['Bearer token-3'],
     ])
+  })
+
+  it('reports each message as sent once, also if the stream closes before it leaves', async () => {
+    const observed = openStream(hub.endpoint)
+    await new Promise<void>((resolve) => observed.send(hello, resolve))
+    await expect.poll(() => received.length).toBe(2)
+    let count = 0
+    for (let i = 0; i < 3; i++) observed.send(hello, () => count++)
+    stop.abort(new Error('stopped'))
+    await expect(running[0]).rejects.toThrow('stopped')
+    observed.send(hello, () => count++)
+    expect(count).toBe(4)
   })
 
   it('reconnects after the hub closes the stream', async () => {

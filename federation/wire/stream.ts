@@ -12,10 +12,13 @@ export interface OpenCall<Request, Response> {
   readonly close: () => void
 }
 
+/** Calls `onSent` once the message has left the stream's buffer, or the stream has closed. */
+export type Send<Request> = (message: Request, onSent?: () => void) => void
+
 export interface StreamOptions<Request, Response> {
   readonly open: () => OpenCall<Request, Response>
   /** Called first on every new stream. `send` is a no-op once that stream has closed. */
-  readonly onOpen: (send: (message: Request) => void) => void
+  readonly onOpen: (send: Send<Request>) => void
   readonly onMessage: (message: Response) => void
   readonly onRetry: (error: Error, waitMs: number) => void
   readonly signal: AbortSignal
@@ -53,6 +56,7 @@ export async function keepStreamOpen<Request, Response>(
 async function runStream<Request, Response>(options: StreamOptions<Request, Response>): Promise<Error> {
   const { call, close } = options.open()
   let closed = false
+  const unsent = new Set<() => void>()
   const abort = () => {
     call.cancel()
   }
@@ -75,8 +79,13 @@ async function runStream<Request, Response>(options: StreamOptions<Request, Resp
       call.on('end', () => {
         end(new Error('the hub ended the stream'))
       })
-      options.onOpen((message) => {
-        if (!closed) call.write(message)
+      options.onOpen((message, onSent) => {
+        const settle = (): void => {
+          if (unsent.delete(settle)) onSent?.()
+        }
+        unsent.add(settle)
+        if (closed) settle()
+        else call.write(message, settle)
       })
     })
   } finally {
@@ -84,5 +93,6 @@ async function runStream<Request, Response>(options: StreamOptions<Request, Resp
     options.signal.removeEventListener('abort', abort)
     call.cancel()
     close()
+    for (const settle of unsent) settle()
   }
 }
