@@ -79,6 +79,20 @@ describe('JSON lines', () => {
     expect((await read(content, options)).features).toEqual([NaN, NaN, NaN, NaN, 2])
   })
 
+  it.each([
+    { first: 'null', list: '[1,2]', names: ['v.0', 'v.1', 'w'] },
+    { first: '[null,[2]]', list: '[[1],[2]]', names: ['v.0.0', 'v.1.0', 'w'] },
+  ])('keeps the position of a list that is $first in the first line', async ({ first, list, names }) => {
+    const content = `{"v":${first},"w":1,"y":null}\n{"v":${list},"w":3,"y":0}\n`
+    expect(await read(content)).toMatchObject({ featureColumns: names, features: [1, 2, 3] })
+  })
+
+  it('keeps a column of numbers that starts with null and has a list in a skipped line', async () => {
+    const content = '{"t":null,"y":1}\n{"t":2,"y":1}\n{"t":[9],"y":null}\n{"t":3,"y":1}\n'
+    const options = { featureColumns: ['t'], optionalColumns: ['t'] }
+    expect((await read(content, options)).features).toEqual([NaN, 2, 3])
+  })
+
   it('matches classes against strings, numbers and booleans', async () => {
     const content = '{"a":1,"y":"sun"}\n{"a":1,"y":7}\n{"a":1,"y":true}\n'
     expect((await read(content, { labelClasses: ['7', 'sun', 'True'] })).labels).toEqual([1, 0, 2])
