@@ -25,6 +25,8 @@ beforeAll(async () => {
   await served.add('untrained', anomalyModel(undefined))
   await served.add('forecast', withDescription(scalingModel(10), { steps: 3 }))
   await served.add('phases', identity({ steps: 2, classes: ['a', 'b', 'c'] }, x('batch', 2, 3)))
+  await served.add('logits', identity({ steps: 2, classes: ['low', 'high'] }, x('batch', 2)))
+  await served.add('stepless', identity({ steps: 2, classes: ['a', 'b', 'c'] }))
   await served.add(
     'sized',
     identity({
@@ -124,6 +126,24 @@ describe('a forecast of several steps', () => {
       outputs: PREDICT,
     })
     expect(body).toMatchObject({ outputs: [{ shape: [1, 2], data: ['c', 'b'] }] })
+  })
+
+  it.each([
+    { model: 'logits', data: [5, 3] },
+    { model: 'stepless', data: [5, 3, 1] },
+  ])('has no predict without class scores for each step: $model', async ({ model, data }) => {
+    const inputs = [tensor('x', [1, data.length], data)]
+    expect(await served.post(model, { inputs, outputs: PREDICT })).toEqual({
+      status: 400,
+      body: { error: expect.stringContaining('ends in Sigmoid') as string },
+    })
+  })
+
+  it('monitors one logit per step as numbers', () => {
+    const output = { name: 'y', type: 'float32', shape: [1, 2], data: Float32Array.of(5, 3) } as const
+    expect(toPredictions([output], { steps: 2, classes: ['low', 'high'] })).toMatchObject([
+      { kind: 'number', values: Float64Array.of(5, 3) },
+    ])
   })
 
   it('may have its classes before its steps', () => {

@@ -95,7 +95,8 @@ export function splitSteps(
 ): TensorValue {
   const { type, shape, data } = output
   if (steps === 1 || !type.startsWith('float')) return output
-  if (!classes || threshold !== undefined) return { ...output, shape: [data.length, 1] }
+  const isOnePerStep = shape.slice(1).reduce((product, size) => product * size, 1) === steps
+  if (!classes || threshold !== undefined || isOnePerStep) return { ...output, shape: [data.length, 1] }
   const { length } = classes
   const rows = { ...output, shape: [data.length / length, length] }
   const axes = shape.slice(1).join()
