@@ -20,6 +20,8 @@ export interface TestSet {
   readonly table: Table | undefined
   /** For an autoencoder whose test set marks its samples: 1 for each anomaly, 0 for each normal sample. */
   readonly anomalies?: Float32Array | undefined
+  /** The test set's name, unless it is the standard one. Such a file may be unrelated, so it need not fit the model. */
+  readonly optionalName?: string | undefined
   /** Unused files, skipped rows and guessed formats. */
   readonly warnings: readonly string[]
 }
@@ -33,11 +35,12 @@ export async function readTestSet(
   const { path, warnings } = findTestSet(folder, dataset)
   if (path === undefined) return { table: undefined, warnings }
   const name = relative(folder, path)
+  const isStandard = name === getStandardTestName(dataset)
   try {
     const test = await readTestSamples(path, name, dataset, model)
-    return { ...test, warnings: [...warnings, ...test.warnings] }
+    return { ...test, optionalName: isStandard ? undefined : name, warnings: [...warnings, ...test.warnings] }
   } catch (error) {
-    if (!(error instanceof InvalidFolderError) || name === getStandardTestName(dataset)) throw error
+    if (!(error instanceof InvalidFolderError) || isStandard) throw error
     return {
       table: undefined,
       warnings: [...warnings, `${name}: not used as the test set: ${error.message}`],
@@ -73,10 +76,9 @@ async function readMarkedSamples(
   { unlabeled: _unlabeled, ...dataset }: NodeDataset,
 ): Promise<Table | undefined> {
   if (dataset.featureColumns?.includes(MARK_COLUMN)) return undefined
+  const columns = { labelColumns: [MARK_COLUMN], unusedColumns: dataset.labelColumns }
   for (const classes of [{ labelClasses: ['normal', 'anomaly'] }, {}]) {
-    const table = await readSharedTable(path, { ...dataset, labelColumns: [MARK_COLUMN], ...classes }).catch(
-      () => undefined,
-    )
+    const table = await readSharedTable(path, { ...dataset, ...columns, ...classes }).catch(() => undefined)
     if (
       table &&
       table.rows > 0 &&

@@ -20,18 +20,20 @@ import { formatSummary } from './summary.ts'
 const ENTRY = resolveEntry(new URL('../main.ts', import.meta.url))
 const REGRESSION_TEST = { 'test.csv': toCsv(generateRows(REGRESSION.row, 2000, 30)) }
 
-async function simulateJob(job: Job): Promise<{ runs: RunResult[]; output: string }> {
+async function simulateJob(job: Job): Promise<{ runs: RunResult[]; output: string; warnings: string[] }> {
   await using dir = await mkdtempDisposable(join(tmpdir(), 'tributary-job-'))
   writeJob(dir.path, job)
+  const warnings: string[] = []
   const runs = await simulate(await prepareSimulation(dir.path), {
     pool: { entry: ENTRY, shardEntry: ENTRY, threads: 1 },
     startCompiler: (folder) => startModelCompiler({ entry: ENTRY, folder }),
     log: pino({ level: 'silent' }),
     onRound: () => undefined,
+    onWarning: (warning) => warnings.push(warning),
     buildsModel: true,
     signal: new AbortController().signal,
   })
-  return { runs, output: formatSummary(runs).join('\n') }
+  return { runs, output: formatSummary(runs).join('\n'), warnings }
 }
 
 async function predict(model: Uint8Array | undefined, row: number[]): Promise<number[]> {
@@ -119,6 +121,30 @@ describe('simulated jobs', () => {
     expect(runs[0]?.final?.testStatus).not.toHaveProperty('anomalyThreshold')
     expect(output).toContain('; anomaly threshold ')
     expect(output).toMatch(/\n {2}test set: auc 1\.000, anomalies found 100\.0 %, false alarms \d\.\d %/)
+  })
+
+  it("leaves the data set's label columns out of a test set that marks anomalies", async () => {
+    const { runs } = await simulateJob({
+      ...ANOMALIES,
+      modelSpec: { outputs: [{ reconstruct: true }] },
+      dataset: { labelColumns: ['fault'] },
+      row: (index) => ({ ...ANOMALIES.row(index), fault: 0 }),
+      files: { 'test.csv': 'p,fault,q,label\n0.5,0,0.5,0\n1,7,-1,1\n' },
+    })
+    expect(runs[0]?.final?.anomalies).toMatchObject({ auc: 1 })
+  })
+
+  it('completes with one warning if a test set other than test.csv does not fit the model', async () => {
+    const { runs, warnings } = await simulateJob({
+      ...ANOMALIES,
+      modelSpec: { outputs: [{ reconstruct: true }] },
+      files: { 'test.jsonl': '{"id":1,"p":1,"q":1}\n' },
+    })
+    expect(runs[0]?.round.status?.phase).toBe('Completed')
+    expect(runs[0]?.final).toMatchObject({ testStatus: undefined, anomalies: undefined })
+    expect(warnings).toEqual([
+      expect.stringMatching(/^test\.jsonl: not used for detect: the test set does not fit the model: /),
+    ])
   })
 
   it('trains on a loss that the model computes, without labels', async () => {

@@ -24,7 +24,7 @@ import { EventQueue } from './event-queue.ts'
 import { SimulationRun, type FinishedRound } from './simulation-run.ts'
 import type { TrainerPool } from './trainer-pool.ts'
 import { DeviceReports, type DeviceWarning } from './device-reports.ts'
-import { buildModel, evaluateOnTestSet, rateModel } from './merged-model.ts'
+import { buildModel, createTestEvaluator, rateModel, type TestEvaluator } from './merged-model.ts'
 import { Device, type DeviceParts, type DeviceContext } from './device.ts'
 import { EventList } from './kube-events.ts'
 import { openHub, type SimulatedHub } from './hub.ts'
@@ -37,7 +37,7 @@ export interface RunPlan {
   /** Absent for a Statistics task, like `modelBytes`. */
   readonly model?: Manifest<EdgeModelSpec>
   readonly modelBytes?: Uint8Array
-  /** The pool evaluates the test set. It is needed here only to rate anomaly scores. */
+  /** The pool evaluates the test set. It is needed here to rate anomaly scores and to handle a mismatch. */
   readonly test?: TestSet | undefined
   readonly campaign: Pick<CampaignFolder, 'profiles' | 'nodes'>
   readonly seed: number
@@ -49,6 +49,7 @@ export interface RunPlan {
   readonly directory: string
   readonly log: Logger
   readonly onRound: (round: FinishedRound) => void
+  readonly onWarning?: ((warning: string) => void) | undefined
   /** Whether the result includes the model that the campaign would publish. */
   readonly buildsModel?: boolean | undefined
   readonly signal: AbortSignal
@@ -93,11 +94,19 @@ export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   const unlearnt = plan.model && getDataNeedingSurvey(serializeDataSpec(plan.model.spec))
   const hub = await openHub({ directory, model, unlearnt, uid, compiler, kernels, clock: eventQueue, logger })
   try {
-    const result = await runToCompletion(plan, { eventQueue, store, hub, uid })
-    return { ...result, final: await buildFinalResult(plan, hub, result) }
+    const evaluate = createTestEvaluator(hub, plan.pool, getMismatchHandler(plan))
+    const world = { eventQueue, store, hub, uid, evaluate }
+    const result = await runToCompletion(plan, world)
+    return { ...result, final: await buildFinalResult(plan, world, result) }
   } finally {
     await hub.close()
   }
+}
+
+function getMismatchHandler({ test, round, onWarning }: RunPlan): ((message: string) => void) | undefined {
+  const name = test?.optionalName
+  if (name === undefined) return undefined
+  return (message) => onWarning?.(`${name}: not used for ${round.metadata.name}: ${message}`)
 }
 
 interface World {
@@ -105,9 +114,13 @@ interface World {
   readonly store: ObjectStore
   readonly hub: SimulatedHub
   readonly uid: string
+  readonly evaluate: TestEvaluator
 }
 
-async function runToCompletion(plan: RunPlan, { eventQueue, store, hub, uid }: World): Promise<RunResult> {
+async function runToCompletion(
+  plan: RunPlan,
+  { eventQueue, store, hub, uid, evaluate }: World,
+): Promise<RunResult> {
   const { round, campaign, pool, signal } = plan
   const { name, namespace = '' } = round.metadata
   const events = new EventList(uid, () => eventQueue.now())
@@ -136,7 +149,7 @@ async function runToCompletion(plan: RunPlan, { eventQueue, store, hub, uid }: W
     rounds.push(finished)
     plan.onRound(finished)
   }
-  const test = async (digest: string) => (await evaluateOnTestSet(hub, pool, digest))?.metrics
+  const test = async (digest: string) => (await evaluate(digest))?.metrics
   const lookahead = LOOKAHEAD_PER_THREAD * pool.threads
   const world = { eventQueue, store, hub, operator, devices, absences, traffic }
   const run: SimulationRun = new SimulationRun({
@@ -153,17 +166,19 @@ async function runToCompletion(plan: RunPlan, { eventQueue, store, hub, uid }: W
 
 async function buildFinalResult(
   plan: RunPlan,
-  hub: SimulatedHub,
+  { hub, evaluate }: World,
   { round: { spec, status }, rounds }: RunResult,
 ): Promise<FinalResult | undefined> {
   const final = rounds.find(({ round }) => round === status?.publishedRound) ?? rounds.at(-1)
   if (!final || status?.phase !== 'Completed') return undefined
   const { round, parameters } = final
-  const test = await evaluateOnTestSet(hub, plan.pool, parameters)
+  const test = await evaluate(parameters)
   const testStatus =
     test &&
     toEvaluationStatus({ ...test, round, evaluations: 1 }, plan.model && getClassNames(plan.model.spec))
-  const products = isTrainingSpec(spec) ? await buildProducts(plan, hub, round) : {}
+  const products = isTrainingSpec(spec)
+    ? await buildProducts({ ...plan, test: test && plan.test }, hub, round)
+    : {}
   return { ...final, testStatus, ...products }
 }
 

@@ -17,13 +17,34 @@ import { getGraphFiles } from './device-jobs.ts'
 import type { SimulatedHub } from './hub.ts'
 import type { TrainerPool } from './trainer-pool.ts'
 
-export type TestResult = Pick<EvaluationSummary, 'metrics' | 'details'>
+type TestResult = Pick<EvaluationSummary, 'metrics' | 'details'>
+
+export type TestEvaluator = (parameters: string) => Promise<TestResult | undefined>
+
+/** Evaluates like `evaluateOnTestSet`. With `onMismatch`, a test set that does not fit is reported once and then skipped. */
+export function createTestEvaluator(
+  hub: SimulatedHub,
+  pool: TrainerPool,
+  onMismatch: ((message: string) => void) | undefined,
+): TestEvaluator {
+  let isSkipped = false
+  return async (parameters) => {
+    try {
+      return isSkipped ? undefined : await evaluateOnTestSet(hub, pool, parameters)
+    } catch (error) {
+      if (!onMismatch || !(error instanceof InvalidFolderError)) throw error
+      isSkipped = true
+      onMismatch(error.message)
+      return undefined
+    }
+  }
+}
 
 /**
  * Returns undefined without a test set, and no metrics if the model has diverged. Throws InvalidFolderError if the test
  * set does not fit the model. `parameters` is a digest, or empty for a task that merges nothing.
  */
-export async function evaluateOnTestSet(
+async function evaluateOnTestSet(
   hub: SimulatedHub,
   pool: TrainerPool,
   parameters: string,

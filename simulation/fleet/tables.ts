@@ -1,7 +1,7 @@
 // Reads all samples into memory that the threads share. Each device owns a whole table or some of its rows.
 import { resolve } from 'node:path'
 import type { z } from 'zod'
-import { readTable, type Table } from '#datasets/read.ts'
+import { readTable, type Table, type TableOptions } from '#datasets/read.ts'
 import { selectSamples } from '#datasets/windows/select.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { TrainingFailure, type FailureReason } from '#federation/wire/training-failures.ts'
@@ -30,7 +30,12 @@ export async function readColumns(
 /** `key` names an extra column to read. That column is a feature only if the model lists it. */
 export async function readSharedTable(
   path: string,
-  { hostPath: _place, files: _files, ...columns }: Candidate['dataset'],
+  {
+    hostPath: _place,
+    files: _files,
+    unusedColumns,
+    ...columns
+  }: Candidate['dataset'] & Pick<TableOptions, 'unusedColumns'>,
   key?: KeyColumn,
 ): Promise<Table> {
   const parsed = DatasetConfiguration.safeParse({ path: resolve(path), ...columns })
@@ -40,6 +45,7 @@ export async function readSharedTable(
     ...configuration,
     grows: configuration.reread === 'EachRound',
     extraKeys: key && [key],
+    unusedColumns,
   })
   const { minCellCount } = configuration
   return {
