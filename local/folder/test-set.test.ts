@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -7,12 +7,17 @@ import { findTestSet } from './test-set.ts'
 const CSV = { hostPath: '/srv/d/samples.csv' }
 const PARTS = { hostPath: '/srv/d', files: '*.parquet' }
 
-function find(files: readonly string[], dataset: Parameters<typeof findTestSet>[1]) {
+function find(
+  files: readonly string[],
+  dataset: Parameters<typeof findTestSet>[1],
+  brokenLinks: string[] = [],
+) {
   using dir = mkdtempDisposableSync(join(tmpdir(), 'test-set-'))
   for (const file of files) {
     mkdirSync(dirname(join(dir.path, file)), { recursive: true })
     writeFileSync(join(dir.path, file), '')
   }
+  for (const link of brokenLinks) symlinkSync('absent', join(dir.path, link))
   const { path, warnings } = findTestSet(dir.path, dataset)
   return { path: path && relative(dir.path, path), warnings }
 }
@@ -44,6 +49,23 @@ describe('findTestSet', () => {
       warnings: ['test.npz: not used; the test set is test.csv'],
     })
     expect(find(['test.jsonl', 'test.npz'], dataset).path).toBe('test.npz')
+  })
+
+  it.each([
+    ['readings.v2.parquet', 'test.parquet'],
+    ['readings.v2.csv.gz', 'test.csv.gz'],
+  ])('takes the extension of %s from the end of its name', (name, test) => {
+    expect(find([test, 'test.txt'], { hostPath: `/srv/${name}` }).path).toBe(test)
+  })
+
+  it.each([
+    { link: 'test.csv', files: [], path: undefined },
+    { link: 'test.npz', files: ['test.parquet'], path: 'test.parquet' },
+  ])('skips the broken link $link with a warning', ({ link, files, path }) => {
+    expect(find(files, CSV, [link])).toEqual({
+      path,
+      warnings: [`${link}: not used as the test set; it is a broken symbolic link`],
+    })
   })
 
   it('warns about a directory test/ without the data set', () => {

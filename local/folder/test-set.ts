@@ -10,6 +10,8 @@ type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files' | 'collected'>
 const TEST_FILE =
   /^test\.(csv|tsv|txt|jsonl|ndjson|parquet|pq|arrow|arrows|feather|ipc|npy|npz|sqlite3?|db)(\.(gz|zst))?$/
 
+const EXTENSION = /\.[^.]+(\.(gz|zst))?$/
+
 export interface TestSetLocation {
   /** In the form that readTable accepts. Undefined if the folder has no test set. */
   readonly path: string | undefined
@@ -24,15 +26,30 @@ export function getStandardTestName({ collected }: Pick<FileDataset, 'collected'
 
 export function findTestSet(folder: string, dataset: DatasetLocation): TestSetLocation {
   const standard = getStandardTestName(dataset)
-  const likeData = `test${/\..*$/.exec(basename(dataset.files ?? dataset.hostPath))?.[0] ?? '.csv'}`
-  const files = readdirSync(folder)
+  const likeData = `test${EXTENSION.exec(basename(dataset.files ?? dataset.hostPath))?.[0] ?? '.csv'}`
+  const names = readdirSync(folder)
     .filter(
       (name) => name === standard || (!dataset.collected && (name === likeData || TEST_FILE.test(name))),
     )
     .sort()
-  const name = [standard, likeData].find((preferred) => files.includes(preferred)) ?? files[0]
+  // DVC and git-annex leave broken links for data that they have not fetched.
+  const files = names.filter((name) => existsSync(join(folder, name)))
+  const broken = names
+    .filter((name) => !files.includes(name))
+    .map((name) => `${name}: not used as the test set; it is a broken symbolic link`)
+  const { path, warnings } = chooseTestSet(folder, dataset, files, [standard, likeData])
+  return { path, warnings: [...broken, ...warnings] }
+}
+
+function chooseTestSet(
+  folder: string,
+  dataset: DatasetLocation,
+  files: readonly string[],
+  preferred: readonly string[],
+): TestSetLocation {
+  const name = preferred.find((candidate) => files.includes(candidate)) ?? files[0]
   if (name === undefined) return findInDirectory(join(folder, 'test'), dataset)
-  if (files.length > 1 && ![standard, likeData].includes(name))
+  if (files.length > 1 && !preferred.includes(name))
     return {
       path: undefined,
       warnings: [`${files.join(' and ')}: not used, because each could be the test set; keep one`],
