@@ -49,6 +49,13 @@ export const PERFORMANCE: Page = {
       text: 'Handwritten digits, with identical splits and seeds. All differences are within noise.',
       show: /^accuracy.*non-IID|^rounds.*CNN/,
     },
+    jobs: {
+      text:
+        'The [recipes](../guides/recipes.md) on three nodes with different generated data, mean of three seeds. The ' +
+        'peer trains the same model on all rows, in PyTorch or scikit-learn; pandas and SciPy check the tasks. Both ' +
+        'models are scored on new rows from the middle node’s distribution. The recipes were tuned on seed 1. ' +
+        'The one-step forecast misses the goal of 5 % narrowly, with an error 5.4 % above the peer’s.',
+    },
     asynchronous: { text: 'Both strategies are Tributary’s.' },
     idle: { text: 'Resident memory; Node.js alone uses 57 MB.' },
     image: { text: 'A node’s download before it can train.' },

@@ -125,5 +125,6 @@ def compare(folder: Path) -> dict[str, Any]:
 if __name__ == "__main__":
     torch.set_num_threads(1)
     results = [compare(Path(argument)) for argument in sys.argv[1:]]
-    versions = {name: version(name) for name in ("torch", "scikit-learn", "pandas", "scipy")}
+    # The page has one list of versions, and other benchmarks use other releases of these packages.
+    versions = {f"{name} (jobs)": version(name) for name in ("torch", "scikit-learn", "pandas", "scipy")}
     print(json.dumps({"results": results, "versions": versions}))
