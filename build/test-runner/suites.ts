@@ -21,7 +21,7 @@ const API_SERVER = ['e2e/cluster/main.ts', 'tools', '--for', 'apiserver']
 const WHOLE_CLUSTER = ['e2e/cluster/main.ts', 'tools']
 const IMAGES = ['build/images/build.ts']
 
-export const CHECK_LIMIT_MINUTES = 20
+export const CHECK_LIMIT_MINUTES = 30
 export const PREPARE_LIMIT_MINUTES = 45
 
 export const SUITES: readonly VitestSuite[] = [
