@@ -159,12 +159,12 @@ describe('loss Model', () => {
   const regression = modelBytes(REGRESSION)
   it.each<[string, Uint8Array, Settings, RegExp]>([
     ['no loss output', regression, { loss }, /needs an output named "loss".*"y", "error"/],
-    ['an unknown loss output', regression, { loss: { ...loss, output: 'e' } }, /loss.output is "e"/],
+    ['an unknown loss output', regression, { loss: { ...loss, output: 'e' } }, /loss.model.output is "e"/],
     [
       'an unknown label',
       regression,
       { loss: { ...named, labels: ['t'] } },
-      /loss.labels has "t"; the model's inputs/,
+      /loss.model.labels has "t"; the model's inputs/,
     ],
     ['a label twice', regression, { loss: { ...named, labels: ['target', 'target'] } }, /twice/],
     ['only labels', regression, { loss: { ...named, labels: ['target', 'x'] } }, /every input/],

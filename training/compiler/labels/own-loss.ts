@@ -41,8 +41,8 @@ function findLossOutput({ outputs }: Model, declared: string | undefined): strin
   if (name !== undefined && names.includes(name)) return name
   const problem =
     declared === undefined
-      ? 'loss Model needs an output named "loss", or another name in loss.output'
-      : `loss.output is ${quote(declared)}`
+      ? 'loss Model needs an output named "loss", or another name in loss.model.output'
+      : `loss.model.output is ${quote(declared)}`
   throw new ModelError(`${problem}; the model's outputs are ${summarizeNames(names)}`)
 }
 
@@ -60,7 +60,7 @@ function inferLabels({ inputs, nodes }: Model, loss: string, others: readonly st
 function assertLabelInputs({ inputs, nodes }: Model, labels: readonly string[], loss: string): void {
   const names = inputs.map(({ name }) => name)
   for (const [index, label] of labels.entries()) {
-    const what = `loss.labels has ${quote(label)}`
+    const what = `loss.model.labels has ${quote(label)}`
     if (!names.includes(label))
       throw new ModelError(`${what}; the model's inputs are ${summarizeNames(names)}`)
     if (labels.indexOf(label) !== index) throw new ModelError(`${what} twice`)
@@ -68,7 +68,7 @@ function assertLabelInputs({ inputs, nodes }: Model, labels: readonly string[], 
       throw new ModelError(`${what}, but output ${quote(loss)} does not depend on that input`)
   }
   if (labels.length > 0 && labels.length === names.length)
-    throw new ModelError('loss.labels has every input of the model; at least one must take the samples')
+    throw new ModelError('loss.model.labels has every input of the model; at least one must take the samples')
 }
 
 function findPrediction(
@@ -117,6 +117,6 @@ export function warnAboutLossWeights({ supervision, nodes, parameters }: Prepare
   if (names.length === 0) return []
   return [
     `training changes ${summarizeNames(names)}, which the model uses only with labels; list fixed values, such as ` +
-      'class weights, in frozen',
+      'class weights, in frozenParameters',
   ]
 }
