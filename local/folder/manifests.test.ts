@@ -22,7 +22,7 @@ it.each([
 ])('accepts until %j, and warns only if it points the wrong way', async (until, expected) => {
   const { errors, warnings } = await check(minimalRound({ until }))
   expect(errors).toEqual([])
-  expect(warnings).toEqual(expected.map((pattern): unknown => expect.stringMatching(pattern)))
+  expect(warnings).toEqual(expected.map((pattern) => expect.stringMatching(pattern) as string))
 })
 
 it('suggests an array if there are too many label columns', async () => {
