@@ -22,13 +22,19 @@ export interface EvaluationGraph {
   described: Pick<TrainingManifest, 'evaluation' | 'metrics' | 'scoring' | 'evaluationUniforms'>
 }
 
+/** A float32 value of the graph. */
+interface ShapedValue {
+  value: string
+  shape: readonly number[]
+}
+
 /** What metrics observe besides the loss. */
 interface Observed {
   /** The loss whose metrics apply. Model has none. */
   loss: Loss
   metrics: ReturnType<LossGraph['metrics']>
   /** Maps each output that the descriptor does not list to its value. */
-  unlisted: Record<string, string>
+  unlisted: Record<string, ShapedValue>
   /** [batch]: each sample's weight in the metrics, if it differs from its weight in the loss. */
   weight?: string
 }
@@ -58,9 +64,9 @@ export function buildEvaluationGraph(
   const sums = Object.values(evaluation).filter((name) => name !== undefined)
   const outputs = [
     ...sums.map((name) => ({ name, type: 'float32' as const, shape: [] })),
-    ...Object.entries(observed.unlisted).map(([name, value]) => {
+    ...Object.entries(observed.unlisted).map(([name, { value, shape }]) => {
       builder.append({ op: 'Identity', name, inputs: [value], outputs: [name], attributes: {} })
-      return { name }
+      return { name, type: 'float32' as const, shape }
     }),
   ]
   const graph = addBaseInputs(prune(builder, outputs), prepared.base)
@@ -109,7 +115,11 @@ function observe(
 function observeReconstruction(head: Head): Observed {
   const loss = { type: 'MeanSquaredError' } as const
   const { perSample, metrics } = emitLoss(loss, head)
-  return { loss, metrics: metrics(), unlisted: { [SCORES]: perSample } }
+  return {
+    loss,
+    metrics: metrics(),
+    unlisted: { [SCORES]: { value: perSample, shape: head.shape.slice(0, 1) } },
+  }
 }
 
 /** Scores the prediction of a model with its own loss against the first label input. */
@@ -137,13 +147,21 @@ function observePrediction(
   const counts = builder.cast(builder.add('Not', [ignored]), 'float32')
   const counted = builder.reduceSum(builder.reshape(counts, [label.shape[0] ?? 1, -1]), [1], false)
   const weight = builder.add('Mul', [counted, sampleWeight])
-  return { ...observed, weight, unlisted: { ...unlisted, [COUNTED]: builder.sumAll(weight) } }
+  return {
+    ...observed,
+    weight,
+    unlisted: { ...unlisted, [COUNTED]: { value: builder.sumAll(weight), shape: [] } },
+  }
 }
 
 /** Returns logits with the class axis last, or numbers in raw units. */
-function emitPredictions(loss: Loss, { builder, z, shape, classAxis, scale }: Omit<Head, 'y'>): string {
-  if (loss.type !== 'SoftmaxCrossEntropy') return emitRaw(builder, z, scale)
-  if (classAxis === shape.length - 1) return z
+function emitPredictions(loss: Loss, { builder, z, shape, classAxis, scale }: Omit<Head, 'y'>): ShapedValue {
+  if (loss.type !== 'SoftmaxCrossEntropy') return { value: emitRaw(builder, z, scale), shape }
+  if (classAxis === shape.length - 1) return { value: z, shape }
   const others = shape.map((_, axis) => axis).filter((axis) => axis !== classAxis)
-  return builder.add('Transpose', [z], { perm: ints([...others, classAxis]) })
+  const perm = [...others, classAxis]
+  return {
+    value: builder.add('Transpose', [z], { perm: ints(perm) }),
+    shape: perm.map((axis) => shape[axis] ?? 1),
+  }
 }
