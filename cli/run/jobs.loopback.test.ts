@@ -1,4 +1,4 @@
-// Runs small jobs from generated files with `tributary run`, and checks what the user is told about them.
+// Runs small jobs from generated files with `tributary run`, and checks the output.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// Simulates small jobs from generated files, and checks what the user is told about them.
+// Simulates small jobs from generated files, and checks the output.
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

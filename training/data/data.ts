@@ -37,7 +37,7 @@ type ValueScale = PlannedColumn & Scale
 const MAX_SAMPLE_VALUES = 2 ** 22
 
 /**
- * Turns the user's file into version 1. Its own loss is set aside only if the data settings require that: otherwise
+ * Turns the user's file into version 1. Its own loss is detached only if the data settings require that: otherwise
  * clients may rely on all of its inputs and outputs. Returns the same array if `data` is ''.
  */
 export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
