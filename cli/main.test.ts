@@ -1,6 +1,6 @@
 /* Runs the CLI as a child process on real files. */
 import { execFile } from 'node:child_process'
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -280,10 +280,19 @@ describe('tributary check', () => {
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain('references between objects are not checked')
   })
 
-  it('suggests the manifest files if given a directory', async () => {
-    const { status, stderr } = await tributary('check', folder)
-    expect(stderr).toContain(`not a file; name the files, such as ${inFolder('manifests/*.yaml')}\n`)
-    expect(status).toBe(1)
+  it('checks a campaign folder, and warns if its model is too large for a ConfigMap', async () => {
+    const campaign = inFolder('large-model')
+    await cp(
+      path.join(import.meta.dirname, '../examples/digits/manifests'),
+      path.join(campaign, 'manifests'),
+      {
+        recursive: true,
+      },
+    )
+    await writeFile(path.join(campaign, 'model.onnx'), Buffer.alloc(2 ** 20 + 1))
+    const { status, stdout } = await tributary('check', campaign)
+    expect(stdout).toMatch(/EdgeModel "digits": warning: .* at most 1 MiB.*sha256:[0-9a-f]{64}.*\n3 valid/)
+    expect(status).toBe(0)
   })
 
   it('reports the invalid field of each manifest, even if another file cannot be parsed', async () => {

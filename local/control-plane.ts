@@ -2,6 +2,7 @@
 // installation would provide. The hub listens only on 127.0.0.1.
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
@@ -31,7 +32,7 @@ export interface ControlPlaneOptions {
   readonly directory: string
   readonly compilerEntry: URL
   readonly fetch: Fetch
-  /** Local model files, keyed by the HTTPS URL that they replace. */
+  /** Local model files, keyed by the storageUri that they replace. */
   readonly downloads: ReadonlyMap<string, string>
   readonly clock: Clock
   readonly random: Random
@@ -139,7 +140,9 @@ async function startHub(
     operatorUsername: account(OPERATOR),
     agentUsername: account(AGENT),
     modelSource: createModelSource({
-      readConfigMap: (...names) => readConfigMap(client, ...names),
+      readConfigMap: async (namespace, name, file) =>
+        (await readConfigMap(client, namespace, name, file)) ??
+        (await readLocalFile(downloads.get(`configmap://${name}/${file}`))),
       fetch: withLocalFiles(downloads, fetch),
     }),
     compiler: startModelCompiler({ entry: compilerEntry, folder: directory }),
@@ -153,6 +156,10 @@ async function startHub(
   })
   const signingPublicKey = signing.publicKey.export({ type: 'spki', format: 'pem' }).toString()
   return { hub, authority, signingPublicKey }
+}
+
+async function readLocalFile(file: string | undefined): Promise<Uint8Array | undefined> {
+  return file === undefined ? undefined : await readFile(file)
 }
 
 function withLocalFiles(files: ReadonlyMap<string, string>, fallback: Fetch): Fetch {

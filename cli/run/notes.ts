@@ -16,11 +16,15 @@ export function formatMemoryNote(nodes: number, withData: number): string[] {
   ]
 }
 
-export function formatClusterCommands({ path, manifests, models }: CampaignFolder): string {
+export function formatClusterCommands({ path, manifests, models, downloads }: CampaignFolder): string {
   const files = models.flatMap(({ metadata, spec }) => {
     const source = parseConfigMapUri(spec.source.storageUri)
     if (!source) return []
     const { name, key } = source
+    if (downloads.has(spec.source.storageUri))
+      return [
+        `put ${path}/${key} on an HTTPS server and set spec.source of EdgeModel ${metadata.name} as shown above`,
+      ]
     const namespace = metadata.namespace === 'default' ? '' : ` --namespace=${metadata.namespace ?? ''}`
     return [`kubectl create configmap ${name}${namespace} --from-file=${key}=${path}/${key}`]
   })

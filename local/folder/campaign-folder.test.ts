@@ -1,8 +1,9 @@
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { computeDigest } from '#lib/digest.ts'
 import { readCampaignFolder, type CampaignFolder } from './campaign-folder.ts'
 import { InvalidFolderError } from './errors.ts'
 
@@ -75,6 +76,17 @@ describe('readCampaignFolder', () => {
     ])
     expect(campaign.configMaps.map(({ binaryData }) => binaryData)).toEqual([{}])
     expect(campaign.ignored).toEqual(['Deployment "mine"'])
+  })
+
+  it('uses a model that is too large for its ConfigMap, and names the source that a cluster needs', async () => {
+    const bytes = Buffer.alloc(2 ** 20 + 1)
+    write('model.onnx', bytes)
+    const { configMaps, downloads, warnings } = await readCampaignFolder(folder)
+    expect(configMaps).toEqual([])
+    expect([...downloads]).toEqual([['configmap://digits-model/model.onnx', join(folder, 'model.onnx')]])
+    expect(warnings).toEqual([
+      expect.stringContaining(`{ storageUri: "https://HOST/model.onnx", digest: "${computeDigest(bytes)}" }`),
+    ])
   })
 
   it('maps an HTTPS model URL to the local model file', async () => {
@@ -153,11 +165,11 @@ describe('readCampaignFolder validation', () => {
       ],
     },
     {
-      because: 'the model is too large for a ConfigMap',
+      because: 'the model is larger than any model may be',
       arrange: () => {
-        write('model.onnx', Buffer.alloc(2 ** 20 + 1))
+        truncateSync(join(folder, 'model.onnx'), 256 * 2 ** 20 + 1)
       },
-      messages: ['a ConfigMap holds at most 1 MiB; use https://HOST/model.onnx'],
+      messages: ['has 268435457 bytes, but a model may have at most 268435456'],
     },
     {
       because: 'a data directory has an invalid device name',

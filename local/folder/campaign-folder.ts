@@ -8,11 +8,10 @@ import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { Fields } from '#crds/validation/schema.ts'
-import { withFileErrors } from '#lib/files/bounded.ts'
 import type { ConfigMap, Node } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
-import { readAndValidate, formatKindAndName } from './manifests.ts'
-import { buildModelConfigMaps, findLocalDownloads } from './model-files.ts'
+import { findManifests, readAndValidate, formatKindAndName } from './manifests.ts'
+import { findModelFiles, type ModelFiles } from './model-files.ts'
 import { isServedBy, buildNodes } from './nodes.ts'
 import { validateReferences } from './references.ts'
 import { InvalidFolderError } from './errors.ts'
@@ -21,17 +20,13 @@ export interface Manifest<Spec> extends KubeObject {
   spec: Spec
 }
 
-export interface CampaignFolder {
+export interface CampaignFolder extends Pick<ModelFiles, 'configMaps' | 'downloads'> {
   readonly path: string
   /** The directory to pass to `kubectl apply`. */
   readonly manifests: string
   readonly profiles: readonly Manifest<DeviceProfileSpec>[]
   readonly models: readonly Manifest<EdgeModelSpec>[]
   readonly rounds: readonly Manifest<FederatedRoundSpec>[]
-  /** Includes ConfigMaps generated from ONNX files next to the manifests. */
-  readonly configMaps: readonly ConfigMap[]
-  /** Local model files, keyed by the HTTPS URL that they replace. */
-  readonly downloads: ReadonlyMap<string, string>
   readonly nodes: readonly Node[]
   /** Each device's data directory, by node name. */
   readonly data: ReadonlyMap<string, string>
@@ -41,10 +36,7 @@ export interface CampaignFolder {
   readonly warnings: readonly string[]
 }
 
-/** Configures the virtual devices of a simulation. Not a manifest. */
-export const FLEET_FILE = 'fleet.yaml'
 const DATA_DIR = 'data'
-const MANIFESTS_DIR = 'manifests'
 export const SELECTOR_CONFLICT_MESSAGE =
   'cannot generate labels that match every nodeSelector in these manifests; add a Node manifest with metadata.name and metadata.labels for each device'
 
@@ -69,14 +61,15 @@ export async function readCampaignFolder(
   const data = listDataDirs(folder)
   const nodeManifests = virtual ? [] : (others.filter(({ kind }) => kind === 'Node') as unknown as Node[])
   const nodes = resolveNodes(folder, nodeManifests, virtual ?? [...data.keys()], found)
+  const sources = await readModelSources(found.models, others, [place, folder])
   return {
     ...found,
+    ...sources,
     path: folder,
-    warnings,
+    warnings: [...warnings, ...sources.warnings],
     manifests: place,
     nodes,
     data,
-    ...(await readModelSources(found.models, others, [place, folder])),
     ignored: others
       .filter(({ kind }) => kind !== 'ConfigMap' && (kind !== 'Node' || virtual))
       .map(formatKindAndName),
@@ -88,12 +81,9 @@ export async function readModelSources(
   models: CampaignFolder['models'],
   others: readonly Fields[],
   searchDirs: readonly string[],
-): Promise<Pick<CampaignFolder, 'configMaps' | 'downloads'>> {
+): Promise<ModelFiles> {
   const given = others.filter(({ kind }) => kind === 'ConfigMap').map(withDefaultNamespace) as ConfigMap[]
-  return {
-    configMaps: [...given, ...(await buildModelConfigMaps(models, given, searchDirs))],
-    downloads: findLocalDownloads(models, searchDirs),
-  }
+  return await findModelFiles(models, given, searchDirs)
 }
 
 export interface FolderManifests extends Pick<CampaignFolder, 'warnings'> {
@@ -108,9 +98,8 @@ export interface FolderManifests extends Pick<CampaignFolder, 'warnings'> {
 
 /** Validates each manifest, but not the references between them. Throws InvalidFolderError or FileError. */
 export async function readFolderManifests(folder: string): Promise<FolderManifests> {
-  const names = await withFileErrors(folder, 'read', async () => await Promise.resolve(readdirSync(folder)))
-  const place = names.includes(MANIFESTS_DIR) ? join(folder, MANIFESTS_DIR) : folder
-  const results = await Promise.all(listManifestFiles(place).map(readAndValidate))
+  const { place, files } = await findManifests(folder)
+  const results = await Promise.all(files.map(readAndValidate))
   const invalid = results.flatMap(({ errors }) => errors)
   if (invalid.length > 0) throw new InvalidFolderError(invalid)
   const valid = results.flatMap((file) => file.valid).map(withDefaultNamespace)
@@ -147,14 +136,6 @@ function resolveNodes(
     ])
   }
   return nodes
-}
-
-function listManifestFiles(place: string): string[] {
-  const files = readdirSync(place).filter((name) => /\.(ya?ml|json)$/.test(name) && name !== FLEET_FILE)
-  if (files.length === 0) {
-    throw new InvalidFolderError([`${place}: no manifests found; expected .yaml files`])
-  }
-  return files.sort().map((name) => join(place, name))
 }
 
 function withDefaultNamespace(manifest: Fields): KubeObject {

@@ -1,4 +1,6 @@
 /* Reads manifest files and validates them as the API server would. Objects of other API groups are not validated. */
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { untilWarnings } from '#crds/federated-round/until.ts'
@@ -6,9 +8,14 @@ import { isTributaryManifest, validate } from '#crds/validation/validate.ts'
 import { MAX_MANIFEST_BYTES, readManifests } from '#crds/validation/read.ts'
 import type { Fields } from '#crds/validation/schema.ts'
 import { profileWarnings } from '#crds/device-profile/warnings.ts'
-import { readBounded } from '#lib/files/bounded.ts'
+import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { InvalidFolderError } from './errors.ts'
 import { escapeControlChars } from './escape.ts'
+
+/** Configures the virtual devices of a simulation. Not a manifest. */
+export const FLEET_FILE = 'fleet.yaml'
+export const MANIFESTS_DIR = 'manifests'
 
 export interface ValidatedFile {
   readonly errors: readonly string[]
@@ -18,6 +25,15 @@ export interface ValidatedFile {
   readonly valid: readonly Fields[]
   /** Objects of other API groups, unchanged. */
   readonly others: readonly Fields[]
+}
+
+/** Finds a campaign folder's manifest files, and the directory that contains them. Throws if there are none. */
+export async function findManifests(folder: string): Promise<{ place: string; files: string[] }> {
+  const list = (dir: string): Promise<string[]> => withFileErrors(dir, 'read', () => readdir(dir))
+  const place = (await list(folder)).includes(MANIFESTS_DIR) ? join(folder, MANIFESTS_DIR) : folder
+  const names = (await list(place)).filter((name) => /\.(ya?ml|json)$/.test(name) && name !== FLEET_FILE)
+  if (names.length === 0) throw new InvalidFolderError([`${place}: no manifests found; expected .yaml files`])
+  return { place, files: names.sort().map((name) => join(place, name)) }
 }
 
 /** Throws if the file cannot be read. */

@@ -1,40 +1,75 @@
 /*
  * Maps storage URIs to local ONNX files. configmap://NAME/KEY is the file KEY next to the manifests, unless the folder
- * defines that ConfigMap. https://HOST/PATH/FILE is the local file FILE if it exists.
+ * defines that ConfigMap; locally, the file may exceed a ConfigMap's size. https://HOST/PATH/FILE is the local file FILE
+ * if it exists.
  */
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import { readBounded } from '#lib/files/bounded.ts'
+import { computeFileDigest } from '#lib/digest.ts'
+import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
 import type { ConfigMap } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
+import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
 import { InvalidFolderError } from './errors.ts'
 
 type Model = KubeObject & { spec: EdgeModelSpec }
 
+export interface ModelFiles {
+  /** Includes ConfigMaps generated from ONNX files next to the manifests. */
+  readonly configMaps: readonly ConfigMap[]
+  /** Local model files, keyed by the storageUri that they replace: an HTTPS URL, or a ConfigMap too small for them. */
+  readonly downloads: ReadonlyMap<string, string>
+  /** One message per model that is too large for its ConfigMap, with the source that a cluster needs instead. */
+  readonly warnings: readonly string[]
+}
+
 const MAX_CONFIG_MAP_BYTES = 2 ** 20
 
-export async function buildModelConfigMaps(
+/** `given` are the ConfigMaps that the folder defines. Throws InvalidFolderError or FileError. */
+export async function findModelFiles(
   models: readonly Model[],
   given: readonly ConfigMap[],
   searchDirs: readonly string[],
-): Promise<ConfigMap[]> {
+): Promise<ModelFiles> {
   const userDefined = new Set(given.map(({ metadata }) => toKey(metadata)))
   const generated = new Map<string, ConfigMap>()
+  const downloads = findLocalDownloads(models, searchDirs)
+  const warnings: string[] = []
   for (const model of models) {
-    const source = parseConfigMapUri(model.spec.source.storageUri)
+    const { storageUri } = model.spec.source
+    const source = parseConfigMapUri(storageUri)
     if (!source) continue
     const { name, key } = source
     const metadata = { namespace: model.metadata.namespace, name }
     if (userDefined.has(toKey(metadata))) continue
-    const bytes = await readBounded(findModelFile(model, key, searchDirs), MAX_CONFIG_MAP_BYTES)
-    const binaryData = {
-      ...generated.get(toKey(metadata))?.binaryData,
-      [key]: Buffer.from(bytes).toString('base64'),
+    const file = findModelFile(model, key, searchDirs)
+    const warning = await describeOversizedModel(file)
+    if (warning === undefined) {
+      const content = Buffer.from(await readBounded(file, MAX_CONFIG_MAP_BYTES)).toString('base64')
+      const binaryData = { ...generated.get(toKey(metadata))?.binaryData, [key]: content }
+      generated.set(toKey(metadata), { apiVersion: 'v1', kind: 'ConfigMap', metadata, binaryData })
+    } else {
+      downloads.set(storageUri, file)
+      warnings.push(`EdgeModel ${JSON.stringify(model.metadata.name)}: warning: ${warning}`)
     }
-    generated.set(toKey(metadata), { apiVersion: 'v1', kind: 'ConfigMap', metadata, binaryData })
   }
-  return [...generated.values()]
+  return { configMaps: [...given, ...generated.values()], downloads, warnings }
+}
+
+/** Returns what a cluster needs instead of a ConfigMap for this model file, or undefined if the file fits into one. */
+export async function describeOversizedModel(file: string): Promise<string | undefined> {
+  const { size } = statSync(file)
+  if (size <= MAX_CONFIG_MAP_BYTES) return undefined
+  if (size > DEFAULT_LIMITS.bytes) return describeTooLarge(file, size)
+  const digest = await withFileErrors(file, 'read', () => computeFileDigest(file))
+  const source = `{ storageUri: "https://HOST/${basename(file)}", digest: "${digest}" }`
+  const problem = `${file} has ${size} bytes, but a ConfigMap holds at most 1 MiB, so this source works only locally`
+  return `spec.source.storageUri: ${problem}; for a cluster, put the file on an HTTPS server and set spec.source to ${source}`
+}
+
+function describeTooLarge(file: string, size: number): string {
+  return `${file} has ${size} bytes, but a model may have at most ${DEFAULT_LIMITS.bytes}; use a smaller model`
 }
 
 function findModelFile({ metadata, spec }: Model, key: string, searchDirs: readonly string[]): string {
@@ -45,18 +80,11 @@ function findModelFile({ metadata, spec }: Model, key: string, searchDirs: reado
   if (file === undefined)
     throw new InvalidFolderError([`${field}: model file not found; expected it at ${files.join(' or ')}`])
   const { size } = statSync(file)
-  if (size <= MAX_CONFIG_MAP_BYTES) return file
-  const remedy = `use https://HOST/${key} with a digest instead, which a local run still reads from ${file}`
-  throw new InvalidFolderError([
-    `${field}: ${file} has ${size} bytes, but a ConfigMap holds at most 1 MiB; ${remedy}`,
-  ])
+  if (size > DEFAULT_LIMITS.bytes) throw new InvalidFolderError([`${field}: ${describeTooLarge(file, size)}`])
+  return file
 }
 
-/** Returns local model files, keyed by the HTTPS URL that they replace. */
-export function findLocalDownloads(
-  models: readonly Model[],
-  searchDirs: readonly string[],
-): Map<string, string> {
+function findLocalDownloads(models: readonly Model[], searchDirs: readonly string[]): Map<string, string> {
   return new Map(
     models.flatMap(({ spec: { source } }) => {
       if (!source.storageUri.startsWith('https://')) return []
