@@ -47,6 +47,7 @@ const ServedModel = z.object({
       floorUnixMs: time,
       drift: z.number().min(0).optional(),
       personal: z.object({ round: z.int().min(0), reason, message }).optional(),
+      threads: z.int().min(1).optional(),
     })
     .optional(),
 })

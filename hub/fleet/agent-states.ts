@@ -13,6 +13,8 @@ const AgentRecord = ReportedRecord.extend({
   lastLoaded: z.object({ version: z.number(), digest: z.string() }).optional(),
   /** Persisted, so that a disconnected node still counts as personalized after a hub restart. */
   personal: z.object({ round: z.number(), reason: z.string(), message: z.string() }).optional(),
+  /** Absent if the loaded version computes on one thread. */
+  threads: z.number().optional(),
 })
 type AgentRecord = z.infer<typeof AgentRecord>
 
@@ -40,7 +42,14 @@ export interface AgentView {
 /** Drift index above which a node counts as drifted. Sampling noise over 1,000 predictions stays below 0.05. */
 const DRIFT_THRESHOLD = 0.2
 
-const COMPARED_FIELDS = ['version', 'digest', 'failureReason', 'failureMessage', 'failedVersion'] as const
+const COMPARED_FIELDS = [
+  'version',
+  'digest',
+  'failureReason',
+  'failureMessage',
+  'failedVersion',
+  'threads',
+] as const
 
 export class AgentStates {
   readonly #file: string
@@ -99,14 +108,14 @@ export class AgentStates {
     const previous = this.#records.get(record.node)
     const isSame = previous?.version === record.version && previous.digest === record.digest
     const sinceMs = isSame ? (previous.sinceMs ?? previous.lastReportMs) : record.lastReportMs
-    const personal = details?.personal
+    const reported = pickPersistedDetails(details)
     const carried = carryLastLoaded(previous, record)
-    this.#records.set(record.node, { ...record, sinceMs, ...carried, ...(personal && { personal }) })
+    this.#records.set(record.node, { ...record, sinceMs, ...carried, ...reported })
     const wasStale = !this.#reported.has(record.node)
     this.#reported.add(record.node)
     const before = this.#details.get(record.node)
     if (details) this.#details.set(record.node, details)
-    const hasChanged = !isSameReport(previous, { ...record, personal })
+    const hasChanged = !isSameReport(previous, { ...record, ...reported })
     if (hasChanged) this.#isSaved = false
     if (hasChanged || getWaitKey(before) !== getWaitKey(details)) return 'news'
     // Signal a connection's first report even if it is a duplicate, because a retried rollout waits for it.
@@ -160,6 +169,7 @@ export class AgentStates {
       if (heldSinceUnixMs > 0) state.heldSinceUnixMs = heldSinceUnixMs
       if (preparedVersion > 0) state.preparedVersion = preparedVersion
       if (record.personal) state.personal = record.personal
+      if (record.threads) state.threads = record.threads
       return state
     })
   }
@@ -184,6 +194,11 @@ export class AgentStates {
       throw error
     }
   }
+}
+
+function pickPersistedDetails(details: ServedDetails | undefined): Pick<AgentRecord, 'personal' | 'threads'> {
+  const { personal, threads } = details ?? {}
+  return { ...(personal && { personal }), ...(threads !== undefined && { threads }) }
 }
 
 function isSameReport(previous: AgentRecord | undefined, record: AgentRecord): boolean {

@@ -66,11 +66,20 @@ export class Fleet {
     return [...this.#getModels(node)].flatMap((model) => {
       const target = model.isActive ? model.getTarget(node) : undefined
       if (!target) return []
-      const { namespace, name, uid } = model.plan
+      const { namespace, name, uid, threads } = model.plan
       const { version, manifest, handling } = target
       const mirror = this.#context.findMirror(uid, node)
       const deltas = model.deltas?.getOffers(node) ?? []
-      const desired = { namespace, name, version: version.version, manifest, mirror, deltas, handling }
+      const desired = {
+        namespace,
+        name,
+        version: version.version,
+        manifest,
+        mirror,
+        deltas,
+        handling,
+        threads,
+      }
       if (!target.upcoming || model.agents.of(node).record?.digest !== version.digest) return [desired]
       const upcoming = this.#prefetches.getUpcoming(node, target.upcoming, {
         hasMirror: mirror !== undefined,

@@ -253,9 +253,10 @@ export class Models {
     const plan = withLastRolledOut(planned, model.plan)
     if (JSON.stringify(plan) === JSON.stringify(model.plan)) return
     assertUnchanged(`model ${plan.uid}`, IMMUTABLE_FIELDS, model.plan, plan)
-    const before = model.plan.servingNodes
+    const { servingNodes: before, threads } = model.plan
     await model.savePlan(plan)
-    this.#notify(model, this.#context.fleet.setServingNodes(model, before, plan.servingNodes))
+    const moved = this.#context.fleet.setServingNodes(model, before, plan.servingNodes)
+    this.#notify(model, threads === plan.threads ? moved : [...new Set([...moved, ...plan.servingNodes])])
   }
 
   async #remove(model: Model): Promise<void> {

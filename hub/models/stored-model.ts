@@ -201,6 +201,7 @@ export class Model {
       drift: this.base && { version: this.base.version, ...this.agents.drift(this.base.digest) },
       history: this.historyState(),
       supportsLabelSettings: true,
+      supportsThreads: true,
     }
   }
 
@@ -257,7 +258,7 @@ function pickReason({ reason, message }: { reason: string; message: string }): {
 export function unknownModel(uid: string): ModelState {
   const phase = ModelState_Phase.UNKNOWN
   const empty = { reason: '', message: '', versions: [], agents: [], parameterCount: 0, places: [] }
-  return { uid, phase, ...empty, supportsLabelSettings: true }
+  return { uid, phase, ...empty, supportsThreads: true, supportsLabelSettings: true }
 }
 
 export function toModelVersion(record: VersionRecord): ModelVersion {

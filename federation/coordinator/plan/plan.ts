@@ -197,6 +197,8 @@ export const ModelPlanSchema = z.object({
     .optional(),
   /** The EdgeModel's version history as JSON. Absent in plans from older operators. */
   history: z.string().max(MAX_JSON_LENGTH).optional(),
+  /** Threads on which agents compute a prediction. If absent, 1. */
+  threads: z.int().min(1).optional(),
 })
 export type CheckedModelPlan = z.infer<typeof ModelPlanSchema>
 

@@ -725,7 +725,11 @@ export interface ServedDetails {
     | number
     | undefined;
   /** updated daily; absent: not known yet */
-  personal?: PersonalState | undefined;
+  personal?:
+    | PersonalState
+    | undefined;
+  /** threads that the loaded version computes on; absent: 1 */
+  threads?: number | undefined;
 }
 
 export interface PersonalState {
@@ -786,7 +790,11 @@ export interface DesiredModel {
     | undefined;
   /** deltas that yield the .onnx from a version that the node has */
   deltas: ModelDelta[];
-  upcoming?: UpcomingVersion | undefined;
+  upcoming?:
+    | UpcomingVersion
+    | undefined;
+  /** see ModelPlan; older agents and fetchers ignore it */
+  threads?: number | undefined;
 }
 
 /** A version not yet rolled out to this node. The agent prefetches it only while the edge controller is available. */
@@ -1096,7 +1104,11 @@ export interface ModelPlan {
     | PublishingPlan
     | undefined;
   /** JSON: the EdgeModel's version history and spec.recovery (ModelHistory in federation/wire/reports) */
-  history?: string | undefined;
+  history?:
+    | string
+    | undefined;
+  /** threads on which agents compute a prediction; absent: 1 */
+  threads?: number | undefined;
 }
 
 /** Export destinations for versions that have been rolled out (spec.publishTo). */
@@ -1150,7 +1162,11 @@ export interface ModelState {
     | HistoryState
     | undefined;
   /** absent from hubs of 0.2.0 and older, which ignore newer keys of ModelPlan.data */
-  supportsLabelSettings?: boolean | undefined;
+  supportsLabelSettings?:
+    | boolean
+    | undefined;
+  /** absent from hubs of 0.2.0 and older, which ignore ModelPlan.threads */
+  supportsThreads?: boolean | undefined;
 }
 
 export const ModelState_Phase = {
@@ -1358,7 +1374,11 @@ export interface AgentState {
     | number
     | undefined;
   /** see ServedDetails */
-  personal?: PersonalState | undefined;
+  personal?:
+    | PersonalState
+    | undefined;
+  /** see ServedDetails */
+  threads?: number | undefined;
 }
 
 export interface CampaignPlan {
@@ -7131,7 +7151,15 @@ export const ServedModel: MessageFns<ServedModel> = {
 };
 
 function createBaseServedDetails(): ServedDetails {
-  return { counts: [], heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0, drift: undefined, personal: undefined };
+  return {
+    counts: [],
+    heldSinceUnixMs: 0,
+    preparedVersion: 0,
+    floorUnixMs: 0,
+    drift: undefined,
+    personal: undefined,
+    threads: undefined,
+  };
 }
 
 export const ServedDetails: MessageFns<ServedDetails> = {
@@ -7153,6 +7181,9 @@ export const ServedDetails: MessageFns<ServedDetails> = {
     }
     if (message.personal !== undefined) {
       PersonalState.encode(message.personal, writer.uint32(50).fork()).join();
+    }
+    if (message.threads !== undefined) {
+      writer.uint32(56).uint32(message.threads);
     }
     return writer;
   },
@@ -7218,6 +7249,14 @@ export const ServedDetails: MessageFns<ServedDetails> = {
             message.personal = PersonalState.decode(reader, reader.uint32());
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.threads = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7243,6 +7282,7 @@ export const ServedDetails: MessageFns<ServedDetails> = {
     message.personal = (object.personal !== undefined && object.personal !== null)
       ? PersonalState.fromPartial(object.personal)
       : undefined;
+    message.threads = object.threads ?? undefined;
     return message;
   },
 };
@@ -7673,6 +7713,7 @@ function createBaseDesiredModel(): DesiredModel {
     rules: undefined,
     deltas: [],
     upcoming: undefined,
+    threads: undefined,
   };
 }
 
@@ -7701,6 +7742,9 @@ export const DesiredModel: MessageFns<DesiredModel> = {
     }
     if (message.upcoming !== undefined) {
       UpcomingVersion.encode(message.upcoming, writer.uint32(66).fork()).join();
+    }
+    if (message.threads !== undefined) {
+      writer.uint32(72).uint32(message.threads);
     }
     return writer;
   },
@@ -7782,6 +7826,14 @@ export const DesiredModel: MessageFns<DesiredModel> = {
             message.upcoming = UpcomingVersion.decode(reader, reader.uint32());
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.threads = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7815,6 +7867,7 @@ export const DesiredModel: MessageFns<DesiredModel> = {
     message.upcoming = (object.upcoming !== undefined && object.upcoming !== null)
       ? UpcomingVersion.fromPartial(object.upcoming)
       : undefined;
+    message.threads = object.threads ?? undefined;
     return message;
   },
 };
@@ -10217,6 +10270,7 @@ function createBaseModelPlan(): ModelPlan {
     rollout: undefined,
     publishing: undefined,
     history: undefined,
+    threads: undefined,
   };
 }
 
@@ -10251,6 +10305,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.history !== undefined) {
       writer.uint32(82).string(message.history);
+    }
+    if (message.threads !== undefined) {
+      writer.uint32(88).uint32(message.threads);
     }
     return writer;
   },
@@ -10348,6 +10405,14 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.history = reader.string();
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.threads = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10379,6 +10444,7 @@ export const ModelPlan: MessageFns<ModelPlan> = {
       ? PublishingPlan.fromPartial(object.publishing)
       : undefined;
     message.history = object.history ?? undefined;
+    message.threads = object.threads ?? undefined;
     return message;
   },
 };
@@ -10610,6 +10676,7 @@ function createBaseModelState(): ModelState {
     drift: undefined,
     history: undefined,
     supportsLabelSettings: undefined,
+    supportsThreads: undefined,
   };
 }
 
@@ -10650,6 +10717,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.supportsLabelSettings !== undefined) {
       writer.uint32(96).bool(message.supportsLabelSettings);
+    }
+    if (message.supportsThreads !== undefined) {
+      writer.uint32(104).bool(message.supportsThreads);
     }
     return writer;
   },
@@ -10763,6 +10833,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.supportsLabelSettings = reader.bool();
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.supportsThreads = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10798,6 +10876,7 @@ export const ModelState: MessageFns<ModelState> = {
       ? HistoryState.fromPartial(object.history)
       : undefined;
     message.supportsLabelSettings = object.supportsLabelSettings ?? undefined;
+    message.supportsThreads = object.supportsThreads ?? undefined;
     return message;
   },
 };
@@ -11917,6 +11996,7 @@ function createBaseAgentState(): AgentState {
     heldSinceUnixMs: undefined,
     preparedVersion: undefined,
     personal: undefined,
+    threads: undefined,
   };
 }
 
@@ -11957,6 +12037,9 @@ export const AgentState: MessageFns<AgentState> = {
     }
     if (message.personal !== undefined) {
       PersonalState.encode(message.personal, writer.uint32(98).fork()).join();
+    }
+    if (message.threads !== undefined) {
+      writer.uint32(104).uint32(message.threads);
     }
     return writer;
   },
@@ -12070,6 +12153,14 @@ export const AgentState: MessageFns<AgentState> = {
             message.personal = PersonalState.decode(reader, reader.uint32());
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.threads = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12101,6 +12192,7 @@ export const AgentState: MessageFns<AgentState> = {
     message.personal = (object.personal !== undefined && object.personal !== null)
       ? PersonalState.fromPartial(object.personal)
       : undefined;
+    message.threads = object.threads ?? undefined;
     return message;
   },
 };
