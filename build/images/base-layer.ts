@@ -4,8 +4,10 @@ import path from 'node:path'
 import { checkoutFolder, stateFolder } from '../common/paths.ts'
 import { run, tryRun } from '../common/run.ts'
 import { unpackPackages, type UnpackedPackages } from './debian.ts'
+import { copyInto, copyTree } from './npm-modules.ts'
 import { copyLibraries } from './shared-libraries.ts'
 import { toNodeArchitecture, type Architecture } from './platform.ts'
+import { listSharpLibraries } from './sharp.ts'
 
 const modulesDir = path.join(checkoutFolder, 'node_modules')
 
@@ -22,12 +24,16 @@ export async function makeBase(root: string, architecture: Architecture): Promis
   await chmod(node, 0o755)
   const runtime = path.join(modulesDir, 'onnxruntime-node', onnxruntimeDir(architecture))
   const native = (await readdir(runtime)).filter((file) => /\.(node|so)/.test(file))
+  const shipped = [
+    ...native.map((file) => path.join(runtime, file)),
+    ...(await listSharpLibraries(architecture)),
+  ]
   await copyLibraries(
     {
-      programs: [node, ...native.map((file) => path.join(runtime, file))],
+      programs: [node, ...shipped],
       // ONNX Runtime dlopens the Vulkan loader to find a GPU. Container runtimes inject drivers, but not the loader.
       opened: ['libvulkan.so.1'],
-      provided: native,
+      provided: shipped.map((file) => path.basename(file)),
       packages: unpacked,
     },
     root,
@@ -99,17 +105,4 @@ async function writeCaBundle(unpacked: string, root: string): Promise<void> {
   )
   await mkdir(path.join(root, 'etc/ssl/certs'), { recursive: true })
   await writeFile(path.join(root, 'etc/ssl/certs/ca-certificates.crt'), certificates.join(''))
-}
-
-async function copyTree(from: string, to: string): Promise<void> {
-  for (const entry of await readdir(from, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile() || /\.(map|d\.ts)$/.test(entry.name)) continue
-    const file = path.join(entry.parentPath, entry.name)
-    await copyInto(file, path.join(to, path.relative(from, file)))
-  }
-}
-
-async function copyInto(from: string, to: string): Promise<void> {
-  await mkdir(path.dirname(to), { recursive: true })
-  await copyFile(from, to)
 }

@@ -11,6 +11,7 @@ import { copyOnnxRuntime, makeBase } from './base-layer.ts'
 import { buildImage, withImageStore } from './buildah.ts'
 import { bundleImages, bundlePath, images, type ImageName } from './bundle.ts'
 import { toImageArchitecture, type Architecture } from './platform.ts'
+import { copySharp } from './sharp.ts'
 
 const maxImageBytes = 80_000_000
 
@@ -63,6 +64,7 @@ async function buildOne(
   await mkdir(path.dirname(dirs.context), { recursive: true })
   await cp(dirs.base, dirs.context, { recursive: true, preserveTimestamps: true })
   await cp(path.dirname(bundlePath(image)), dirs.context, { recursive: true })
+  if (image === 'edge-agent') await copySharp(path.join(dirs.context, `sharp-${architecture}`), architecture)
   await buildImage({
     reference: imageReference(image),
     containerfile: path.join(checkoutFolder, image, 'Containerfile'),

@@ -1,4 +1,4 @@
-// Bundles the operator, edge agent and CLI with all dependencies except the native ONNX Runtime. Dynamic imports become
+// Bundles the operator, edge agent and CLI with all dependencies except ONNX Runtime and sharp. Dynamic imports become
 // separate chunks, because Node.js keeps all loaded source in memory. As a script, writes the bundles to dist/.
 import { chmod, cp, glob, rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -49,8 +49,8 @@ export async function bundleTogether(entries: Readonly<Record<string, string>>, 
     target: 'node24',
     banner: { js: requireBanner },
     plugins: [lazyOnnxRuntime],
-    // A dependency of node-opcua optionally uses this package for file locks. Tributary does not need it.
-    external: ['proper-lockfile'],
+    // A dependency of node-opcua optionally uses proper-lockfile. Tributary does not need it.
+    external: ['sharp', 'proper-lockfile'],
     legalComments: 'none',
     // Node.js keeps the source in memory, so strip whitespace. Keep identifiers for readable stack traces.
     minifyWhitespace: true,

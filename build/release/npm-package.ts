@@ -8,9 +8,10 @@ import { addKernels } from '../images/native-kernels.ts'
 import { copyOnnxRuntime } from '../images/base-layer.ts'
 import { formatMegabytes } from '../images/build.ts'
 import { bundleCli } from '../images/bundle.ts'
+import { copySharp } from '../images/sharp.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 
-const MAX_PACKAGE_BYTES = 35_000_000
+const MAX_PACKAGE_BYTES = 40_000_000
 
 /** Builds the tarball in `folder` and returns its path. */
 export async function buildNpmPackage(folder: string, progress: Progress): Promise<string> {
@@ -45,6 +46,8 @@ async function stagePackage(staged: string, progress: Progress): Promise<void> {
     await copyOnnxRuntime(path.join(program, 'node_modules'), architecture)
     await addKernels(program, architecture, progress)
   }
+  // The native builds for both architectures would add 18 MB.
+  await copySharp(program, 'wasm')
   for (const file of ['bin/tributary.mjs', 'LICENSE', 'README.md']) {
     await cp(path.join(checkoutFolder, file), path.join(staged, file))
   }
