@@ -35,8 +35,9 @@ describe('TrainingRun', () => {
     const parameters = new Float32Array(initialParameters.buffer)
     const request = { parameters, samples: SAMPLES, epochs: 1, learningRate: 0.1, seed: 1 }
     const run = new TrainingRun(manifest, watched, request, { kernels: referenceKernels, threads: 1 })
-    const order = Uint32Array.from(SAMPLES.x.subarray(0, 8), (_, index) => index)
-    const steps = [...(await run.call(order, 0)), ...(await run.call(order, 4))]
+    const step = async (...rows: number[]) =>
+      await run.call({ samples: SAMPLES, batches: [Uint32Array.from(rows)] })
+    const steps = [...(await step(0, 1, 2, 3)), ...(await step(4, 5, 6, 7))]
 
     const left = given.map((outputs) =>
       names(outputs, manifest.training.loss).filter((name) => bytes(outputs[name]) > 0),

@@ -1,13 +1,13 @@
 /* A single-session CPU training run. Holds parameters, optimizer state, random streams and per-call buffers. */
 import { constantTensors } from './objective-constants.ts'
 import { TrainingDiverged } from '../errors.ts'
-import { tensor, type Tensors } from './feeds.ts'
+import { sampleTensors, tensor, type Tensors } from './feeds.ts'
 import { freeOutputCopies } from './free-copies.ts'
 import type { LoadedGraph } from './loaded-graph.ts'
 import type { TrainingManifest } from '../manifest.ts'
 import { BufferPool } from './buffer-pool.ts'
 import type { TrainRequest } from './requests.ts'
-import { checkFinite, type Run, type Step } from './run.ts'
+import { checkFinite, type Chunk, type Run, type Step } from './run.ts'
 import { StepInputs } from './step-inputs.ts'
 import { type Host, newTrainingState, type TrainingState } from './training-state.ts'
 
@@ -31,29 +31,25 @@ export class TrainingRun implements Run {
     this.state = newTrainingState({ manifest, parameters, learningRate, memory }, host)
   }
 
-  async call(order: Uint32Array, first: number): Promise<Step[]> {
+  async call({ samples, batches }: Chunk): Promise<Step[]> {
     this.request.signal?.throwIfAborted()
-    const { batchSize, stepsPerCall } = this.manifest
-    const count = Math.min(stepsPerCall, Math.ceil((order.length - first) / batchSize))
-    const rows = Array.from({ length: count }, (_, index) =>
-      this.inputs.fill(
-        index,
-        order.subarray(first + index * batchSize, first + (index + 1) * batchSize),
-        this.steps + index + 1,
-      ),
+    const count = batches.length
+    const rows = batches.map((batch, index) =>
+      this.inputs.fill(index, samples, batch, this.steps + index + 1),
     )
     this.stepsInCall[0] = BigInt(count)
     const { loss } = this.manifest.training
     const { feeds, fetches } = this.state
-    const outputs = await this.session.run({ ...this.shared, ...feeds }, { ...fetches, [loss]: null })
+    const all = { ...this.shared, ...sampleTensors(this.manifest, samples), ...feeds }
+    const outputs = await this.session.run(all, { ...fetches, [loss]: null })
     this.state.advance(this.steps + count)
     const losses = outputs[loss]?.data
     freeOutputCopies(outputs, fetches)
-    return rows.map((samples, index) => {
+    return rows.map((size, index) => {
       this.steps += 1
       const loss = Number(losses?.[index])
       if (!Number.isFinite(loss)) throw new TrainingDiverged(this.steps, `the loss is ${loss}`)
-      return { rows: samples, loss }
+      return { rows: size, loss }
     })
   }
 
@@ -65,12 +61,9 @@ export class TrainingRun implements Run {
 
   private sharedFeeds(): Tensors {
     const { manifest, request, inputs } = this
-    const { samples } = request
     return {
       ...constantTensors(manifest, request.constants),
       ...inputs.feeds,
-      [manifest.input.name]: tensor(samples.x, [samples.count, ...manifest.input.shape.slice(1)]),
-      [manifest.label.name]: tensor(samples.y, [samples.count, ...manifest.label.shape.slice(1)]),
       [manifest.rows]: tensor(inputs.rows, [manifest.stepsPerCall, manifest.batchSize]),
       ...(manifest.steps !== undefined && { [manifest.steps]: tensor(this.stepsInCall, []) }),
     }

@@ -15,15 +15,27 @@ import { Random } from '../random.ts'
 import type { Engine } from './engine.ts'
 import { batchTensors, parameterTensors, tensor } from './feeds.ts'
 import type { EvaluatedBatch, EvaluateRequest, EvaluateResult, EvaluationSums } from './requests.ts'
-import { applySampleWeights, computeSampleWeights, listCountingSamples } from './sample-weights.ts'
-import { type Batch, fillBatch, isIgnored, newBatch, type Samples, sequentialIndices } from './samples.ts'
+import type { SampleSource } from './sample-source.ts'
+import { applySampleWeights, listCountingSamples } from './sample-weights.ts'
+import {
+  type Batch,
+  checkLabels,
+  isIgnored,
+  newBatch,
+  padBatch,
+  type Samples,
+  sequentialIndices,
+} from './samples.ts'
 
 type Outputs = InferenceSession.ReturnType
 
 /** Fixed, so that the losses of a sampling model differ between rounds only through its parameters. */
 const SAMPLING_SEED = 1
 
-export async function evaluateSamples(engine: Engine, request: EvaluateRequest): Promise<EvaluateResult> {
+export async function evaluateSamples(
+  engine: Engine,
+  request: EvaluateRequest & { samples: SampleSource },
+): Promise<EvaluateResult> {
   const { manifest } = engine
   const { samples, onBatch } = request
   const { evaluationBatchSize: batchSize, evaluationUniforms = [] } = manifest
@@ -39,13 +51,12 @@ export async function evaluateSamples(engine: Engine, request: EvaluateRequest):
     ...parameterTensors(manifest, request.parameters, 'name'),
     ...Object.fromEntries(uniforms.map(({ name, data, shape }) => [name, tensor(data, shape)])),
   }
-  const [random, weights] = [new Random(SAMPLING_SEED), computeSampleWeights(samples, manifest)]
+  const random = new Random(SAMPLING_SEED)
   const totals = new Map<string, number>()
   const order = sequentialIndices(samples.count)
   for (let first = 0; first < order.length; first += batchSize) {
     request.signal?.throwIfAborted()
-    const rows = fillBatch(batch, samples, order, first)
-    applySampleWeights(batch.weight, order.subarray(first, first + rows), weights)
+    const rows = await loadBatch(batch, samples, order.subarray(first, first + batchSize), manifest)
     for (const { data } of uniforms) random.fillUniform(data)
     const outputs = await engine.evaluate(feeds, onBatch ? [] : [PREDICTIONS, SCORES])
     addTotals(totals, outputs)
@@ -55,6 +66,21 @@ export async function evaluateSamples(engine: Engine, request: EvaluateRequest):
   }
   const sums = toSums(totals, manifest)
   return { samples: samples.count, sums, metrics: computeMetrics(sums) }
+}
+
+/** Returns the number of rows without padding. */
+async function loadBatch(
+  batch: Batch,
+  source: SampleSource,
+  indices: Uint32Array,
+  manifest: TrainingManifest,
+): Promise<number> {
+  await source.fill(indices, batch)
+  padBatch(batch, indices.length)
+  const labeled = { y: batch.y, count: batch.weight.length }
+  if (!source.labels) checkLabels(labeled, manifest.label)
+  applySampleWeights(batch.weight, labeled, sequentialIndices(indices.length), manifest)
+  return indices.length
 }
 
 function addTotals(totals: Map<string, number>, outputs: Outputs): void {

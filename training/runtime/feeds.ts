@@ -2,7 +2,7 @@
 import { Tensor } from '../onnx/onnx-runtime.ts'
 
 import { elementCount, type TrainingManifest } from '../manifest.ts'
-import type { Batch } from './samples.ts'
+import type { Batch, Samples } from './samples.ts'
 
 export type Tensors = Record<string, Tensor>
 
@@ -11,13 +11,16 @@ export function tensor(data: Float32Array | Int32Array | BigInt64Array, shape: r
   return data instanceof Int32Array ? new Tensor('int32', data, shape) : new Tensor('float32', data, shape)
 }
 
-export function batchTensors(manifest: TrainingManifest, batch: Batch): Tensors {
-  const rows = batch.weight.length
+export function sampleTensors({ input, label }: TrainingManifest, { x, y, count }: Samples): Tensors {
   return {
-    [manifest.input.name]: tensor(batch.x, [rows, ...manifest.input.shape.slice(1)]),
-    [manifest.label.name]: tensor(batch.y, [rows, ...manifest.label.shape.slice(1)]),
-    [manifest.sampleWeight]: tensor(batch.weight, [rows]),
+    [input.name]: tensor(x, [count, ...input.shape.slice(1)]),
+    [label.name]: tensor(y, [count, ...label.shape.slice(1)]),
   }
+}
+
+export function batchTensors(manifest: TrainingManifest, { x, y, weight }: Batch): Tensors {
+  const count = weight.length
+  return { ...sampleTensors(manifest, { x, y, count }), [manifest.sampleWeight]: tensor(weight, [count]) }
 }
 
 /** Slices the flat parameter vector into tensors, keyed by graph input name or by step output name. */

@@ -5,6 +5,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
+import { createChunkLoader } from './chunks.ts'
 import { loadGpuEngine } from './gpu/engine.ts'
 import { loadCpuEngine, type TrainerOptions } from './cpu-engine.ts'
 import type { Engine, TrainingArtifacts } from './engine.ts'
@@ -14,8 +15,8 @@ import { TrainingDiverged } from '../errors.ts'
 import { readDivergenceNote } from '../onnx/divergence-note.ts'
 import { Random } from '../random.ts'
 import type { EvaluateRequest, EvaluateResult, TrainRequest, TrainResult } from './requests.ts'
-import { listCountingSamples } from './sample-weights.ts'
-import { checkSamples } from './samples.ts'
+import { type SampleSource, toCheckedSource } from './sample-source.ts'
+import { allIgnoredError, listCountingSamples } from './sample-weights.ts'
 import type { Run } from './run.ts'
 
 const SHUFFLE_STREAM = 0
@@ -48,10 +49,14 @@ export class LocalTrainer {
 
   async trainEpochs(request: TrainRequest): Promise<TrainResult> {
     checkTrainRequest(request, this.manifest)
+    const samples = toCheckedSource(request.samples, this.manifest)
     const initialLoss = request.measureInitialLoss ? (await this.evaluate(request)).metrics.loss : undefined
     const run = this.engine.begin(request)
     try {
-      return { ...(await this.runEpochs(run, request)), ...(initialLoss !== undefined && { initialLoss }) }
+      return {
+        ...(await this.runEpochs(run, samples, request)),
+        ...(initialLoss !== undefined && { initialLoss }),
+      }
     } catch (error) {
       throw error instanceof TrainingDiverged ? error.withNote(this.divergenceNote) : error
     } finally {
@@ -59,33 +64,39 @@ export class LocalTrainer {
     }
   }
 
-  private async runEpochs(run: Run, request: TrainRequest): Promise<TrainResult> {
-    const { samples, epochs, seed } = request
+  private async runEpochs(run: Run, source: SampleSource, request: TrainRequest): Promise<TrainResult> {
+    const { epochs, seed, onProgress } = request
     const shuffle = new Random(seed, SHUFFLE_STREAM)
-    const order = listCountingSamples(samples, this.manifest)
-    const stepsPerEpoch = Math.ceil(order.length / this.manifest.batchSize)
+    const order = listCountingSamples(source, this.manifest)
+    const chunks = createChunkLoader(source, this.manifest, seed)
+    const steps = Math.ceil(order.length / this.manifest.batchSize) * epochs
     const epochLosses: number[] = []
+    let samples = 0
     for (let epoch = 1; epoch <= epochs; epoch++) {
       shuffle.shuffle(order)
       let lossSum = 0
-      const { batchSize, stepsPerCall } = this.manifest
-      for (let first = 0; first < order.length; first += batchSize * stepsPerCall) {
+      samples = 0
+      for (let first = 0; first < order.length; first += chunks.size) {
+        request.signal?.throwIfAborted()
+        const chunk = await chunks.load(order.subarray(first, first + chunks.size))
         let step = run.steps
-        for (const { rows, loss } of await run.call(order, first)) {
+        for (const { rows, loss } of chunk.batches.length > 0 ? await run.call(chunk) : []) {
           lossSum += loss * rows
+          samples += rows
           step += 1
-          request.onProgress?.({ epoch, epochs, step, steps: stepsPerEpoch * epochs, loss })
+          onProgress?.({ epoch, epochs, step, steps, loss })
         }
         await nextTurn()
       }
-      epochLosses.push(lossSum / order.length)
+      if (samples === 0) throw allIgnoredError(source.count)
+      epochLosses.push(lossSum / samples)
     }
     const parameters = await run.finish()
     return {
       parameters,
       loss: epochLosses.at(-1) ?? 0,
       epochLosses,
-      samples: order.length,
+      samples,
       steps: run.steps,
     }
   }
@@ -93,8 +104,8 @@ export class LocalTrainer {
   async evaluate(request: EvaluateRequest): Promise<EvaluateResult> {
     const { manifest } = this
     checkParameters(request.parameters, manifest)
-    checkSamples(request.samples, manifest)
-    return await evaluateSamples(this.engine, request)
+    const samples = toCheckedSource(request.samples, manifest)
+    return await evaluateSamples(this.engine, { ...request, samples })
   }
 
   /** Releases the ONNX Runtime sessions. The trainer cannot be used afterwards. */
@@ -111,7 +122,6 @@ function checkTrainRequest(request: TrainRequest, manifest: TrainingManifest): v
     throw new RangeError(`learningRate is ${learningRate}, expected a number above 0`)
   }
   checkParameters(request.parameters, manifest)
-  checkSamples(request.samples, manifest)
 }
 
 function checkParameters(parameters: Float32Array, manifest: TrainingManifest): void {

@@ -1,6 +1,7 @@
 import type { Constants } from './objective-constants.ts'
 import type { Metric } from '../manifest.ts'
 import type { BufferPool } from './buffer-pool.ts'
+import type { SampleSource } from './sample-source.ts'
 import type { Samples } from './samples.ts'
 
 export interface Progress {
@@ -14,10 +15,10 @@ export interface Progress {
 
 export interface TrainRequest {
   parameters: Float32Array
-  samples: Samples
+  samples: SampleSource | Samples
   epochs: number
   learningRate: number
-  /** Seeds sample shuffling and Dropout. An integer from 0 to 2^53 - 1. */
+  /** Seeds sample shuffling, augmentation and Dropout. An integer from 0 to 2^53 - 1. */
   seed: number
   /** Seeds the DP-SGD noise (0 to 2^53 - 1). Keep it secret: anyone who knows it can subtract the noise. */
   noiseSeed?: number
@@ -46,7 +47,7 @@ export interface TrainResult {
 
 export interface EvaluateRequest {
   parameters: Float32Array
-  samples: Samples
+  samples: SampleSource | Samples
   /** Receives every sample once, in order. Never called if an older hub compiled the graph. */
   onBatch?: (batch: EvaluatedBatch) => void
   signal?: AbortSignal

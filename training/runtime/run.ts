@@ -2,6 +2,7 @@
 import { TrainingDiverged } from '../errors.ts'
 import { elementCount, type TrainingManifest, findNonFinite } from '../manifest.ts'
 import type { TrainRequest } from './requests.ts'
+import type { Samples } from './samples.ts'
 
 /** The `Random` stream used for Dropout. */
 export const DROPOUT_STREAM = 1
@@ -12,11 +13,18 @@ export interface Step {
   loss: number
 }
 
+/** The samples of one graph call. */
+export interface Chunk {
+  samples: Samples
+  /** For each step, the rows of `samples` in its batch. */
+  batches: Uint32Array[]
+}
+
 export interface Run {
   /** Number of steps completed so far. */
   readonly steps: number
-  /** Runs up to `stepsPerCall` steps on the samples starting at `order[first]`. */
-  call: (order: Uint32Array, first: number) => Promise<Step[]>
+  /** Runs one step per batch: at least one, and at most `stepsPerCall`. */
+  call: (chunk: Chunk) => Promise<Step[]>
   finish: () => Float32Array<ArrayBuffer> | Promise<Float32Array<ArrayBuffer>>
   /** Frees GPU resources, whether or not the run has finished. */
   release?: () => void

@@ -1,5 +1,5 @@
 /*
- * In-memory samples and batching. Short batches are padded with a real row of weight 0, because a model may compute
+ * Sample arrays, their validation, and batching. Short batches are padded with a real row of weight 0, because a model may compute
  * NaN from zeros. Labels are validated up front, because an out-of-range class would silently give zero loss.
  */
 import { elementCount, type Label, type TrainingManifest, findNonFinite } from '../manifest.ts'
@@ -21,30 +21,33 @@ export interface Batch {
 }
 
 export function checkSamples(samples: Samples, manifest: TrainingManifest): void {
-  const { count, x, y } = samples
-  if (!Number.isInteger(count) || count < 1)
-    throw new RangeError(`samples.count is ${count}, expected at least 1`)
+  const { count, x } = samples
+  checkCount(count)
   checkLength('samples.x', x.length, count * rowSize(manifest.input.shape))
-  checkLength('samples.y', y.length, count * rowSize(manifest.label.shape))
-  const isInteger = y instanceof Int32Array
-  if (isInteger !== (manifest.label.type === 'int32')) {
-    throw new TypeError(`samples.y is a ${y.constructor.name}, expected ${manifest.label.type} labels`)
-  }
   // NaN is allowed in x: it marks a missing value, which the model may impute.
   for (const infinite of [Infinity, -Infinity]) throwIfNonFinite(x.indexOf(infinite), 'samples.x', x)
-  for (const range of manifest.input.integers ?? []) checkIntegers(samples, 'x', range)
+  for (const range of manifest.input.integers ?? []) checkIntegers({ field: 'x', values: x, count }, range)
   checkLabels(samples, manifest.label)
+}
+
+export function checkCount(count: number): void {
+  if (!Number.isInteger(count) || count < 1)
+    throw new RangeError(`samples.count is ${count}, expected at least 1`)
 }
 
 export function isIgnored(value: number, { ignores, type }: Pick<Label, 'ignores' | 'type'>): boolean {
   return ignores === true && (type === 'int32' ? value === -1 : Number.isNaN(value))
 }
 
-function checkLabels(samples: Samples, label: Label): void {
-  const { y } = samples
+export function checkLabels({ y, count }: Pick<Samples, 'y' | 'count'>, label: Label): void {
+  checkLength('samples.y', y.length, count * rowSize(label.shape))
+  const isInteger = y instanceof Int32Array
+  if (isInteger !== (label.type === 'int32')) {
+    throw new TypeError(`samples.y is a ${y.constructor.name}, expected ${label.type} labels`)
+  }
   const nonFinite = label.ignores ? [y.indexOf(Infinity), y.indexOf(-Infinity)] : [findNonFinite(y)]
   for (const at of nonFinite) throwIfNonFinite(at, 'samples.y', y)
-  for (const range of label.integers ?? []) checkIntegers(samples, 'y', range, label)
+  for (const range of label.integers ?? []) checkIntegers({ field: 'y', values: y, count }, range, label)
   const { classes } = label
   if (classes === undefined) return
   const at = y.findIndex((value) => (value < 0 || value >= classes) && !isIgnored(value, label))
@@ -52,6 +55,11 @@ function checkLabels(samples: Samples, label: Label): void {
 }
 
 const ELEMENT_BYTES = 4
+
+/** The size of one sample's input and labels. */
+export function getRowBytes({ input, label }: Pick<TrainingManifest, 'input' | 'label'>): number {
+  return ELEMENT_BYTES * (rowSize(input.shape) + rowSize(label.shape))
+}
 
 /** `bytes` is the function that allocates each of the batch's buffers. */
 export function newBatch(
@@ -67,22 +75,39 @@ export function newBatch(
   }
 }
 
-/** Copies the samples starting at `order[from]` into the batch and returns how many were copied. */
-export function fillBatch(batch: Batch, samples: Samples, order: Uint32Array, from: number): number {
-  const rows = Math.min(batch.weight.length, order.length - from)
-  const xSize = samples.x.length / samples.count
-  const ySize = samples.y.length / samples.count
-  for (let row = 0; row < batch.weight.length; row++) {
-    const sample = order[row < rows ? from + row : from] ?? 0
-    batch.x.set(samples.x.subarray(sample * xSize, (sample + 1) * xSize), row * xSize)
-    batch.y.set(samples.y.subarray(sample * ySize, (sample + 1) * ySize), row * ySize)
+/** Copies the given rows into the batch, and pads it. */
+export function fillBatch(batch: Batch, { x, y, count }: Samples, rows: Uint32Array): void {
+  copyRows(x, count, rows, batch.x)
+  copyRows(y, count, rows, batch.y)
+  padBatch(batch, rows.length)
+}
+
+/** Gives the first `rows` rows weight 1, and replaces the others with the first row at weight 0. */
+export function padBatch({ x, y, weight }: Batch, rows: number): void {
+  for (const values of [x, y]) {
+    const size = values.length / weight.length
+    for (let row = rows; row < weight.length; row++) values.copyWithin(row * size, 0, size)
   }
-  batch.weight.fill(1, 0, rows).fill(0, rows)
-  return rows
+  weight.fill(1, 0, rows).fill(0, rows)
+}
+
+/** Copies rows of `values`, which has `count` rows, into the first rows of `into`. */
+export function copyRows(
+  values: Samples['y'],
+  count: number,
+  indices: Uint32Array,
+  into: Samples['y'],
+): void {
+  const size = values.length / count
+  for (let row = 0; row < indices.length; row++) {
+    const index = indices[row] ?? 0
+    if (size === 1) into[row] = values[index] ?? 0
+    else into.set(values.subarray(index * size, (index + 1) * size), row * size)
+  }
 }
 
 export function sequentialIndices(count: number): Uint32Array {
-  return Uint32Array.from({ length: count }, (_, index) => index)
+  return new Uint32Array(count).map((_, index) => index)
 }
 
 function rowSize(shape: readonly number[]): number {
@@ -99,8 +124,11 @@ function throwIfNonFinite(at: number, field: string, values: Float32Array | Int3
 }
 
 /** Validates the values of an integer input, such as token IDs. */
-function checkIntegers(samples: Samples, field: 'x' | 'y', range: IntegerRange, label?: Label): void {
-  const { [field]: values, count } = samples
+function checkIntegers(
+  { field, values, count }: { field: 'x' | 'y'; values: Samples['y']; count: number },
+  range: IntegerRange,
+  label?: Label,
+): void {
   const size = values.length / count
   for (let sample = 0; sample < count; sample++) {
     const start = sample * size + range.first

@@ -5,7 +5,8 @@ import { computeBiasCorrections } from '../compiler/optimizers/host-step.ts'
 import { Random } from '../random.ts'
 import type { TrainRequest } from './requests.ts'
 import { DROPOUT_STREAM, resolveNoiseSeed } from './run.ts'
-import { applySampleWeights, computeSampleWeights } from './sample-weights.ts'
+import { applySampleWeights } from './sample-weights.ts'
+import type { Samples } from './samples.ts'
 
 const NOISE_STREAM = 2
 
@@ -15,8 +16,6 @@ export class StepInputs {
   /** All per-step inputs except `rows`. */
   readonly feeds: Tensors = {}
   private readonly manifest: TrainingManifest
-  private readonly labels: TrainRequest['samples']['y']
-  private readonly sampleWeights: Float32Array | undefined
   private readonly dropout: Random
   private readonly noise: Random
   private readonly weight: Float32Array
@@ -32,8 +31,6 @@ export class StepInputs {
       return data
     }
     this.manifest = manifest
-    this.labels = request.samples.y
-    this.sampleWeights = computeSampleWeights(request.samples, manifest)
     this.dropout = new Random(request.seed, DROPOUT_STREAM)
     this.noise = new Random(resolveNoiseSeed(request, manifest), NOISE_STREAM)
     this.rows = new Int32Array(stepsPerCall * batchSize)
@@ -45,7 +42,7 @@ export class StepInputs {
   }
 
   /** Fills slot `index` of the call and returns the batch's sample count. `step` is the step number, from 1. */
-  fill(index: number, batch: Uint32Array, step: number): number {
+  fill(index: number, samples: Samples, batch: Uint32Array, step: number): number {
     const { stepsPerCall, batchSize, optimizer, classWeights } = this.manifest
     const sliceStep = (all: Float32Array): Float32Array => {
       const size = all.length / stepsPerCall
@@ -54,9 +51,9 @@ export class StepInputs {
     const start = index * batchSize
     this.rows.fill(batch[0] ?? 0, start, start + batchSize).set(batch, start)
     const weight = sliceStep(this.weight).fill(1).fill(0, batch.length)
-    applySampleWeights(weight, batch, this.sampleWeights)
+    applySampleWeights(weight, samples, batch, this.manifest)
     // Class weights need one label per sample, so the weights they replace are all 1.
-    if (classWeights) weight.set(Array.from(batch, (sample) => classWeights[this.labels[sample] ?? 0] ?? 1))
+    if (classWeights) weight.set(Array.from(batch, (sample) => classWeights[samples.y[sample] ?? 0] ?? 1))
     const { first, second } = computeBiasCorrections(optimizer, step)
     this.corrections.first[index] = first
     this.corrections.second[index] = second

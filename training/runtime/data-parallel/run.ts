@@ -9,9 +9,9 @@ import { BufferPool } from '../buffer-pool.ts'
 import type { TrainingManifest } from '../../manifest.ts'
 import { Random } from '../../random.ts'
 import type { TrainRequest } from '../requests.ts'
-import { applySampleWeights, computeSampleWeights } from '../sample-weights.ts'
-import { fillBatch } from '../samples.ts'
-import { checkFinite, DROPOUT_STREAM, resolveNoiseSeed, type Run, type Step } from '../run.ts'
+import { applySampleWeights } from '../sample-weights.ts'
+import { fillBatch, type Samples } from '../samples.ts'
+import { checkFinite, type Chunk, DROPOUT_STREAM, resolveNoiseSeed, type Run, type Step } from '../run.ts'
 import type { Host } from '../training-state.ts'
 import type { ShardPool } from './shard-pool.ts'
 import { splitRows } from '../../compiler/sharding.ts'
@@ -22,7 +22,6 @@ export class DataParallelRun implements Run {
   private readonly request: TrainRequest
   private readonly pool: ShardPool
   private readonly host: Host
-  private readonly sampleWeights: Float32Array | undefined
   private readonly dropout: Random
   private readonly optimizer: HostStep
   private readonly parameters: Float32Array
@@ -36,7 +35,6 @@ export class DataParallelRun implements Run {
     this.request = request
     this.pool = pool
     this.host = host
-    this.sampleWeights = computeSampleWeights(request.samples, manifest)
     this.dropout = new Random(request.seed, DROPOUT_STREAM)
     this.optimizer = buildHostStep(manifest.optimizer, manifest.shards)
     const [first] = pool.memories
@@ -56,11 +54,10 @@ export class DataParallelRun implements Run {
     ]
   }
 
-  async call(order: Uint32Array, first: number): Promise<Step[]> {
+  async call({ samples, batches: [batch = new Uint32Array()] }: Chunk): Promise<Step[]> {
     this.request.signal?.throwIfAborted()
-    const { batchSize, shards } = this.manifest
-    const rows = Math.min(batchSize, order.length - first)
-    const shares = this.fill(order.subarray(first, first + rows), splitRows(rows, shards))
+    const rows = batch.length
+    const shares = this.fill(samples, batch, splitRows(rows, this.manifest.shards))
     const losses = await this.pool.run(shares.filter((share) => share > 0).length)
     this.steps += 1
     const loss = losses.reduce((sum, each, index) => sum + each * (shares[index] ?? 0), 0)
@@ -78,8 +75,7 @@ export class DataParallelRun implements Run {
   }
 
   /** Copies each shard's rows into its batch and returns each shard's fraction of the total weight. */
-  private fill(batch: Uint32Array, rows: readonly number[]): number[] {
-    const { samples } = this.request
+  private fill(samples: Samples, batch: Uint32Array, rows: readonly number[]): number[] {
     let from = 0
     const weights = rows.map((count, index) => {
       const memory = this.pool.memories[index]
@@ -90,8 +86,8 @@ export class DataParallelRun implements Run {
         return 0
       }
       const own = batch.subarray(from, from + count)
-      fillBatch(memory.batch, samples, own, 0)
-      applySampleWeights(memory.batch.weight, own, this.sampleWeights)
+      fillBatch(memory.batch, samples, own)
+      applySampleWeights(memory.batch.weight, samples, own, this.manifest)
       for (const numbers of memory.uniforms) this.dropout.fillUniform(numbers)
       from += count
       return memory.batch.weight.reduce((sum, weight) => sum + weight, 0)

@@ -6,7 +6,7 @@ import { batchTensors, parameterTensors, tensor, type Tensors } from '../feeds.t
 import type { LoadedGraph } from '../loaded-graph.ts'
 import { BufferPool } from '../buffer-pool.ts'
 import type { TrainRequest } from '../requests.ts'
-import { checkFinite, type Run, type Step } from '../run.ts'
+import { checkFinite, type Chunk, type Run, type Step } from '../run.ts'
 import { type Batch, fillBatch, newBatch } from '../samples.ts'
 import { StepInputs } from '../step-inputs.ts'
 import { type Copier, getTensor } from './copier.ts'
@@ -41,13 +41,13 @@ export class GpuRun implements Run {
     this.feeds = { ...batchTensors(manifest, this.batch), ...Object.fromEntries(stepFeeds) }
   }
 
-  async call(order: Uint32Array, first: number): Promise<Step[]> {
+  async call({ samples, batches: [batch = new Uint32Array()] }: Chunk): Promise<Step[]> {
     const { manifest, request } = this
     request.signal?.throwIfAborted()
     if (this.steps === 0) this.resident = await this.parts.upload.copy(this.initialTensors())
     this.steps += 1
-    const rows = this.inputs.fill(0, order.subarray(first, first + manifest.batchSize), this.steps)
-    fillBatch(this.batch, request.samples, Uint32Array.from(this.inputs.rows), 0)
+    const rows = this.inputs.fill(0, samples, batch, this.steps)
+    fillBatch(this.batch, samples, batch)
     const outputs = await this.parts.step.run({ ...this.feeds, ...this.resident })
     for (const { name, output } of [...manifest.parameters, ...manifest.state]) {
       getTensor(this.resident, name).dispose()
