@@ -48,6 +48,7 @@ export const DesiredState = z.object({
       /** Mirrors the proto message ModelDelta. */
       deltas: z.array(z.object({ baseDigest: z.string(), blob: Blob.optional() })).optional(),
       upcoming: z.object({ blobs: z.array(Blob) }).optional(),
+      threads: z.int().min(1).optional(),
     }),
   ),
   failures: z.array(z.object({ digest: z.string(), reason: z.string(), message: z.string() })),
@@ -70,6 +71,7 @@ const Details = z.object({
   floorUnixMs: z.number(),
   drift: z.number().optional(),
   personal: z.object({ round: z.number(), reason: z.string(), message: z.string() }).optional(),
+  threads: z.number().optional(),
 })
 
 export const Report = z.object({

@@ -155,6 +155,7 @@ export class Catalog {
         ...notes,
         ...(drift !== undefined && { drift }),
         ...toPersonalField(entry.serving),
+        ...toThreadsField(entry.serving),
       }
       return { ...toServedModel(entry), details }
     })
@@ -190,6 +191,11 @@ function toPersonalField(serving: ActiveModel | undefined): Pick<ServedDetails, 
   if (!serving?.personal) return {}
   const { round, reason, message } = serving.personal
   return { personal: { round, reason, message } }
+}
+
+function toThreadsField(serving: ActiveModel | undefined): Pick<ServedDetails, 'threads'> {
+  const threads = serving?.thread.threads ?? 1
+  return threads > 1 ? { threads } : {}
 }
 
 function toFailureFields(

@@ -36,6 +36,8 @@ export interface InstallTarget extends ModelIdentity {
   readonly deltas?: OfferedDelta[] | undefined
   /** Blobs to prefetch for a version that has not been rolled out to this node yet. */
   readonly upcoming?: { blobs: BlobReference[] } | undefined
+  /** Threads on which a prediction is computed. If absent, 1. */
+  readonly threads?: number | undefined
 }
 
 /** The blob has not been downloaded yet. The fetcher downloads it and then syncs again. */

@@ -10,6 +10,7 @@ import {
 import { readOverride } from '../store/local-override.ts'
 import { toRejection } from '../store/rejections.ts'
 import { prefetchUpcoming } from './prefetch.ts'
+import { applyThreads, storeThreads } from './serving-threads.ts'
 import type { ActiveModel } from './catalog.ts'
 import type { ModelName } from '../store/verify.ts'
 
@@ -27,7 +28,11 @@ export async function installModels(
   }
   for (const model of desired) catalog.counts.setRules(model, model.rules)
   let complete = true
-  for (const model of desired) complete = (await ensureInstalled(context, model, signal)) && complete
+  for (const model of desired) {
+    await storeThreads(context, model)
+    complete = (await ensureInstalled(context, model, signal)) && complete
+    await applyThreads(context, model)
+  }
   return complete && (await prefetchUpcoming(context, desired, signal))
 }
 

@@ -15,6 +15,7 @@ import type { ModelLoader } from '../runtime/loader.ts'
 import type { ModelStore } from '../store/store.ts'
 import { InferenceError } from '../runtime/model-thread.ts'
 import { ModelRejectedError, type RejectionReason } from '../store/rejections.ts'
+import { readThreads } from '../store/serving-settings.ts'
 import type { ShadowTrials } from './shadow-trials.ts'
 import type { VerifiedModel } from '../store/verify.ts'
 
@@ -41,12 +42,13 @@ export interface VersionFiles {
 
 /** Loads the node's personalized model if it has one, so that the global model never serves in between. */
 export async function loadModel(
-  context: Pick<LoadingContext, 'loader' | 'personal'>,
+  context: Pick<LoadingContext, 'loader' | 'personal' | 'store'>,
   { manifest, envelope, modelFile, read }: VersionFiles,
 ): Promise<ActiveModel> {
   const { loader } = context
-  const loadGlobal = async () => await mapLoadErrors(loader.load((await read()).bytes))
-  const { thread, personal } = (await context.personal?.load(manifest, modelFile)) ?? {}
+  const threads = await readThreads(context.store, manifest)
+  const loadGlobal = async () => await mapLoadErrors(loader.load((await read()).bytes, threads))
+  const { thread, personal } = (await context.personal?.load(manifest, modelFile, { threads })) ?? {}
   return {
     manifest,
     manifestDigest: computeDigest(envelope),

@@ -30,7 +30,8 @@ async function reload(context: PersonalizingContext, serving: ActiveModel): Prom
   const { manifest } = serving
   const stored = await store.find(manifest)
   if (!stored) return
-  const { thread, personal } = await context.personal.load(manifest, store.modelFile(stored))
+  const { threads } = serving.thread
+  const { thread, personal } = await context.personal.load(manifest, store.modelFile(stored), { threads })
   if (!thread) {
     // A personalized model that is already loaded stays.
     const loaded = serving.personal?.round ? serving.personal : undefined

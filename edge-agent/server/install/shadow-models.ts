@@ -8,6 +8,7 @@ import type { InstallerContext, InstallTarget } from './install-version.ts'
 import { installModels } from './install.ts'
 import type { LoadingContext } from './load.ts'
 import { shadowJournalKey } from '../runtime/loader.ts'
+import { readThreads } from '../store/serving-settings.ts'
 import type { StoredDir } from '../store/store.ts'
 import type { ShadowModel, ShadowRunner } from '../monitoring/shadow-runner.ts'
 import { checkManifest, checkModel, modelKey } from '../store/verify.ts'
@@ -103,9 +104,11 @@ async function load(
   manifest: ShadowModel['manifest'],
 ): ReturnType<ShadowModel['load']> {
   // Compare the model that this node would serve.
-  const personalized = await personal?.load(manifest, store.modelFile(stored), shadowJournalKey)
+  const threads = await readThreads(store, manifest)
+  const options = { threads, toJournalKey: shadowJournalKey }
+  const personalized = await personal?.load(manifest, store.modelFile(stored), options)
   if (personalized?.thread) return personalized.thread
   return await loader.runGuarded(shadowJournalKey(manifest.model.digest), async () => {
-    return await loader.load(checkModel(manifest, await store.readModel(stored, manifest)).bytes)
+    return await loader.load(checkModel(manifest, await store.readModel(stored, manifest)).bytes, threads)
   })
 }

@@ -16,7 +16,7 @@ export async function buildPersonalModel(job: PersonalizeJob): Promise<Uint8Arra
   const { bytes } = checkModel(manifest, await readFileBounded(modelFile, manifest.model.size))
   const personalized = applyPersonalParameters(bytes, personal)
   // Loading detaches its argument.
-  await Session.load(new Uint8Array(personalized), gpu)
+  await Session.load(new Uint8Array(personalized), { gpu })
   return personalized
 }
 

@@ -23,6 +23,11 @@ export interface PersonalLoad {
   readonly personal?: PersonalOutcome | undefined
 }
 
+interface PersonalLoadOptions {
+  readonly threads: number
+  readonly toJournalKey?: (key: string) => string
+}
+
 export interface PersonalContext {
   readonly store: PersonalStore
   readonly loader: Pick<IsolatedLoader, 'runGuarded' | 'personalize' | 'load'>
@@ -44,7 +49,7 @@ export class PersonalModels {
   async load(
     manifest: ModelVersionManifest,
     modelFile: string,
-    toJournalKey = (key: string) => key,
+    { threads, toJournalKey = (key) => key }: PersonalLoadOptions,
   ): Promise<PersonalLoad> {
     const { loader } = this.#context
     const { sources, problem } = await this.store.find(manifest)
@@ -56,7 +61,8 @@ export class PersonalModels {
       try {
         // Its own crash journal key: the global model may load although this one crashes the server.
         const key = toJournalKey(`personalized in round ${round}: ${manifest.model.digest}`)
-        const build = async () => await loader.load(await loader.personalize({ manifest, modelFile, source }))
+        const build = async () =>
+          await loader.load(await loader.personalize({ manifest, modelFile, source }), threads)
         const thread = await loader.runGuarded(key, build)
         this.#context.log.info({ namespace, name, version, round }, 'loaded version with personal parameters')
         return { thread, personal: { round, reason: '', message: '', triedRound } }

@@ -18,7 +18,7 @@ export interface ModelLoader {
   /** Builds a version's file in a child process, by applying a delta to an older version's file. */
   readonly rebuild: (work: DeltaJob, signal: AbortSignal) => Promise<void>
   /** Loads the bytes into a new thread, which takes ownership of them. */
-  readonly load: (bytes: Uint8Array) => Promise<ModelThread>
+  readonly load: (bytes: Uint8Array, threads?: number) => Promise<ModelThread>
   /** Whether the previous server process exited while loading this model. */
   readonly wasInterrupted?: (digest: string) => boolean
   /** Clears the model's recorded smoke-test failures and crashes. */
@@ -143,10 +143,10 @@ export class IsolatedLoader implements ModelLoader {
     return (await this.#withMemory(2 * job.manifest.model.size, PROCESS_BYTES, build)) as Uint8Array
   }
 
-  async load(bytes: Uint8Array): Promise<ModelThread> {
+  async load(bytes: Uint8Array, threads?: number): Promise<ModelThread> {
     const { entry, gpu, profileFolder } = this.#options
     const load = async () =>
-      await ModelThread.load(entry, bytes, { ...DEFAULT_LIMITS, profileFolder }, gpu !== undefined)
+      await ModelThread.load(entry, bytes, { ...DEFAULT_LIMITS, profileFolder, threads }, gpu !== undefined)
     const thread = await this.#withMemory(bytes.byteLength, 0, load)
     gpu?.onLoaded(thread.description.whyNoGpu)
     return thread

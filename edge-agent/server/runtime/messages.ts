@@ -110,9 +110,14 @@ export interface PersonalizeJob {
   readonly gpu?: boolean | undefined
 }
 
-export interface ModelThreadSettings {
-  readonly role: 'model'
+export interface SessionSettings {
   /** Whether to use a GPU if a working one is available. */
-  readonly gpu: boolean
+  readonly gpu?: boolean | undefined
+  /** If set, the model's working memory is measured. */
   readonly profileFolder?: string | undefined
+  readonly threads?: number | undefined
+}
+
+export interface ModelThreadSettings extends SessionSettings {
+  readonly role: 'model'
 }

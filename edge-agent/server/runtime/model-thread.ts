@@ -21,6 +21,8 @@ export interface ModelThreadLimits {
   readonly maximumPending: number
   /** Writable directory for profiling the model's working memory. If unset, working memory is not measured. */
   readonly profileFolder?: string | undefined
+  /** Threads on which ONNX Runtime computes a request; defaults to 1. */
+  readonly threads?: number | undefined
 }
 
 export const DEFAULT_LIMITS: ModelThreadLimits = { loadMs: 120_000, inferenceMs: 10_000, maximumPending: 64 }
@@ -67,6 +69,7 @@ interface Running {
 const OUT_OF_MEMORY = /alloc|out of memory/i
 
 export class ModelThread {
+  readonly threads: number
   readonly #worker: RequestWorker<ModelRequest, ModelReply>
   readonly #limits: ModelThreadLimits
   readonly #gpu: boolean
@@ -80,7 +83,9 @@ export class ModelThread {
   private constructor(entry: URL, limits: ModelThreadLimits, gpu: boolean) {
     this.#gpu = gpu
     this.#limits = limits
-    const workerData: ModelThreadSettings = { role: 'model', gpu, profileFolder: limits.profileFolder }
+    const { profileFolder, threads = 1 } = limits
+    this.threads = threads
+    const workerData: ModelThreadSettings = { role: 'model', gpu, profileFolder, threads }
     this.#worker = new RequestWorker(entry, {
       workerData,
       toCrashError: (error) => new Error(getErrorMessage(error)),

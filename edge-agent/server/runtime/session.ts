@@ -7,6 +7,7 @@ import {
   type ElementType,
   listRowColumns,
   type ModelDescription,
+  type SessionSettings,
   type TensorDescription,
   type TensorValue,
 } from './messages.ts'
@@ -29,12 +30,13 @@ export class Session {
     }
   }
 
-  /** Detaches the buffer of `bytes`. Measures the model's working memory if `profileFolder` is given. */
-  static async load(bytes: Uint8Array, gpu = false, profileFolder?: string): Promise<Session> {
+  /** Detaches the buffer of `bytes`. */
+  static async load(bytes: Uint8Array, settings: SessionSettings = {}): Promise<Session> {
+    const { gpu, profileFolder } = settings
     const profile =
       gpu || profileFolder === undefined ? undefined : await Profile.create(bytes, profileFolder)
     try {
-      const session = await Session.#create(bytes, gpu, profile)
+      const session = await Session.#create(bytes, settings, profile)
       const run = async (batchSize: number) =>
         await session.#runOnZeros(session.description.inputs, batchSize).catch(async (error: unknown) => {
           if (batchSize > 1 || !(await session.#fixBatchSize())) throw error
@@ -49,9 +51,15 @@ export class Session {
     }
   }
 
-  static async #create(bytes: Uint8Array, gpu: boolean, profile: Profile | undefined): Promise<Session> {
+  static async #create(
+    bytes: Uint8Array,
+    { gpu, threads = 1 }: SessionSettings,
+    profile: Profile | undefined,
+  ): Promise<Session> {
     const onCpu = await ort.InferenceSession.create(bytes, {
-      intraOpNumThreads: 1,
+      intraOpNumThreads: threads,
+      // Idle threads sleep, because spinning would take a core from other workloads on the node.
+      extra: { session: { intra_op: { allow_spinning: '0' } } },
       interOpNumThreads: 1,
       executionMode: 'sequential',
       // The arena would keep the memory of the largest batch forever.

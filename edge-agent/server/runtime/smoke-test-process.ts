@@ -10,7 +10,7 @@ import { checkModel } from '../store/verify.ts'
 async function smokeTestModel(work: unknown): Promise<void> {
   const { path, gpu, ...model } = work as SmokeTestJob
   const { bytes } = checkModel({ model }, await readFileBounded(path, model.size))
-  await Session.load(bytes, gpu)
+  await Session.load(bytes, { gpu })
 }
 
 if (ownRole() === 'trial') await serveParent(smokeTestModel)

@@ -7,19 +7,20 @@ import { serveRequests } from '#lib/worker-requests.ts'
 
 import { withGpuLock } from './gpu-lock.ts'
 import { estimateTensorBytes } from './input-checks.ts'
-import type { ModelReply, ModelRequest, ModelThreadSettings } from './messages.ts'
+import type { ModelReply, ModelRequest, ModelThreadSettings, SessionSettings } from './messages.ts'
 import { Session } from './session.ts'
 
 /** An idle thread never collects garbage, so the tensors of past requests would stay in memory. */
 const COLLECT_AFTER_BYTES = 16 * 1024 * 1024
 
-function serveModel(port: MessagePort, { gpu = false, profileFolder }: Partial<ModelThreadSettings>): void {
+function serveModel(port: MessagePort, settings: SessionSettings): void {
+  const { gpu } = settings
   let session: Session | undefined
   let garbageBytes = 0
   serveRequests(port, {
     async handle(request: ModelRequest): Promise<ModelReply> {
       if (request.kind === 'load') {
-        session = await Session.load(request.bytes, gpu, profileFolder)
+        session = await Session.load(request.bytes, settings)
         return { kind: 'loaded', description: session.description }
       }
       if (!session) throw new Error('no model is loaded')
