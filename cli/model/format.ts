@@ -4,15 +4,18 @@ import type { FrozenSummary } from '#training/compiler/hints.ts'
 import { elementCount } from '#training/manifest.ts'
 import { formatMemoryPlan } from '#training/compiler/memory/plan.ts'
 import type { CompileReport, ReportedParameter } from '#training/compiler/report.ts'
+import { formatMediaInput } from '../output/media.ts'
 import type { Inspection } from './inspect.ts'
 
 export function formatInspection(inspection: Inspection): string {
   const { inputs, outputs, operators, parameters, elements, problems, loss } = inspection
+  const media = formatMediaInput(inspection)
   return joinLines([
     `opset ${inspection.opset}, ${inspection.nodes} nodes`,
     ...inputs
       .filter(({ name }) => !loss?.labels.includes(name))
       .map((info) => `input  ${formatValueInfo(info)}`),
+    ...(media === undefined ? [] : [`${inspection.image ? 'image' : 'audio'}  ${media}`]),
     ...(loss?.labels ?? [])
       .flatMap((label) => inputs.filter(({ name }) => name === label))
       .map((info) => `label  ${formatValueInfo(info)}`),

@@ -8,7 +8,8 @@ import {
   type TrainabilityResult,
 } from '#training/compiler/trainability.ts'
 import { summarizeFrozen, collectHints, type FrozenSummary } from '#training/compiler/hints.ts'
-import { ANOMALY_SCORE } from '#training/data/data-description.ts'
+import { ANOMALY_SCORE, parseDescription } from '#training/data/data-description.ts'
+import type { MediaDescription } from '#training/data/media.ts'
 import { elementCount } from '#training/manifest.ts'
 import type { Model } from '#training/onnx/read.ts'
 import { LOSS_OUTPUT } from '#training/onnx/transforms/detached-loss.ts'
@@ -27,7 +28,8 @@ export type Gradient = 'yes' | 'constants' | 'no'
 /** learns: updated by gradient. state: updated without a gradient. constant: never updated. */
 export type ParameterRole = 'learns' | 'state' | 'constant'
 
-export interface Inspection {
+/** `image` or `audio` is set if the file describes such an input, as a published version does. */
+export interface Inspection extends MediaDescription {
   trainable: boolean
   problems: string[]
   opset: number
@@ -111,6 +113,7 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
   const { model, trained, problems, warnings, loss } = await runTrial(given, options)
   const found = listParameters(trained, frozen)
   const parameters = describeParameters(trained, found)
+  const { image, audio } = parseDescription(given.dataDescription) ?? {}
   const total = (part: ParameterRole): number =>
     parameters
       .filter((parameter) => parameter.part === part)
@@ -121,6 +124,8 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
     opset: model.opset,
     nodes: model.nodes.length,
     inputs: [...model.inputs],
+    ...(image && { image }),
+    ...(audio && { audio }),
     outputs: [...model.outputs],
     ...(loss && { loss }),
     operators: [...countOperators(model)]
