@@ -3,7 +3,9 @@ import { StatisticsAccumulator } from '#federation/metrics/accumulator.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
-import { elementCount, type TrainingManifest } from '#training/manifest.ts'
+import type { TrainingManifest } from '#training/manifest.ts'
+import type { SampleSource } from '#training/runtime/sample-source.ts'
+import { newBatch } from '#training/runtime/samples.ts'
 
 /** A rate is absent if it is undefined, for example without a threshold or without marked samples. */
 export interface AnomalyRates {
@@ -51,27 +53,31 @@ export function rateAnomalyScores(
   }
 }
 
-/** Runs a published model on the samples `x`. Repeats samples to fill the last batch, whose size may be fixed. */
+/** Runs a published model on the samples. Repeats samples to fill the last batch, whose size may be fixed. */
 export async function computeAnomalyScores(
   model: Uint8Array,
-  { input, evaluationBatchSize }: TrainingManifest,
-  x: Float32Array,
+  manifest: TrainingManifest,
+  source: SampleSource,
 ): Promise<number[]> {
+  const { input, evaluationBatchSize } = manifest
   const session = await InferenceSession.create(model, { intraOpNumThreads: 1 })
   try {
     const [metadata] = session.inputMetadata
     const declared = metadata?.isTensor ? metadata.shape[0] : undefined
     const batch = typeof declared === 'number' && declared > 0 ? declared : evaluationBatchSize
     const sample = input.shape.slice(1)
-    const length = batch * elementCount(sample)
+    const rows = newBatch(manifest, batch)
     const scores: number[] = []
-    for (let first = 0; first < x.length; first += length) {
-      const data = Float32Array.from({ length }, (_, at) => x[(first + at) % x.length] ?? 0)
-      const feeds = { [metadata?.name ?? '']: new Tensor('float32', data, [batch, ...sample]) }
+    for (let first = 0; first < source.count; first += batch) {
+      await source.fill(
+        Uint32Array.from({ length: batch }, (_, row) => (first + row) % source.count),
+        rows,
+      )
+      const feeds = { [metadata?.name ?? '']: new Tensor('float32', rows.x, [batch, ...sample]) }
       const outputs = await session.run(feeds, [ANOMALY_SCORE])
       scores.push(...(outputs[ANOMALY_SCORE]?.data as Float32Array))
     }
-    return scores.slice(0, x.length / elementCount(sample))
+    return scores.slice(0, source.count)
   } finally {
     await session.release()
   }

@@ -1,9 +1,9 @@
 // Reads one device's data as a training pod would. The result contains cell values and must stay on this machine.
 import { resolve } from 'node:path'
 import { getSeed } from '#crds/federated-round/spec-access.ts'
-import { divideSamples } from '#edge-agent/trainer/data/campaign-samples.ts'
 import { type Dataset, fitToModel, readDataset } from '#datasets/dataset.ts'
 import { type DatasetConfiguration, readDatasetConfiguration } from '#datasets/configuration.ts'
+import { divideTable } from '#datasets/table-set.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { DetectedFormat } from '#datasets/table/detected-format.ts'
 import { dropPandasIndex } from '#datasets/table/pandas-index.ts'
@@ -139,6 +139,6 @@ function splitData(data: Dataset, { training }: Target): Pick<Inspection, 'heldO
     )
   }
   const { spec, manifest, holdout } = training
-  const { heldOut, notes } = divideSamples(data, manifest, { ...holdout, seed: getSeed(spec) })
-  return { heldOut: heldOut.count, notes }
+  const { heldOut, notes } = divideTable(data, manifest, { ...holdout, seed: getSeed(spec) })
+  return { heldOut: heldOut.length, notes }
 }

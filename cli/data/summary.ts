@@ -4,6 +4,7 @@ import { hasClassLabels } from '#datasets/label-notes.ts'
 import type { Table } from '#datasets/read.ts'
 import { type Arrays, expandArrays, inferArrayShape } from '#datasets/table/arrays.ts'
 import type { Rows } from '#datasets/table/table.ts'
+import { createInputReader } from '#datasets/windows/inputs.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import type { Target } from './plan.ts'
@@ -152,14 +153,11 @@ function mayHaveClasses(
 }
 
 export function takeExamples(table: Table, count: number, { time }: Pick<NodeDataset, 'time'>): Example[] {
-  const { rows, features, labels, spans } = table
-  const getRowValues = (values: Float32Array, row: number): (number | null)[] => {
-    const width = values.length / rows
-    return Array.from(values.subarray(row * width, (row + 1) * width), toShortestDecimal)
-  }
+  const { rows, labels, spans } = table
+  const [readInputs, width] = [createInputReader(table), labels.length / rows]
   return Array.from({ length: Math.min(count, rows) }, (_, row) => ({
-    inputs: getRowValues(features, row),
-    labels: getRowValues(labels, row),
+    inputs: Array.from(readInputs(row), toShortestDecimal),
+    labels: Array.from(labels.subarray(row * width, (row + 1) * width), toShortestDecimal),
     ...(time && spans && toTimeRange(spans[2 * row] as number, spans[2 * row + 1] as number)),
   }))
 }

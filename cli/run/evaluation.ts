@@ -1,14 +1,15 @@
 // Scores an agent's predictions on the folder's test set.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
-import { toSamples } from '#datasets/dataset.ts'
+import { toTableSource } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
 import { MEAN_METRICS, type EvaluationSettings } from '#federation/metrics/settings.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { toEvaluationStatus } from '#operator/federated-round/status/evaluation.ts'
 import { rateAnomalyScores } from '#simulation/anomalies.ts'
-import type { Samples } from '#training/index.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
+import type { SampleSource } from '#training/runtime/sample-source.ts'
+import { newBatch } from '#training/runtime/samples.ts'
 import { formatAnomalyRates, formatScores } from '../output/scores.ts'
 import { countInputs, predictOutput, type ServedPrediction } from './inference.ts'
 import { scoreOutput } from './score.ts'
@@ -39,7 +40,7 @@ export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentS
   try {
     if ((await countInputs(agent, model)) > 1)
       return { text: 'ready; not scored: the model has several inputs' }
-    const samples = toSamples(table, manifest)
+    const samples = toTableSource(table, manifest)
     const parts = await predictAll(agent, test, samples)
     if (parts[0]?.scores)
       return {
@@ -55,7 +56,7 @@ export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentS
         toNumber,
       ),
     }
-    const summary = scoreOutput(output, samples, manifest, toSettings(spec))
+    const summary = scoreOutput(output, { ...samples, y: samples.labels }, manifest, toSettings(spec))
     const evaluation = toEvaluationStatus({ ...summary, round: 0, evaluations: 1 }, classNames)
     return { text: formatScores(summary.metrics), evaluation }
   } catch (error) {
@@ -77,16 +78,18 @@ const toNumber = (value: unknown): number => (typeof value === 'number' ? value 
 
 async function predictAll(
   agent: string,
-  { model, spec }: AgentTest,
-  { x, count }: Samples,
+  { model, spec, manifest }: AgentTest,
+  source: SampleSource,
 ): Promise<ServedPrediction[]> {
-  const width = x.length / count
+  const { count } = source
+  const width = newBatch(manifest, 1).x.length
   const size = Math.max(1, Math.min(MAX_ROWS, Math.floor(MAX_VALUES / width)))
   const parts: ServedPrediction[] = []
+  const batch = newBatch(manifest, size)
   for (let first = 0; first < count; first += size) {
-    const rows = Array.from({ length: Math.min(size, count - first) }, (_, row) => [
-      ...x.subarray((first + row) * width, (first + row + 1) * width),
-    ])
+    const indices = Uint32Array.from({ length: Math.min(size, count - first) }, (_, row) => first + row)
+    await source.fill(indices, batch)
+    const rows = Array.from(indices, (_, row) => [...batch.x.subarray(row * width, (row + 1) * width)])
     parts.push(await predictOutput(agent, model, rows, spec.training?.output))
   }
   return parts

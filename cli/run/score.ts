@@ -1,11 +1,12 @@
 // Scores a served model's outputs with the code that computes the nodes' metrics.
-import type { LabeledSamples } from '#datasets/split.ts'
+import type { LabeledSource } from '#datasets/sample-set.ts'
 import { StatisticsAccumulator } from '#federation/metrics/accumulator.ts'
 import { describeTarget } from '#federation/metrics/evaluate.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations, type Summary } from '#federation/metrics/summarize.ts'
 import { getLossActivation } from '#training/configuration.ts'
 import { elementCount, getScoring, type Scoring, type TrainingManifest } from '#training/manifest.ts'
+import type { Labels } from '#training/runtime/sample-source.ts'
 
 export interface ServedOutput {
   /** Without the batch axis. */
@@ -13,13 +14,15 @@ export interface ServedOutput {
   readonly values: Float64Array
 }
 
+export type ScoredSamples = Pick<LabeledSource, 'count' | 'lastKnown'> & { readonly y: Labels }
+
 /** Tolerance for the sum of float32 probabilities. */
 const SUM_TOLERANCE = 1e-3
 
 /** Throws a RangeError that says why the output cannot be compared with the labels. */
 export function scoreOutput(
   output: ServedOutput,
-  { y: labels, count: rows, lastKnown }: LabeledSamples,
+  { y: labels, count: rows, lastKnown }: ScoredSamples,
   manifest: Pick<TrainingManifest, 'loss' | 'label' | 'scoring'>,
   settings: EvaluationSettings,
 ): Summary {

@@ -1,6 +1,6 @@
 // Evaluates a simulated campaign's merged parameters on the test set, and builds the model that the hub would publish.
 import { readFile } from 'node:fs/promises'
-import { toSamples } from '#datasets/dataset.ts'
+import { toTableSource } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
@@ -94,6 +94,6 @@ export async function rateModel(
 ): Promise<AnomalyRates> {
   const path = hub.blobs.path(hub.campaign()?.start?.graphs.manifest.digest ?? '')
   const manifest = readManifest(JSON.parse(await readFile(path, 'utf8')))
-  const scores = await computeAnomalyScores(model, manifest, toSamples(table, manifest).x)
+  const scores = await computeAnomalyScores(model, manifest, toTableSource(table, manifest))
   return rateAnomalyScores(scores, descriptionIn(model)?.anomaly?.threshold, anomalies)
 }

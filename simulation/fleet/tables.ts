@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import type { z } from 'zod'
 import { readTable, type Table, type TableOptions } from '#datasets/read.ts'
+import { concatenateStarts } from '#datasets/windows/inputs.ts'
 import { selectSamples } from '#datasets/windows/select.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { TrainingFailure, type FailureReason } from '#federation/wire/training-failures.ts'
@@ -94,6 +95,7 @@ export async function readCombinedTable(
       ),
     ),
     features: toSharedArray(...tables.map(({ features }) => features)),
+    ...concatenateStarts(tables),
     labels: toSharedArray(...tables.map(({ labels }) => labels)),
     ...(first.lastKnown && {
       lastKnown: toSharedArray(...tables.flatMap(({ lastKnown }) => (lastKnown ? [lastKnown] : []))),
