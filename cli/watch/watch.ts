@@ -11,6 +11,7 @@ import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { events } from '#operator/kube/resources.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
 import { federatedRounds, type FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { formatDataStatus } from '../output/data-status.ts'
 import { formatFailure } from '../output/failure.ts'
 import { ProgressPrinter } from '../output/progress.ts'
 import { formatResults } from '../output/results.ts'
@@ -38,7 +39,7 @@ export async function watchAndExit(
     const ref = { namespace: flags.namespace ?? getNamespace(config), name }
     const print = (line: string): void => void process.stdout.write(`${line}\n`)
     const round = await watchUntilFinished(client, ref, { print, dependencies })
-    for (const line of formatResults(round)) print(line)
+    for (const line of [...formatDataStatus(round.status?.data), ...formatResults(round)]) print(line)
     if (round.status?.phase === 'Completed') process.exit(EXIT.completed)
     print(
       formatFailure(round, await client.listAll(events, { namespace: ref.namespace }), dependencies.now()),
