@@ -7,7 +7,7 @@ import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { Table } from './read.ts'
 import { toSamples } from './dataset.ts'
 import { readDatasetConfiguration } from './configuration.ts'
-import { splitSamples } from './split.ts'
+import { splitSamples } from './testing/samples.ts'
 import type { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 type ModelSpec = Pick<TrainingManifest, 'input' | 'label' | 'loss'>

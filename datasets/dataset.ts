@@ -1,26 +1,22 @@
 // Reads the node's data set and validates it against the compiled model.
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
-import type { TrainingManifest } from '#training/index.ts'
+import type { Samples, TrainingManifest } from '#training/index.ts'
+import { copyRows, type Labels, toSource } from '#training/runtime/sample-source.ts'
 
-import { type LastRows, type Table, type TableOptions, readTable } from './read.ts'
+import { type Table, type TableOptions, readTable } from './read.ts'
 import { type DatasetConfiguration, NO_LABEL_COLUMN } from './configuration.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { noteLabelScale } from './label-notes.ts'
 import { listIndices, selectSamples } from './windows/select.ts'
 import { findShapeProblems, formatShape } from './shapes.ts'
-import type { LabeledSamples } from './split.ts'
+import type { Extent, LabeledSource } from './sample-set.ts'
+import { copyInputs, createInputReader, gatherInputs } from './windows/inputs.ts'
 import { inferArrayShape } from './table/arrays.ts'
 import { IGNORED_CLASS } from './table/classes.ts'
 import { withReport } from './table/report.ts'
 import { dropPandasIndex } from './table/pandas-index.ts'
 
 type IntegerRanges = TrainingManifest['input']['integers']
-
-/** Identifies a data set and how far it was read, so that the same rows can be read again. */
-export interface Extent {
-  readonly source: string
-  readonly ends?: LastRows | undefined
-}
 
 export interface Dataset extends Table {
   /** Whether rows may be appended before the next round. */
@@ -92,7 +88,7 @@ export function dropInvalidLabels(data: Dataset, manifest: TrainingManifest): Da
 }
 
 /** Throws if the table's shape or labels do not match the model. */
-export function toSamples(read: Table, manifest: TrainingManifest): LabeledSamples {
+export function toTableSource(read: Table, manifest: TrainingManifest): LabeledSource & { labels: Labels } {
   const table = dropUnusedValues(read, manifest)
   if (table.labelColumns.length === 0 && getSampleSize(manifest.label.shape) > 0)
     throw mismatchError(table, NO_LABEL_COLUMN)
@@ -107,9 +103,24 @@ export function toSamples(read: Table, manifest: TrainingManifest): LabeledSampl
   checkLabels(table, manifest)
   checkIntegers(table, 'feature', manifest.input.integers)
   checkIntegers(table, 'label', manifest.label.integers, manifest.label.ignores)
-  const { labels, lastKnown } = table
-  const y = manifest.label.type === 'int32' ? toClassIndices(labels) : labels
-  return { x: table.features, y, count: table.rows, ...(lastKnown && { lastKnown }) }
+  const { features: x, rows: count, starts, lastKnown } = table
+  const labels = manifest.label.type === 'int32' ? toClassIndices(table.labels) : table.labels
+  const extras = { labels, ...(lastKnown && { lastKnown }) }
+  if (!starts) return { ...toSource({ x, y: labels, count }), ...extras }
+  const fill: LabeledSource['fill'] = (indices, into) => {
+    copyInputs(table, indices, into.x)
+    copyRows(labels, count, indices, into.y)
+  }
+  return { count, fill, ...extras }
+}
+
+/** Like toTableSource, but returns arrays. Only for small tables, because it copies every window. */
+export function toSamples(
+  table: Table,
+  manifest: TrainingManifest,
+): Samples & Pick<LabeledSource, 'lastKnown'> {
+  const { count, labels: y, lastKnown, resident } = toTableSource(table, manifest)
+  return { x: resident?.samples.x ?? gatherInputs(table), y, count, ...(lastKnown && { lastKnown }) }
 }
 
 function toClassIndices(labels: Float32Array): Int32Array {
@@ -191,12 +202,19 @@ function checkIntegers(
 ): void {
   const values = kind === 'feature' ? table.features : table.labels
   const width = values.length / table.rows
+  const isShared = kind === 'feature' && table.starts !== undefined
+  const read = isShared
+    ? createInputReader(table)
+    : (row: number) => values.subarray(row * width, (row + 1) * width)
   for (const { first, count, minimum, maximum } of ranges) {
     const isWrong = (value: number) =>
       Number.isInteger(value) ? value < minimum || value > maximum : !(ignores && Number.isNaN(value))
+    // Checking the rows once is much faster than checking each of the windows that share them.
+    if (isShared && !values.some(isWrong)) continue
     for (let row = 0; row < table.rows; row++) {
-      const start = row * width + first
-      const wrong = values.subarray(start, start + count).findIndex(isWrong)
+      const wrong = read(row)
+        .subarray(first, first + count)
+        .findIndex(isWrong)
       if (wrong < 0) continue
       const where = `${getRowNoun(table)} ${row + 1}, ${kind} ${first + wrong + 1}`
       throw mismatchError(table, `${where} is not an integer from ${minimum} to ${maximum}`)

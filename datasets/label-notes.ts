@@ -2,9 +2,10 @@
 // need a minimum number of samples.
 import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
+import { type Labels, selectRows } from '#training/runtime/sample-source.ts'
 
 import type { Table } from './read.ts'
-import type { SplitSamples } from './split.ts'
+import type { SplitIndices } from './sample-set.ts'
 import { countByClass, isOneClassEach } from './stratified.ts'
 
 const MIN_SAMPLES = 20
@@ -37,15 +38,20 @@ export function noteLabelScale({ labels, rows, scaledLabels }: Table, manifest: 
 }
 
 /** Detects a Tail split of a file that is sorted by class. */
-export function noteUnevenSplit({ training, heldOut }: SplitSamples): string[] {
-  if (training.count < MIN_SAMPLES || heldOut.count < MIN_HELD_OUT || !isOneClassEach(heldOut)) return []
-  const [trained, held] = [countByClass(training.y), countByClass(heldOut.y)]
+export function noteUnevenSplit(
+  { labels, count: all }: { readonly labels: Labels; readonly count: number },
+  { training, heldOut }: SplitIndices,
+): string[] {
+  if (training.length < MIN_SAMPLES || heldOut.length < MIN_HELD_OUT || labels.length !== all) return []
+  const heldLabels = selectRows(labels, all, heldOut)
+  if (!isOneClassEach(heldLabels, heldOut.length)) return []
+  const trained = countByClass(selectRows(labels, all, training))
   let [distance, noise] = [0, 0]
-  for (const [label, count] of held) {
-    const share = (trained.get(label) ?? 0) / training.count
-    distance += Math.max(0, count / heldOut.count - share)
-    const pooled = (count + (trained.get(label) ?? 0)) / (training.count + heldOut.count)
-    noise += Math.sqrt(pooled * (1 - pooled) * (1 / training.count + 1 / heldOut.count))
+  for (const [label, count] of countByClass(heldLabels)) {
+    const share = (trained.get(label) ?? 0) / training.length
+    distance += Math.max(0, count / heldOut.length - share)
+    const pooled = (count + (trained.get(label) ?? 0)) / (training.length + heldOut.length)
+    noise += Math.sqrt(pooled * (1 - pooled) * (1 / training.length + 1 / heldOut.length))
   }
   if (distance <= MAX_DISTANCE + noise) return []
   return [

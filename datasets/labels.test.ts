@@ -11,7 +11,8 @@ import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { DatasetConfiguration } from './configuration.ts'
 import { fitToModel, readDataset, toSamples } from './dataset.ts'
 import { type Columns, FORMATS } from './formats/testing/files.ts'
-import { splitSamples } from './split.ts'
+import { splitSamples } from './testing/samples.ts'
+import { gatherInputs } from './windows/inputs.ts'
 import { aManifest } from './testing/models.ts'
 
 let path: string
@@ -53,8 +54,9 @@ describe('a forecast', () => {
   const window = { rows: 2, order: 'RowsFirst' }
 
   it('has one label per step, and the last known value of a column that is not an input', async () => {
-    const { features, labels, lastKnown, labelColumns } = await read(series, { window, ahead: 2, steps: 3 })
-    expect([...features]).toEqual([0, 1, 1, 2])
+    const table = await read(series, { window, ahead: 2, steps: 3 })
+    const { labels, lastKnown, labelColumns } = table
+    expect([...gatherInputs(table)]).toEqual([0, 1, 1, 2])
     expect([...labels]).toEqual([13, 14, 15, 14, 15, 16])
     expect(lastKnown).toEqual(Float32Array.of(11, 12))
     expect(labelColumns).toEqual(['y[+2]', 'y[+3]', 'y[+4]'])
@@ -178,11 +180,11 @@ describe('data without labels', () => {
 
   it('forms windows from long form', async () => {
     const long = { t: [0, 0, 1, 1], tag: ['a', 'b', 'a', 'b'], value: [1, 2, 3, 4] }
-    const { features } = await read(long, {
+    const table = await read(long, {
       ...{ ...unlabeled, featureColumns: ['a', 'b'], window: { rows: 2, order: 'ColumnsFirst' } },
       ...{ time: { column: 't', format: 'Seconds' }, longForm: { tagColumn: 'tag', valueColumn: 'value' } },
     })
-    expect([...features]).toEqual([1, 3, 2, 4])
+    expect([...gatherInputs(table)]).toEqual([1, 3, 2, 4])
   })
 
   it('is rejected by a model that takes labels', async () => {

@@ -8,7 +8,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { TrainingManifest } from '#training/index.ts'
 
 import { type Reading, Readings } from './formats/testing/readings.ts'
-import { type Extent, readDataset, dropInvalidLabels } from './dataset.ts'
+import { readDataset, dropInvalidLabels } from './dataset.ts'
+import type { Extent } from './sample-set.ts'
+import { gatherInputs } from './windows/inputs.ts'
 import { DatasetConfiguration } from './configuration.ts'
 
 const HOUR = 3_600_000
@@ -39,8 +41,8 @@ async function read(changes: Changes = {}, again?: Extent) {
     }),
     again,
   )
-  const { features, labels, skipped, extent } = table
-  return { features: [...features], labels: [...labels], skipped, extent, table }
+  const { labels, skipped, extent } = table
+  return { features: [...gatherInputs(table)], labels: [...labels], skipped, extent, table }
 }
 
 const readError = async (changes?: Changes): Promise<string> =>

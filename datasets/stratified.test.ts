@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { Random } from '#training/random.ts'
 
-import { type Split, splitSamples } from './split.ts'
+import { type Split, splitIndices } from './split.ts'
+import { splitSamples } from './testing/samples.ts'
 import { noteUnevenSplit } from './label-notes.ts'
 
 /** Sorted by class. The feature is the row number. */
@@ -63,12 +64,18 @@ it.each([HoldoutSplit.TAIL, HoldoutSplit.RANDOM, HoldoutSplit.STRATIFIED])(
 )
 
 describe('the note about a Tail split', () => {
-  const tail = { kind: HoldoutSplit.TAIL }
+  function noteTail(labels: Int32Array): string[] {
+    const samples = { labels, count: labels.length }
+    return noteUnevenSplit(
+      samples,
+      splitIndices(samples, { fraction: 0.2, kind: HoldoutSplit.TAIL, seed: 1 }, ''),
+    )
+  }
 
   it.each([[[50, 50]], [[50, 50, 50]], [new Array<number>(10).fill(30)]])(
     'appears for sorted classes of %j',
     (sizes) => {
-      const notes = noteUnevenSplit(split(toSortedSamples(sizes), tail))
+      const notes = noteTail(toSortedSamples(sizes).y)
       expect(notes).toEqual([expect.stringContaining('sorted by label')])
       expect(notes.join()).not.toMatch(/\d/)
     },
@@ -78,10 +85,10 @@ describe('the note about a Tail split', () => {
     'does not appear for shuffled classes (case %#)',
     (sizes) => {
       for (let seed = 0; seed < 50; seed++) {
-        const { x, y, count } = toSortedSamples(sizes)
+        const { y } = toSortedSamples(sizes)
         const order = Uint32Array.from(y)
         new Random(seed, 0).shuffle(order)
-        expect(noteUnevenSplit(split({ x, y: Int32Array.from(order), count }, tail))).toEqual([])
+        expect(noteTail(Int32Array.from(order))).toEqual([])
       }
     },
   )

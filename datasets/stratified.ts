@@ -1,5 +1,4 @@
 // Holds out the same share of each class. The choice depends only on the labels and the shuffled order.
-import type { Samples } from '#training/index.ts'
 
 /**
  * Returns which samples are held out (1). `order` is a permutation of the samples; each class holds out its first ones.
@@ -46,6 +45,6 @@ function allocateQuotas(
 }
 
 /** Whether each sample has a single label that can be a class index. */
-export function isOneClassEach({ y, count }: Samples): boolean {
-  return y.length === count && y.every((label) => Number.isInteger(label) && label >= 0)
+export function isOneClassEach(labels: Float32Array | Int32Array, count: number): boolean {
+  return labels.length === count && labels.every((label) => Number.isInteger(label) && label >= 0)
 }

@@ -11,7 +11,9 @@ import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { toTrainingSpec, type TrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { toSamples } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
-import { splitSamples } from '#datasets/split.ts'
+import { splitIndices } from '#datasets/split.ts'
+import { concatenateStarts } from '#datasets/windows/inputs.ts'
+import { selectSamples } from '#datasets/windows/select.ts'
 import { simulateBaselines, type BaselineInput, type BaselineResult } from '#simulation/baselines.ts'
 import { compileCampaign, getHoldout } from '#simulation/compile.ts'
 import { readColumns } from '#simulation/fleet/tables.ts'
@@ -79,16 +81,20 @@ export async function runBaselines(
 /** Concatenates the nodes' training rows. Repeats the last row, because a device must hold out at least one row. */
 function poolTrainingRows(tables: readonly Table[], spec: TrainingSpec) {
   const split = { ...getHoldout(spec), seed: spec.training.seed }
-  const parts = tables.map(
-    ({ features: x, labels: y, rows: count, spans, path }) =>
-      splitSamples({ x, y, count }, { ...split, spans }, path).training,
-  )
-  const rows = parts.reduce((sum, { count }) => sum + count, 0)
-  const concatenate = (key: 'x' | 'y'): Float32Array => {
-    const values = parts.flatMap((part) => [...part[key]])
-    return Float32Array.from(values.concat(values.slice(-values.length / rows)))
+  const parts = tables.map((table, index) => {
+    const { labels, rows: count, spans, path } = table
+    const { training } = splitIndices({ labels, count }, { ...split, spans }, path)
+    const repeated = index === tables.length - 1 ? training.slice(-1) : []
+    return selectSamples(table, Uint32Array.from([...training, ...repeated]))
+  })
+  const concatenate = (key: 'features' | 'labels') =>
+    Float32Array.from(parts.flatMap((part) => [...part[key]]))
+  return {
+    features: concatenate('features'),
+    ...concatenateStarts(parts),
+    labels: concatenate('labels'),
+    rows: parts.reduce((sum, { rows }) => sum + rows, 0),
   }
-  return { features: concatenate('x'), labels: concatenate('y'), rows: rows + 1 }
 }
 
 function readSpec(path: string): unknown {

@@ -6,6 +6,8 @@ import { join } from 'node:path'
 import { float64, list, tableFromArrays, tableToIPC } from '@uwdata/flechette'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
+import { sequentialIndices } from '#training/runtime/samples.ts'
+import { gatherInputs } from '../windows/inputs.ts'
 import { fitToModel, toSamples } from '../dataset.ts'
 import { npy } from '../formats/testing/files.ts'
 import { zip } from '../formats/testing/zip.ts'
@@ -90,7 +92,7 @@ describe("an array's name", () => {
     { name: 'image', options: { rename: { x: 'image' } }, want: [0, 1, 2, 3] },
   ])('may be written as $name', async ({ name, options, want }) => {
     const table = await read(toNpz({ x: [1, 2, 2], y: [1] }), ['y'], { featureColumns: [name], ...options })
-    expect([...table.features]).toEqual(want)
+    expect([...gatherInputs(table)]).toEqual(want)
     expect(table.notes ?? []).toHaveLength(name === 'X' ? 1 : 0)
   })
 
@@ -129,7 +131,7 @@ describe("an array's name", () => {
     mkdirSync(join(dir, 'site=9'))
     writeFileSync(join(dir, 'site=9', 'a.npz'), toNpz({ x: [2, 2], y: [2, 2] }))
     const table = await readPath('site=*/*.npz', ['site', 'y'], { featureColumns: ['x', 'site'] })
-    expect([...table.features]).toEqual([0, 1, 9, 2, 3, 9])
+    expect([...gatherInputs(table)]).toEqual([0, 1, 9, 2, 3, 9])
     expect([...table.labels]).toEqual([9, 0, 1, 9, 2, 3])
   })
 
@@ -138,7 +140,7 @@ describe("an array's name", () => {
     async (window) => {
       const rows = [1, 2, 3, 4].map(() => ({ x: [1, 3], z: 10, y: 0 }))
       const table = await read(toJson(rows), ['y'], { featureColumns: ['x', 'z'], window })
-      const samples = { x: table.features, y: table.labels, count: table.rows }
+      const samples = sequentialIndices(table.rows)
       const { columns } = summarizeTable(table, samples, { minimum: 2, columns: 2 })
       expect(columns.map(({ mean }) => mean)).toEqual([2, 10])
     },
@@ -147,7 +149,7 @@ describe("an array's name", () => {
   it('is withheld from the survey if too few samples have it', async () => {
     const rows = [[1, 2, 3], null, null].map((values) => ({ x: values, y: 0 }))
     const table = await read(toJson(rows), ['y'], { featureColumns: ['x'], optionalColumns: ['x'] })
-    const samples = { x: table.features, y: table.labels, count: table.rows }
+    const samples = sequentialIndices(table.rows)
     expect(summarizeTable(table, samples, { minimum: 3, columns: 1 }).columns).toMatchObject([{ count: 0 }])
   })
 })

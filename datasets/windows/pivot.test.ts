@@ -6,7 +6,9 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { type Extent, readDataset } from '../dataset.ts'
+import { readDataset } from '../dataset.ts'
+import type { Extent } from '../sample-set.ts'
+import { gatherInputs } from './inputs.ts'
 import { DatasetConfiguration } from '../configuration.ts'
 import { FORMATS } from '../formats/testing/files.ts'
 
@@ -27,8 +29,8 @@ async function read(name: string, settings: object = {}, again?: Extent) {
     ...settings,
   })
   const table = await readDataset(configuration, again)
-  const { features, labels, skipped = {}, notes = [] } = table
-  return { ...table, x: [...features], y: [...labels], skipped, notes: notes.join('\n') }
+  const { labels, skipped = {}, notes = [] } = table
+  return { ...table, x: [...gatherInputs(table)], y: [...labels], skipped, notes: notes.join('\n') }
 }
 
 /** @param rows separated by spaces */

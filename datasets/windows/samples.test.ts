@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 
 import { type SampleSettings, buildSamples } from './samples.ts'
+import { gatherInputs } from './inputs.ts'
 
 const MINUTE = 60_000
 
@@ -27,7 +28,9 @@ const table = {
 const { times: _times, groups: _groups, ...plain } = table
 
 function samples(settings: SampleSettings, changes: Partial<typeof table> = {}) {
-  const { features, labels, rows: count, ...others } = buildSamples({ ...table, ...changes }, settings)
+  const samples = buildSamples({ ...table, ...changes }, settings)
+  const { features: _rows, starts: _starts, labels, rows: count, ...others } = samples
+  const features = gatherInputs(samples)
   const width = features.length / count
   return {
     ...others,

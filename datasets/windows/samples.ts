@@ -1,6 +1,7 @@
-// Builds labeled samples (windows or single rows) from a table, oldest first. Unused values are not copied.
+// Builds labeled samples (windows or single rows) from a table, oldest first. Windows are views of the rows.
 import { type WindowShape, formatValueName, listWindowValues } from '#training/data/windows.ts'
 
+import type { TableInputs } from './inputs.ts'
 import { pickRows } from './select.ts'
 import { type LabelEncoding, dropIgnored, encodeLabels } from './encode-labels.ts'
 import type { Rows } from '../table/table.ts'
@@ -36,17 +37,18 @@ export interface SampleSettings extends LabelEncoding {
   readonly optionalColumns?: readonly string[] | undefined
 }
 
-/** A table in which each row is one sample. */
-export interface SampleRows extends Omit<Rows, 'times' | 'groups' | 'lastRow' | 'clockChanges'> {
+/** A table of samples. Read their inputs with the functions of inputs.ts. */
+export interface SampleRows
+  extends TableInputs, Omit<Rows, keyof TableInputs | 'times' | 'groups' | 'lastRow' | 'clockChanges'> {
   /** Start and end time of each sample in milliseconds. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array
   /** For forecasts: the label columns at each sample's last input row. NaN if missing or ignored. */
   readonly lastKnown?: Float32Array
-  /** Absent if samples are single rows. */
-  readonly window?: WindowShape
 }
 
 const SECOND_MS = 1000
+/** Each value of a window has a name, which takes about as much memory as this many numbers. */
+const NAME_SIZE = 16
 
 export function buildSamples(
   table: Rows,
@@ -76,10 +78,10 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     missingValue: all.begins.length - whole.begins.length,
     noLabel: whole.begins.length - cut.begins.length,
   }
-  if (window) checkWindows(table, cut, settings)
+  if (window) checkWindow(table, window, settings)
   return {
     ...withReport(content, { skipped, notes: [...noteShortGroups(all), ...noteSpannedGaps(cut)] }),
-    ...(window ? gatherWindows(table, cut, window) : gatherRows(table, cut)),
+    ...(window ? viewWindows(table, cut, window) : gatherRows(table, cut)),
     rows: cut.begins.length,
     labels,
     ...gatherLastKnown(table, cut),
@@ -97,17 +99,17 @@ function noteShortGroups({ order: { ends }, form: { rows, ahead } }: WindowSet):
   ]
 }
 
-function checkWindows(
-  { featureColumns }: Rows,
-  { begins, form }: WindowSet,
+/** Windows share their rows, so only the size of a single window is limited. */
+function checkWindow(
+  { featureColumns: { length } }: Rows,
+  { rows }: Window,
   { maximumBytes = Infinity }: SampleSettings,
 ): void {
-  const windows = `its ${begins.length} windows of ${form.rows} rows and ${featureColumns.length} columns`
-  const remedy = "set or raise window.everySeconds in the EdgeModel's inputs, so that windows overlap less"
+  const remedy = "lower window.rows or name fewer columns in the EdgeModel's inputs"
   checkSize(
-    begins.length * form.rows * featureColumns.length,
+    rows * length * NAME_SIZE,
     maximumBytes,
-    (size) => `${windows} need ${size}; ${remedy}`,
+    (size) => `a window of ${rows} rows and ${length} columns needs ${size}; ${remedy}`,
   )
 }
 
@@ -156,37 +158,24 @@ function explainNoSamples({ ends }: RowOrder, { rows, ahead }: WindowSpec, break
   ].join('; ')
 }
 
-type Features = Pick<SampleRows, 'featureColumns' | 'features' | 'window'>
+type Features = Pick<SampleRows, 'featureColumns' | 'features' | 'window' | 'starts'>
 
 function gatherRows({ featureColumns, features, rows }: Rows, { order, begins }: WindowSet): Features {
   const own = begins.map((begin) => order.rows[begin] as number)
   return { featureColumns, features: selectRows(features, rows, own) }
 }
 
-function gatherWindows(
-  { featureColumns, features }: Rows,
+function viewWindows(
+  { featureColumns, features, rows }: Rows,
   { order, begins }: WindowSet,
   window: WindowShape,
 ): Features {
-  const columns = featureColumns.length
-  const { rows } = window
-  const [rowStep, columnStep] = window.order === 'RowsFirst' ? [columns, 1] : [1, rows]
-  const values = new Float32Array(begins.length * rows * columns)
-  let start = 0
-  for (const begin of begins) {
-    for (let row = 0; row < rows; row++) {
-      const from = (order.rows[begin + row] as number) * columns
-      const to = start + row * rowStep
-      for (let column = 0; column < columns; column++)
-        values[to + column * columnStep] = features[from + column] as number
-    }
-    start += rows * columns
-  }
   return {
     featureColumns: listWindowValues(featureColumns, window).map(({ column, before }) =>
       formatValueName(column, before),
     ),
-    features: values,
+    features: selectRows(features, rows, order.rows),
+    starts: begins,
     window,
   }
 }

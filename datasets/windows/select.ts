@@ -3,17 +3,21 @@
 export interface PerSample {
   readonly rows: number
   readonly features: Float32Array
+  /** See TableInputs. */
+  readonly starts?: Uint32Array
   readonly labels: Float32Array
   readonly spans?: Float64Array
   readonly lastKnown?: Float32Array
 }
 
 export function selectSamples<Table extends PerSample>(table: Table, samples: Uint32Array): Table {
-  const { rows, features, labels, spans, lastKnown } = table
+  const { rows, features, starts, labels, spans, lastKnown } = table
   return {
     ...table,
     rows: samples.length,
-    features: pickRows(features, rows, samples),
+    ...(starts
+      ? { starts: pickRows(starts, rows, samples) }
+      : { features: pickRows(features, rows, samples) }),
     labels: pickRows(labels, rows, samples),
     ...(spans && { spans: pickRows(spans, rows, samples) }),
     ...(lastKnown && { lastKnown: pickRows(lastKnown, rows, samples) }),
@@ -21,7 +25,7 @@ export function selectSamples<Table extends PerSample>(table: Table, samples: Ui
 }
 
 /** Copies the given rows of a row-major matrix with `count` rows. */
-export function pickRows<Values extends Float32Array | Float64Array | Int32Array>(
+export function pickRows<Values extends Float32Array | Float64Array | Uint32Array>(
   values: Values,
   count: number,
   rows: Uint32Array,

@@ -7,6 +7,7 @@ import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { readDataset } from '../dataset.ts'
+import { createInputReader } from './inputs.ts'
 import { DatasetConfiguration } from '../configuration.ts'
 import { buildSamples } from './samples.ts'
 
@@ -31,8 +32,8 @@ async function read(settings: object, ...files: (readonly string[])[]) {
   const table = await readDataset(
     DatasetConfiguration.parse({ path, labelColumns: ['y'], time: { column: 'time' }, ...settings }),
   )
-  const width = table.features.length / table.rows
-  const x = range(table.rows).map((row) => table.features.subarray(row * width, (row + 1) * width).join(' '))
+  const readInputs = createInputReader(table)
+  const x = range(table.rows).map((row) => readInputs(row).join(' '))
   return { ...table, x, skipped: table.skipped ?? {}, notes: (table.notes ?? []).join('\n') }
 }
 
@@ -330,7 +331,7 @@ describe('group ids', () => {
   })
 })
 
-it('rejects windows that exceed memory and reports their size', () => {
+it('rejects a window that exceeds memory and reports its size', () => {
   const columns = range(400).map((column) => `c${column}`)
   const table = {
     rows: 109_999,
@@ -338,9 +339,9 @@ it('rejects windows that exceed memory and reports their size', () => {
     features: new Float32Array(),
     labels: new Float32Array(109_999),
   }
-  expect(() => buildSamples(table, { window: { rows: 10_000, order: 'RowsFirst' } })).toThrow(
-    /^its 100000 windows of 10000 rows and 400 columns need 1600.0 GB, more than .*window.everySeconds/,
-  )
+  expect(() =>
+    buildSamples(table, { window: { rows: 10_000, order: 'RowsFirst' }, maximumBytes: 1e8 }),
+  ).toThrow(/^a window of 10000 rows and 400 columns needs 256.0 MB, more than .*lower window.rows/)
 })
 
 it('adds a note about groups that are too short for a sample', async () => {

@@ -1,4 +1,4 @@
-// Rejects windows and pivots that would exhaust the pod's memory. They can be 1000 times larger than the file.
+// Rejects pivots, labels and windows that would exhaust the pod's memory. They can be 1000 times larger than the file.
 import { totalmem } from 'node:os'
 
 import { memoryLimit } from '#lib/process/memory.ts'

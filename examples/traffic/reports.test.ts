@@ -17,6 +17,7 @@ import { Intake } from '#edge-agent/collector/intake/intake.ts'
 import type { Row } from '#edge-agent/collector/row.ts'
 import { SensorDatabase } from '#edge-agent/collector/store/database.ts'
 import { readDataset } from '#datasets/dataset.ts'
+import { gatherInputs } from '#datasets/windows/inputs.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import {
   buildNodeDataset,
@@ -56,7 +57,8 @@ it('yields the prepared samples from one message per minute and road segment', a
   )
   collect(spec, path)
 
-  const { features, labels } = await readDataset(DatasetConfiguration.parse({ path, ...part }))
+  const table = await readDataset(DatasetConfiguration.parse({ path, ...part }))
+  const [features, labels] = [gatherInputs(table), table.labels]
   const segments = readSegments()
   const prepared = [...generateSamples(readDay(DAY, segments), segments)]
     .filter(({ district }) => district === DISTRICT)

@@ -1,6 +1,6 @@
 // Evaluates a compiled model and collects the statistics of its predictions.
 import { getLossActivation } from '#training/configuration.ts'
-import type { EvaluateRequest, LocalTrainer, Samples } from '#training/index.ts'
+import type { EvaluateRequest, LocalTrainer } from '#training/index.ts'
 import { elementCount, getScoring, type Scoring } from '#training/manifest.ts'
 
 import type { Statistics } from '../wire/generated/tributary.ts'
@@ -10,7 +10,7 @@ import type { EvaluationSettings } from './settings.ts'
 
 export interface StatisticsRequest extends Pick<EvaluateRequest, 'parameters' | 'signal'> {
   /** May be empty. Forecasts have `lastKnown`: each sample's last known value of each label column. */
-  readonly samples: Samples & { readonly lastKnown?: Float32Array | undefined }
+  readonly samples: EvaluateRequest['samples'] & { readonly lastKnown?: Float32Array | undefined }
 }
 
 export interface Evaluation {

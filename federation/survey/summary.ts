@@ -20,10 +20,18 @@ export interface Summary {
   readonly labels?: { readonly columns: ColumnSummary[] } | undefined
 }
 
+type Values = Float32Array | Int32Array
+
+/** Reads one sample's values at a time, so that all samples need not be in memory. */
+interface RowReader {
+  readonly width: number
+  readonly read: (sample: number) => Values
+}
+
 export interface SurveySamples {
   /** Row-major, samples × values. NaN marks a missing value. */
-  readonly x: Float32Array
-  readonly y: Float32Array | Int32Array
+  readonly x: Float32Array | RowReader
+  readonly y: Values
   readonly count: number
 }
 
@@ -67,7 +75,7 @@ export function summarize({ x, y, count }: SurveySamples, options: SurveyOptions
 }
 
 function summarizeColumns(
-  x: SurveySamples['y'],
+  values: Values | RowReader,
   count: number,
   { minimum, columns, columnOf, countsSamples }: Omit<SurveyOptions, 'classes'>,
 ): ColumnSummary[] {
@@ -80,18 +88,12 @@ function summarizeColumns(
     sum: 0,
     squares: 0,
   }))
-  const places = Array.from({ length: x.length / count }, (_, value) => sums[columnOf(value)])
+  const { width, read } = toRowReader(values, count)
+  const places = Array.from({ length: width }, (_, value) => sums[columnOf(value)])
   for (const column of places) if (column) column.all += count
-  forEachValue(x, places, (column, value, sample) => {
-    if (column.lastSample !== sample) column.samples += 1
-    column.lastSample = sample
-    column.count += 1
-    column.sum += value
-  })
+  for (let sample = 0; sample < count; sample++) addValues(read(sample), places, sample)
   // Use two passes, because the one-pass variance formula loses precision for large values.
-  forEachValue(x, places, (column, value) => {
-    column.squares += (value - column.sum / column.count) ** 2
-  })
+  for (let sample = 0; sample < count; sample++) addSquares(read(sample), places)
   return sums.map((column) =>
     (countsSamples ? column.samples : column.count) < minimum ? EMPTY_COLUMN : toColumnSummary(column),
   )
@@ -101,21 +103,34 @@ function toColumnSummary({ all, count, sum, squares }: Sums): ColumnSummary {
   return { count, mean: sum / count, squares, missing: all - count }
 }
 
-function countClasses(labels: SurveySamples['y'], classes: number): number[] {
+function countClasses(labels: Values, classes: number): number[] {
   const counts = new Map<number, number>()
   for (const label of labels) counts.set(label, (counts.get(label) ?? 0) + 1)
   return Array.from({ length: classes }, (_, number) => counts.get(number) ?? 0)
 }
 
-function forEachValue(
-  x: SurveySamples['y'],
-  places: readonly (Sums | undefined)[],
-  visit: (column: Sums, value: number, sample: number) => void,
-): void {
-  for (let start = 0; start < x.length; start += places.length) {
-    for (const [place, column] of places.entries()) {
-      const value = x[start + place] ?? NaN
-      if (column && !Number.isNaN(value)) visit(column, value, start / places.length)
-    }
+function toRowReader(values: Values | RowReader, count: number): RowReader {
+  if ('read' in values) return values
+  const width = values.length / count
+  return { width, read: (sample) => values.subarray(sample * width, (sample + 1) * width) }
+}
+
+function addValues(row: Values, places: readonly (Sums | undefined)[], sample: number): void {
+  for (let place = 0; place < places.length; place++) {
+    const column = places[place]
+    const value = row[place] as number
+    if (!column || Number.isNaN(value)) continue
+    if (column.lastSample !== sample) column.samples += 1
+    column.lastSample = sample
+    column.count += 1
+    column.sum += value
+  }
+}
+
+function addSquares(row: Values, places: readonly (Sums | undefined)[]): void {
+  for (let place = 0; place < places.length; place++) {
+    const column = places[place]
+    const value = row[place] as number
+    if (column && !Number.isNaN(value)) column.squares += (value - column.sum / column.count) ** 2
   }
 }

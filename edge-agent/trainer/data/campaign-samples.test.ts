@@ -8,13 +8,16 @@ import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import type { Samples, TrainingManifest } from '#training/index.ts'
+import type { SampleSource, TrainingManifest } from '#training/index.ts'
 
 import { Readings } from '#datasets/formats/testing/readings.ts'
 import { CampaignSamples, type DividedSamples } from './campaign-samples.ts'
 import { readDataset } from '#datasets/dataset.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { aManifest } from '#datasets/testing/models.ts'
+import { readAll } from '#datasets/testing/samples.ts'
+import type { SampleSet } from '#datasets/sample-set.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { GraphJob } from '../jobs.ts'
 
 const WINDOW = 2
@@ -101,24 +104,28 @@ class Node {
   }
 }
 
-const getContent = ({ training, heldOut, border }: DividedSamples) => ({ training, heldOut, border })
-const numbersIn = ({ x }: Samples): ReadonlySet<number> => new Set(x)
+const getContent = async ({ training, heldOut, border }: DividedSamples) => ({
+  training: await readAll(training, WINDOW),
+  heldOut: await readAll(heldOut, WINDOW),
+  border,
+})
+const numbersIn = async (source: SampleSource) => new Set((await readAll(source, WINDOW)).x)
 
 describe('CampaignSamples', () => {
   it('returns the same samples for a round across restarts, and rereads them for the next round', async () => {
     using node = new Node(join(folder, 'node'), '0')
     for (let time = 0; time < 20; time++) node.addRow(0, time)
-    const first = getContent(await node.train(1))
+    const first = await getContent(await node.train(1))
     expect([first.training.count, first.heldOut.count]).toEqual([5, 2])
 
     node.addRow(0, 20)
     node.label(0, 1)
-    expect(getContent(await node.train(1))).toEqual(first)
+    expect(await getContent(await node.train(1))).toEqual(first)
     node.samples = node.createSamples()
-    expect(getContent(await node.train(1))).toEqual(first)
+    expect(await getContent(await node.train(1))).toEqual(first)
     node.samples = node.createSamples()
-    expect(getContent(await node.evaluate())).toEqual(first)
-    expect((await node.train(2)).training.y).toContain(1)
+    expect(await getContent(await node.evaluate())).toEqual(first)
+    expect((await node.train(2)).training.labels).toContain(1)
   })
 
   it('persists the sample record before training, but only for data that can change', async () => {
@@ -183,12 +190,12 @@ describe('CampaignSamples', () => {
           // A round with too few samples is rejected.
           const divided = await node.train(index + 1).catch(() => undefined)
           if (!divided) continue
-          for (const number of numbersIn(divided.training)) trained.add(number)
+          for (const number of await numbersIn(divided.training)) trained.add(number)
           node.addRow(0, time)
           if (index % 2 === 0) node.samples = node.createSamples()
           const { heldOut } = await node.evaluate()
           evaluated += heldOut.count
-          expect(trained.intersection(numbersIn(heldOut))).toEqual(new Set())
+          expect(trained.intersection(await numbersIn(heldOut))).toEqual(new Set())
         }
       }),
       { numRuns: 15, seed: 25 },
@@ -197,20 +204,73 @@ describe('CampaignSamples', () => {
   })
 })
 
+describe('a data set that is not a table', () => {
+  function setUp(changes: Partial<SampleSet> = {}) {
+    const [calls, reports, notes]: [string[], DataReport[], string[]] = [[], [], []]
+    const data: SampleSet = {
+      prepare: async ({ round }) => await Promise.resolve(void calls.push(`prepare ${round}`)),
+      divide: () => ({
+        source: { count: 3, labels: Int32Array.of(5, 6, 7), fill: () => undefined },
+        ...{ training: Uint32Array.of(0, 2), heldOut: Uint32Array.of(1), columns: 'layout' },
+      }),
+      summarize: () => ({ samples: 2, columns: [], classes: [] }),
+      getReport: () => ({ rows: 3, samples: 3, skipped: {}, notes: [...notes] }),
+      close: () => void calls.push('close'),
+      ...changes,
+    }
+    const read = async () => {
+      calls.push('read')
+      return await Promise.resolve(data)
+    }
+    return {
+      samples: new CampaignSamples(read, undefined, (report) => reports.push(report)),
+      calls,
+      reports,
+      notes,
+    }
+  }
+
+  it.each([
+    { what: 'static', changes: {}, later: [] },
+    { what: 'growing', changes: { grows: true }, later: ['close', 'read', 'prepare 2'] },
+    { what: 'stale', changes: { isStale: () => true }, later: ['close', 'read', 'prepare 2'] },
+  ])('is closed before it is read again ($what)', async ({ changes, later }) => {
+    const { samples, calls } = setUp(changes)
+    const { training, heldOut } = await samples.load({ ...evaluation, round: 1 }, manifest)
+    expect([training.labels, heldOut.labels]).toEqual([Int32Array.of(5, 7), Int32Array.of(6)])
+    await samples.load({ ...evaluation, round: 2 }, manifest)
+    expect(calls).toEqual(['read', 'prepare 1', ...later])
+  })
+
+  it('is reported and closed if it does not fit', async () => {
+    const { samples, calls, reports } = setUp({
+      divide: async () => await Promise.reject(new Error('no samples')),
+    })
+    await expect(samples.load({ ...evaluation, round: 1 }, manifest)).rejects.toThrow('no samples')
+    expect([calls.at(-1), reports.length]).toEqual(['close', 1])
+  })
+
+  it('is reported again only if its report changes', async () => {
+    const { samples, reports, notes } = setUp()
+    await samples.load({ ...evaluation, round: 1 }, manifest)
+    samples.updateReport()
+    notes.push('the cache is full')
+    samples.updateReport()
+    expect(reports.map((report) => report.notes)).toEqual([[], ['the cache is full']])
+  })
+})
+
 describe('a file that is sorted by label', () => {
   const classifier = aManifest({ input: [1], label: [], classes: 2 })
 
-  async function load(
-    holdoutSplit: HoldoutSplit,
-    settings = {},
-    model = classifier,
-  ): Promise<DividedSamples> {
+  async function load(holdoutSplit: HoldoutSplit, settings = {}, model = classifier) {
     const path = join(folder, 'rows.csv')
     const rows = Array.from({ length: 100 }, (_, row) => `${row},${Number(row >= 70)}\n`)
     await writeFile(path, `x,y\n${rows.join('')}`)
     const configuration = DatasetConfiguration.parse({ path, labelColumns: ['y'], ...settings })
     const samples = new CampaignSamples(async () => await readDataset(configuration))
-    return await samples.load({ ...evaluation, holdoutSplit }, model)
+    const { heldOut } = await samples.load({ ...evaluation, holdoutSplit }, model)
+    return { heldOut: await readAll(heldOut, 1), report: samples.updateReport() }
   }
 
   it('gets a note with a Tail split, and none with a stratified split', async () => {

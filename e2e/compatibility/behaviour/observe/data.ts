@@ -5,6 +5,7 @@ import { join } from 'node:path'
 
 import type { readDatasetConfiguration } from '#datasets/configuration.ts'
 import type { readDataset } from '#datasets/dataset.ts'
+import { gatherInputs } from '#datasets/windows/inputs.ts'
 
 import { findPath, importFrom } from '../../release.ts'
 import type { DataCase } from '../corpus/cases.ts'
@@ -26,7 +27,7 @@ export async function observeDataFile(sources: string, testCase: DataCase): Prom
     // An empty table is treated as rejected, because no release can train on it.
     if (table.rows === 0) return rejected('no rows')
     // Record the numbers as strings, because JSON has no NaN.
-    const [features, labels] = [table.features.join(' '), table.labels.join(' ')]
+    const [features, labels] = [gatherInputs(table).join(' '), table.labels.join(' ')]
     return accepted({ rows: table.rows, features, labels })
   } catch (error) {
     if (error instanceof Error && error.name === 'TrainingFailure') return rejected(error.message)

@@ -1,0 +1,81 @@
+// Presents a table as a SampleSet.
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { computeDigest } from '#lib/digest.ts'
+import type { TrainingManifest } from '#training/index.ts'
+import { sequentialIndices } from '#training/runtime/samples.ts'
+
+import { type Dataset, fitToModel, toDataReport, toTableSource } from './dataset.ts'
+import { hasClassLabels, noteUnevenSplit } from './label-notes.ts'
+import type { Table } from './read.ts'
+import type { Division, SampleSet, SplitOptions } from './sample-set.ts'
+import { isShuffled, notClassesError, type Split, splitIndices } from './split.ts'
+import { summarizeTable } from './survey.ts'
+import { withReport } from './table/report.ts'
+import { areWindows } from './windows/time-split.ts'
+
+/** Returns a SampleSet unchanged. */
+export function toSampleSet(read: Dataset | SampleSet): SampleSet {
+  if ('divide' in read) return read
+  let data = read
+  return {
+    grows: read.grows,
+    extent: read.extent,
+    divide(manifest, split) {
+      data = fitToModel(data, manifest)
+      const { notes, ...division } = divideTable(data, manifest, split)
+      data = withReport(data, { notes })
+      return division
+    },
+    summarize(split, request) {
+      const { labels, rows: count, path } = data
+      const samples =
+        count < request.minimum
+          ? sequentialIndices(count)
+          : splitIndices({ labels, count }, toSplit(data, split), path).training
+      return summarizeTable(data, samples, request)
+    },
+    getReport: () => toDataReport(data),
+  }
+}
+
+/** Throws a TrainingFailure if the data does not fit the model or the split. */
+export function divideTable(
+  data: Dataset,
+  manifest: TrainingManifest,
+  options: SplitOptions,
+): Division & { readonly notes: readonly string[] } {
+  const { grows, spans, path } = data
+  const split = toSplit(data, options)
+  if (split.fraction < 1) checkSplit(data, manifest, split.kind)
+  const source = toTableSource(data, manifest)
+  const indices = splitIndices(source, split, path)
+  const couldStratify = !grows && !(spans && areWindows(spans)) && hasClassLabels(manifest)
+  const notes = couldStratify && !isShuffled(split.kind) ? noteUnevenSplit(source, indices) : []
+  return { source, ...indices, columns: columnsDigest(data), notes }
+}
+
+function toSplit({ stratified, spans }: Dataset, options: SplitOptions): Split {
+  const isStratified = options.kind === HoldoutSplit.RANDOM && stratified === true
+  return { ...options, spans, kind: isStratified ? HoldoutSplit.STRATIFIED : options.kind }
+}
+
+function checkSplit(data: Dataset, manifest: TrainingManifest, kind: HoldoutSplit): void {
+  if (data.grows && isShuffled(kind)) throw randomSplitError(data)
+  // Only the values can tell whether the labels of a model's own loss are classes.
+  const mayBeClasses = hasClassLabels(manifest) || manifest.loss.type === 'Model'
+  if (kind === HoldoutSplit.STRATIFIED && !mayBeClasses) throw notClassesError(data.path)
+}
+
+/** Unnamed columns hold row numbers and are never features, so they are excluded. */
+export function columnsDigest({ featureColumns }: Table): string {
+  return computeDigest(Buffer.from(JSON.stringify(featureColumns.filter((name) => name !== ''))))
+}
+
+function randomSplitError({ path }: Table): TrainingFailure {
+  const problem =
+    'it is reread every round, so a random split would hold out rows that were already trained on'
+  const remedy =
+    "set evaluation.split of the FederatedRound to Tail, or, for files, remove the data set's reread setting"
+  return new TrainingFailure('DatasetMismatch', `data set ${path}: ${problem}; ${remedy}`)
+}
