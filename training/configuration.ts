@@ -271,6 +271,8 @@ const fields = z.strictObject({
   classWeights: z.union([z.enum(['Balanced', 'SquareRoot']), ClassWeights]).optional(),
   /** Initializers that are not trained: exact names, or patterns in which `*` matches any characters. */
   frozen: z.array(z.string().min(1).max(256)).max(256).optional(),
+  /** Whether frozen layers at the input become a graph of their own. Default: if the input is an image or audio. */
+  cutBackbone: z.boolean().optional(),
   adapters: Adapters.optional(),
   /** Any value other than CPU also compiles a training step for GPUs. */
   device: Device.optional(),

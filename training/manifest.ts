@@ -50,7 +50,7 @@ const AdaptedWeight = Parameter.pick({ name: true, initializer: true, uses: true
 })
 export type AdaptedWeight = z.infer<typeof AdaptedWeight>
 
-/** Layout of the frozen weights file used with adapters. Each tensor is a graph input; offsets are in bytes. */
+/** Layout of the frozen weights that all graphs share. Each tensor is a graph input; offsets are in bytes. */
 const Base = z.strictObject({
   bytes: z.int().min(0),
   tensors: z.array(
@@ -107,6 +107,18 @@ const Input = z.strictObject({
   integers: Integers.optional(),
 })
 
+/** The frozen layers at the input, as a graph from `input` to `output`. See compiler/backbone/split.ts. */
+const Backbone = z.strictObject({
+  /** Size and digest of the ONNX file. Nodes receive it at the end of the base weights' file. */
+  bytes: z.int().min(1),
+  digest: name,
+  batchSize: z.int().min(1),
+  output: name,
+  /** The input of the training and evaluation graphs, which takes the rows of `output`. */
+  features: Input,
+})
+export type Backbone = z.infer<typeof Backbone>
+
 /** How metrics read the predictions: as the output of a model with this loss and these labels. */
 const Scoring = z.strictObject({ loss: Loss, label: Label.pick({ shape: true, type: true, classes: true }) })
 export type Scoring = z.infer<typeof Scoring>
@@ -158,9 +170,10 @@ const Common = z.strictObject({
   /** Graph inputs [stepsPerCall, …shape] for DP-SGD noise. Fill them in step order with standard normal numbers. */
   normals: z.array(z.strictObject({ name, shape })),
   parameters: z.array(Parameter).min(1),
-  /** `adapted` and `base` are present if and only if the model has adapters. */
+  /** `adapted` needs adapters. `base` needs adapters, or frozen weights and an image or audio input. */
   adapted: z.array(AdaptedWeight).optional(),
   base: Base.optional(),
+  backbone: Backbone.optional(),
   /** Length of the flat parameter vector in elements. */
   parameterCount: z.int().min(1),
   /** Number of trainable elements. They come first in the vector. */

@@ -29,6 +29,7 @@ import {
   withClassThreshold,
   withLearnedScales,
 } from '#training/data/data.ts'
+import { joinFrozenFile } from '#training/runtime/features/frozen-file.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
@@ -201,11 +202,12 @@ async function compileFile(
   const model = await loadModel(path)
   globalThis.gc?.()
   const { shared, personal } = await compileModels(model, settings)
+  const frozen = joinFrozenFile(shared)
   return {
     manifest: await output(toJsonBytes(shared.manifest)),
     trainingStep: await output(shared.trainingStep),
     evaluation: await output(shared.evaluation),
-    ...(shared.base && { base: await output(shared.base) }),
+    ...(frozen && { base: await output(frozen) }),
     ...(shared.gpuStep && { gpuStep: await output(shared.gpuStep) }),
     parameters: await output(shared.initialParameters),
     warnings: shared.warnings,

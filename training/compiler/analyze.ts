@@ -16,6 +16,8 @@ export interface AnalyzedModel {
   prepared: PreparedModel
   discovered: Discovered
   settings: TrainingConfiguration
+  /** Estimated memory of the backbone, if the model is only the head. */
+  backboneBytes?: number | undefined
 }
 
 export async function analyzeModel(

@@ -1,10 +1,12 @@
 /*
  * Compiles a model into two fixed-size graphs of standard ONNX operators: a training step (forward, loss, backward,
- * optimizer) and an evaluation graph. The output is deterministic: the same model and configuration give the same
- * bytes.
+ * optimizer) and an evaluation graph. A frozen backbone becomes a third. The output is deterministic: the same model
+ * and configuration give the same bytes.
  */
 import { computeBaseLayout, writeBase } from './frontend/base-weights.ts'
 import { insertAdapters } from './adapters/insert.ts'
+import type { CompiledBackbone } from './backbone/graph.ts'
+import { splitModel } from './backbone/split.ts'
 import { resolveClassWeights } from './class-weights.ts'
 import { readConfiguration, type TrainingConfigurationInput } from '../configuration.ts'
 import { chooseShardCount } from './sharding.ts'
@@ -29,8 +31,10 @@ export interface CompiledModel {
   trainingStep: Uint8Array
   /** An ONNX graph that sums the loss and the metrics over a batch. */
   evaluation: Uint8Array
-  /** The frozen weights, in the layout given by `manifest.base`. Set only if the model has adapters. */
+  /** The frozen weights, in the layout given by `manifest.base`. */
   base?: Uint8Array
+  /** ONNX file of the frozen layers that `manifest.backbone` describes. */
+  backbone?: Uint8Array
   /** ONNX file of the step that `manifest.gpu` describes. */
   gpuStep?: Uint8Array
   manifest: TrainingManifest
@@ -47,16 +51,56 @@ export async function compileTraining(
 ): Promise<CompiledModel> {
   const { model, prepared: plain, settings } = prepareSupervised(given, readConfiguration(configuration))
   const whole = settings.adapters ? insertAdapters(plain, settings.adapters, getFrameworkNames(model)) : plain
-  const analyzed = await analyzeModel(whole, settings)
+  const { head, backbone, warnings: uncached } = await splitModel(whole, settings)
+  const analyzed = { ...(await analyzeModel(head, settings)), backboneBytes: backbone?.memoryBytes }
   const hints = [...warnAboutLossWeights(plain), ...collectWarnings(model, plain, whole.parameters)]
-  const warnings = [...warnAboutUnusedLoss(given, settings), ...analyzed.warnings, ...hints]
+  const warnings = [...warnAboutUnusedLoss(given, settings), ...analyzed.warnings, ...uncached, ...hints]
   const { prepared, discovered } = analyzed
   const unsharded = await compileWithinLimit(settings.memoryLimitBytes, analyzed)
   const sharded = await compileInShards(analyzed, unsharded)
-  const { training, evaluation, memory, shards } = sharded ?? { ...unsharded, shards: 1 }
+  const graphs = sharded ?? { ...unsharded, shards: 1 }
+  const { training, evaluation, memory } = graphs
   const gpu = await compileForGpu(analyzed, training.plan)
+  const manifest = withBackbone(
+    { ...describeGraphs(analyzed, graphs), ...(gpu && { gpu: gpu.described }) },
+    backbone,
+  )
+  return {
+    trainingStep: withDivergenceNote(training.bytes, describeBuffers(model, whole.parameters)),
+    evaluation: evaluation.bytes,
+    ...(manifest.base && { base: writeBase(prepared.base) }),
+    ...(backbone && { backbone: backbone.file }),
+    ...(gpu && { gpuStep: gpu.bytes }),
+    manifest,
+    initialParameters: flattenParameters(prepared.parameters),
+    warnings,
+    report: buildReport({
+      warnings,
+      model,
+      plain,
+      whole,
+      prepared,
+      backbone,
+      frozen: settings.frozen ?? [],
+      shapes: discovered.shapes,
+      manifest,
+      trainingStep: training,
+      evaluation,
+      isActivationInLoss:
+        settings.loss.type !== 'Model' && prepared.nodes.some((node, index) => node !== head.nodes[index]),
+      memory,
+      memoryLimit: settings.memoryLimitBytes,
+    }),
+  }
+}
+
+function describeGraphs(
+  { prepared, settings }: AnalyzedModel,
+  { training, evaluation, shards }: Graphs & { shards: number },
+): TrainingManifest {
+  const hasBase = settings.adapters !== undefined || prepared.base.length > 0
   const counts = prepared.parameters.map(({ value }) => elementCount(value.shape))
-  const manifest: TrainingManifest = {
+  return {
     version: 1,
     loss: settings.loss,
     optimizer: settings.optimizer,
@@ -68,36 +112,20 @@ export async function compileTraining(
     evaluationBatchSize: evaluation.batchSize,
     ...training.interface,
     ...resolveClassWeights(settings, training.interface.label),
-    ...(settings.adapters && { adapted: prepared.adapted, base: computeBaseLayout(prepared.base) }),
+    ...(settings.adapters && { adapted: prepared.adapted }),
+    ...(hasBase && { base: computeBaseLayout(prepared.base) }),
     parameterCount: sum(counts),
     trainableCount: sum(counts.filter((_, index) => prepared.parameters[index]?.trainable)),
     ...evaluation.described,
-    ...(gpu && { gpu: gpu.described }),
   }
-  return {
-    trainingStep: withDivergenceNote(training.bytes, describeBuffers(model, whole.parameters)),
-    evaluation: evaluation.bytes,
-    ...(settings.adapters && { base: writeBase(prepared.base) }),
-    ...(gpu && { gpuStep: gpu.bytes }),
-    manifest,
-    initialParameters: flattenParameters(prepared.parameters),
-    warnings,
-    report: buildReport({
-      warnings,
-      model,
-      plain,
-      prepared,
-      frozen: settings.frozen ?? [],
-      shapes: discovered.shapes,
-      manifest,
-      trainingStep: training,
-      evaluation,
-      isActivationInLoss:
-        settings.loss.type !== 'Model' && prepared.nodes.some((node, index) => node !== whole.nodes[index]),
-      memory,
-      memoryLimit: settings.memoryLimitBytes,
-    }),
-  }
+}
+
+/** With a backbone, `input` still describes a sample, and the head's input becomes `backbone.features`. */
+function withBackbone(head: TrainingManifest, backbone: CompiledBackbone | undefined): TrainingManifest {
+  if (!backbone) return head
+  const { input, described } = backbone
+  const shape = input.shape.with(0, head.input.shape[0] ?? 1)
+  return { ...head, input: { ...input, shape }, backbone: { ...described, features: head.input } }
 }
 
 interface Graphs {
@@ -133,7 +161,7 @@ async function compileWithinLimit(limit: number | undefined, analyzed: AnalyzedM
 
 async function compileWithPlan(
   plan: MemoryPlan,
-  { prepared, discovered, settings }: AnalyzedModel,
+  { prepared, discovered, settings, backboneBytes = 0 }: AnalyzedModel,
   evaluation: CompiledEvaluation,
   shards = 1,
 ): Promise<Graphs | undefined> {
@@ -146,12 +174,12 @@ async function compileWithPlan(
     arenas: shards * training.arenaBytes + evaluation.arenaBytes,
     shards,
   })
-  return { training, evaluation, memory }
+  return { training, evaluation, memory: memory + backboneBytes }
 }
 
 /** Compiles a model whose batches are split across threads. Returns undefined if that is no faster or too big. */
 async function compileInShards(
-  { whole, prepared, settings }: AnalyzedModel,
+  { whole, prepared, settings, backboneBytes }: AnalyzedModel,
   unsharded: Graphs,
 ): Promise<(Graphs & { shards: number }) | undefined> {
   const { microseconds } = unsharded.training
@@ -169,6 +197,7 @@ async function compileInShards(
     whole,
     prepared,
     discovered,
+    backboneBytes,
     settings: { ...settings, batchSize, update: 'Host' as const },
   }
   const graphs = await compileWithPlan(UNLIMITED, shardModel, unsharded.evaluation, shards)

@@ -3,7 +3,9 @@
  * resources that a step needs. Estimates cover the model's own values, not runtime overhead.
  */
 import type { Fusion, Shape } from '../graph/builder.ts'
-import { type Graph, getInt, type Node } from '../graph/graph.ts'
+import type { Graph, Node } from '../graph/graph.ts'
+import { countMultiplyAdds } from '../graph/multiply-adds.ts'
+import type { CompiledBackbone } from './backbone/graph.ts'
 import { type FrozenSummary, summarizeFrozen, collectHints } from './hints.ts'
 import { buildHostStep } from './optimizers/host-step.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
@@ -29,6 +31,15 @@ export interface ReportedParameter {
   knownAs?: string
   shape: number[]
   kind: ParameterKind
+}
+
+/** The frozen layers that were cut off. The rest of the report describes the head, except for `memory.peak`. */
+export interface BackboneReport {
+  nodes: number
+  fileBytes: number
+  /** Number of float32 values that a node caches for a sample. */
+  featuresPerSample: number
+  multiplyAddsPerSample: number
 }
 
 export interface CompileReport {
@@ -80,13 +91,17 @@ export interface CompileReport {
   multiplyAddsPerSample: number
   /** Bytes of the ONNX files. */
   files: { trainingStep: number; evaluation: number }
+  backbone?: BackboneReport
 }
 
 export interface Compilation {
   model: Model
   /** The prepared model before adapters were inserted. */
   plain: PreparedModel
+  /** The model with its adapters, before the backbone was cut off. */
+  whole: PreparedModel
   prepared: PreparedModel
+  backbone: CompiledBackbone | undefined
   frozen: readonly string[]
   shapes: ReadonlyMap<string, Shape>
   manifest: TrainingManifest
@@ -138,9 +153,17 @@ export function buildReport(compilation: Compilation): CompileReport {
       recomputedNodes: trainingStep.recomputedNodes,
     },
     multiplyAddsPerSample:
-      sum(prepared.nodes.map((node) => countMulAdds(node, compilation))) / manifest.batchSize,
+      sum(prepared.nodes.map((node) => countMultiplyAdds(node, compilation.shapes))) / manifest.batchSize,
     files: { trainingStep: trainingStep.bytes.length, evaluation: evaluation.bytes.length },
+    ...reportBackbone(compilation),
   }
+}
+
+function reportBackbone({ backbone, manifest }: Compilation): Pick<CompileReport, 'backbone'> {
+  if (!backbone || !manifest.backbone) return {}
+  const { nodes, file, multiplyAddsPerSample } = backbone
+  const featuresPerSample = elementCount(manifest.backbone.features.shape.slice(1))
+  return { backbone: { nodes, fileBytes: file.length, featuresPerSample, multiplyAddsPerSample } }
 }
 
 const FLOAT_BYTES = 4
@@ -158,7 +181,7 @@ function reportMemory(
   }
 }
 
-function reportedParameters({ model, prepared }: Compilation): ReportedParameter[] {
+function reportedParameters({ model, whole, prepared }: Compilation): ReportedParameter[] {
   const names = getFrameworkNames(model)
   const reported = (kind: ParameterKind, parameter: ModelParameter): ReportedParameter => ({
     name: parameter.name,
@@ -168,7 +191,7 @@ function reportedParameters({ model, prepared }: Compilation): ReportedParameter
   })
   return [
     ...prepared.parameters.map((parameter) => reported(parameter.trainable ? 'trained' : 'state', parameter)),
-    ...[...prepared.frozen, ...prepared.base].map((parameter) => reported('frozen', parameter)),
+    ...[...whole.frozen, ...whole.base].map((parameter) => reported('frozen', parameter)),
   ]
 }
 
@@ -217,23 +240,6 @@ function allNodes(graph: Graph): Node[] {
       attribute.kind === 'graph' ? allNodes(attribute.value) : [],
     ),
   ])
-}
-
-function countMulAdds(node: Node, compilation: Compilation): number {
-  const outputCount = countElements(compilation, node.outputs[0])
-  const inputShape = (index: number): Shape => compilation.shapes.get(node.inputs[index] ?? '') ?? []
-  switch (node.op) {
-    case 'Gemm':
-      return outputCount * (inputShape(0)[getInt(node, 'transA', 0) === 1 ? 0 : 1] ?? 1)
-    case 'MatMul':
-      return outputCount * (inputShape(0).at(-1) ?? 1)
-    case 'Conv':
-      return outputCount * elementCount(inputShape(1).slice(1))
-    case 'ConvTranspose':
-      return elementCount(inputShape(0)) * elementCount(inputShape(1).slice(1))
-    default:
-      return 0
-  }
 }
 
 function countElements({ shapes }: Compilation, name = ''): number {

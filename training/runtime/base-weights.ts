@@ -1,4 +1,4 @@
-/* Exposes the frozen base weights of an adapter model as graph inputs, copying only when necessary. */
+/* Exposes the frozen base weights as graph inputs, copying only when necessary. */
 import { Tensor } from '../onnx/onnx-runtime.ts'
 
 import { elementCount, type TrainingManifest } from '../manifest.ts'

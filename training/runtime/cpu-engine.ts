@@ -6,11 +6,12 @@ import { baseTensors, prepareBaseWeights } from './base-weights.ts'
 import { ShardPool } from './data-parallel/shard-pool.ts'
 import { DataParallelRun } from './data-parallel/run.ts'
 import type { Engine, TrainingArtifacts } from './engine.ts'
+import type { BackboneOptions } from './features/feature-source.ts'
 import { fetchAllBut, loadOnCpu } from './loaded-graph.ts'
 import { TrainingRun } from './cpu-run.ts'
 import type { Host } from './training-state.ts'
 
-export interface TrainerOptions {
+export interface TrainerOptions extends BackboneOptions {
   /** Kernels for host-side optimizer steps. Defaults to the bit-identical TypeScript kernels. */
   kernels?: Host['kernels']
   /** Worker entry module when this code is bundled. It must import data-parallel/worker-thread.ts. */

@@ -2,14 +2,17 @@ import type { InferenceSession } from '../onnx/onnx-runtime.ts'
 
 import type { TrainingManifest } from '../manifest.ts'
 import type { Tensors } from './feeds.ts'
+import type { GraphFile } from './graph-file.ts'
 import type { TrainRequest } from './requests.ts'
 import type { Run } from './run.ts'
 
 export interface TrainingArtifacts {
   trainingStep: Uint8Array
   evaluation: Uint8Array
-  /** Base weights for adapter training. With several shards, they are copied unless already in shared memory. */
+  /** The frozen weights of `manifest.base`. With several shards, they are copied unless already in shared memory. */
   base?: Uint8Array | undefined
+  /** Required if `manifest.backbone` is set. */
+  backbone?: GraphFile | undefined
   /** Required if `manifest.gpu` is set. */
   gpuStep?: Uint8Array | undefined
   manifest: TrainingManifest

@@ -10,7 +10,10 @@ import { loadGpuEngine } from './gpu/engine.ts'
 import { loadCpuEngine, type TrainerOptions } from './cpu-engine.ts'
 import type { Engine, TrainingArtifacts } from './engine.ts'
 import { evaluateSamples } from './evaluation.ts'
-import type { TrainingManifest } from '../manifest.ts'
+import { type BackboneDevice, BackboneRunner, toHeadManifest } from './features/backbone.ts'
+import type { FeatureCache } from './features/feature-cache.ts'
+import { type BackboneOptions, FeatureSource } from './features/feature-source.ts'
+import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { TrainingDiverged } from '../errors.ts'
 import { readDivergenceNote } from '../onnx/divergence-note.ts'
 import { Random } from '../random.ts'
@@ -23,23 +26,38 @@ const SHUFFLE_STREAM = 0
 
 export class LocalTrainer {
   readonly manifest: TrainingManifest
+  /** Turns samples into the features that the engine's graphs take. */
+  readonly backbone: BackboneRunner | undefined
+  private readonly featureCache: FeatureCache | undefined
   private readonly engine: Engine
   /** The compiler's explanation of why this model might diverge. */
   private readonly divergenceNote: ReturnType<typeof readDivergenceNote>
 
-  private constructor(engine: Engine, { trainingStep }: TrainingArtifacts) {
+  private constructor(
+    engine: Engine,
+    { trainingStep, manifest }: TrainingArtifacts,
+    options: BackboneOptions,
+  ) {
     this.divergenceNote = readDivergenceNote(trainingStep)
-    this.manifest = engine.manifest
+    this.manifest = manifest.backbone ? { ...engine.manifest, input: manifest.input } : engine.manifest
+    this.backbone = options.backbone
+    this.featureCache = options.featureCache
     this.engine = engine
   }
 
   static async load(artifacts: TrainingArtifacts, options: TrainerOptions = {}): Promise<LocalTrainer> {
-    return new LocalTrainer(await loadCpuEngine(artifacts, options), artifacts)
+    const { head, backbone } = splitArtifacts(artifacts, options, 'CPU')
+    return new LocalTrainer(await loadCpuEngine(head, options), artifacts, { ...options, backbone })
   }
 
   /** Only one thread per process may use the GPU. `scratchDir` holds a profile until the first step ends. */
-  static async loadOnGpu(artifacts: TrainingArtifacts, scratchDir: string): Promise<LocalTrainer> {
-    return new LocalTrainer(await loadGpuEngine(artifacts, scratchDir), artifacts)
+  static async loadOnGpu(
+    artifacts: TrainingArtifacts,
+    scratchDir: string,
+    options: BackboneOptions = {},
+  ): Promise<LocalTrainer> {
+    const { head, backbone } = splitArtifacts(artifacts, options, 'GPU')
+    return new LocalTrainer(await loadGpuEngine(head, scratchDir), artifacts, { ...options, backbone })
   }
 
   /** GPU only, valid after the first step: the operators that fell back to the CPU. */
@@ -49,7 +67,7 @@ export class LocalTrainer {
 
   async trainEpochs(request: TrainRequest): Promise<TrainResult> {
     checkTrainRequest(request, this.manifest)
-    const samples = toCheckedSource(request.samples, this.manifest)
+    const samples = this.toEngineSource(request)
     const initialLoss = request.measureInitialLoss ? (await this.evaluate(request)).metrics.loss : undefined
     const run = this.engine.begin(request)
     try {
@@ -68,7 +86,7 @@ export class LocalTrainer {
     const { epochs, seed, onProgress } = request
     const shuffle = new Random(seed, SHUFFLE_STREAM)
     const order = listCountingSamples(source, this.manifest)
-    const chunks = createChunkLoader(source, this.manifest, seed)
+    const chunks = createChunkLoader(source, this.engine.manifest, seed)
     const steps = Math.ceil(order.length / this.manifest.batchSize) * epochs
     const epochLosses: number[] = []
     let samples = 0
@@ -102,15 +120,32 @@ export class LocalTrainer {
   }
 
   async evaluate(request: EvaluateRequest): Promise<EvaluateResult> {
-    const { manifest } = this
-    checkParameters(request.parameters, manifest)
-    const samples = toCheckedSource(request.samples, manifest)
-    return await evaluateSamples(this.engine, { ...request, samples })
+    checkParameters(request.parameters, this.manifest)
+    return await evaluateSamples(this.engine, { ...request, samples: this.toEngineSource(request) })
+  }
+
+  private toEngineSource({ samples, signal }: Pick<EvaluateRequest, 'samples' | 'signal'>): SampleSource {
+    const { manifest, backbone, featureCache: cache } = this
+    const source = toCheckedSource(samples, manifest)
+    const labelSize = elementCount(manifest.label.shape.slice(1))
+    return backbone ? new FeatureSource(source, { backbone, cache, labelSize, signal }) : source
   }
 
   /** Releases the ONNX Runtime sessions. The trainer cannot be used afterwards. */
   async close(): Promise<void> {
+    await this.backbone?.release()
     await this.engine.close()
+  }
+}
+
+function splitArtifacts(
+  artifacts: TrainingArtifacts,
+  options: BackboneOptions,
+  device: BackboneDevice,
+): { head: TrainingArtifacts; backbone: BackboneRunner | undefined } {
+  return {
+    head: { ...artifacts, manifest: toHeadManifest(artifacts.manifest) },
+    backbone: options.backbone ?? BackboneRunner.create(artifacts, device),
   }
 }
 

@@ -3,11 +3,14 @@
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 import {
   type LocalTrainer,
+  selectSource,
+  toSource,
   type TrainRequest,
   TrainingDiverged,
   type TrainingManifest,
 } from '#training/index.ts'
 import { findGpuProblem } from '#training/runtime/gpu/provider.ts'
+import { sequentialIndices } from '#training/runtime/samples.ts'
 
 import { redactGraphError } from '#lib/redact-errors.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
@@ -29,19 +32,14 @@ const TOLERANCE = { ofLoss: 1e-3, ofChange: 0.05 }
 
 export async function runTrial(trainer: LocalTrainer, start: TrialStart): Promise<Trial> {
   const { batchSize, constants, trainableCount } = trainer.manifest
-  const { x, y, count: all } = start.samples
-  const count = Math.min(all, batchSize)
+  const firstBatch = sequentialIndices(Math.min(start.samples.count, batchSize))
   const createVector = (role: string): Float32Array =>
     role === 'reference' ? start.parameters.subarray(0, trainableCount) : new Float32Array(trainableCount)
   const roles = new Set(constants.map(({ role }) => role))
   const ends: number[] = []
   const { epochLosses, initialLoss = NaN } = await trainer.trainEpochs({
     ...start,
-    samples: {
-      x: x.subarray(0, (x.length / all) * count),
-      y: y.subarray(0, (y.length / all) * count),
-      count,
-    },
+    samples: selectSource(toSource(start.samples), firstBatch),
     measureInitialLoss: true,
     constants: Object.fromEntries([...roles].map((role) => [role, createVector(role)])),
     epochs: STEPS,

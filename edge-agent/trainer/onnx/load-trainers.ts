@@ -1,9 +1,11 @@
 // Loads a compiled model's graphs on the CPU or GPU. Either the campaign or a speed trial picks the device.
 import { readFile } from 'node:fs/promises'
 
-import { openFile } from '#federation/codecs/source.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { LocalTrainer, readManifest, type TrainingArtifacts, type TrainingManifest } from '#training/index.ts'
+import type { FeatureCache } from '#training/runtime/features/feature-cache.ts'
+import type { BackboneOptions } from '#training/runtime/features/feature-source.ts'
+import { openFrozenFile } from '#training/runtime/features/frozen-file.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
 import { describeDataFreeError } from '#lib/redact-errors.ts'
@@ -21,18 +23,20 @@ export interface LoadedTrainers extends Trainers {
   readonly device?: AcceleratorUse | undefined
 }
 
-type Load = (step: StepFiles) => Promise<LocalTrainer>
+type Load = (step: StepFiles, options?: BackboneOptions) => Promise<LocalTrainer>
 
 export async function loadTrainers(
   { graphs, gpuFailure }: Pick<GraphJob, 'graphs' | 'gpuFailure'>,
   start: TrialStart,
   settings: LoadSettings,
+  featureCache?: FeatureCache,
 ): Promise<LoadedTrainers> {
-  const { onCpu, onGpu } = await createLoaders(graphs, settings).catch(throwGraphsUnusable)
   const manifest = await readManifestFile(graphs.manifest)
+  const { onCpu, onGpu } = await createLoaders(graphs, manifest, settings).catch(throwGraphsUnusable)
   const choose = async (gpu: Load): Promise<AcceleratorUse> => {
     if (gpuFailure !== undefined) return fallBackToCpu(manifest, 'GpuFailed', gpuFailure)
     return await probeDevices(manifest, start.signal, async (where) => {
+      // Trials use no feature cache, so they also compare the backbone on both devices.
       const trainer = await (where === 'GPU' ? gpu : onCpu)(graphs)
       // Close each trial's trainer before loading the next, so that only one trainer is in memory at a time.
       return await runTrial(trainer, start).finally(async () => await trainer.close())
@@ -40,45 +44,39 @@ export async function loadTrainers(
   }
   const device = manifest.gpu && onGpu ? await choose(onGpu) : undefined
   const load = onGpu && device?.device === 'GPU' ? onGpu : onCpu
-  return { device, shared: await load(graphs), personal: graphs.personal && (await load(graphs.personal)) }
+  const shared = await load(graphs, { featureCache })
+  const personal =
+    graphs.personal && (await load(graphs.personal, { featureCache, backbone: shared.backbone }))
+  return { device, shared, personal }
 }
 
 async function createLoaders(
   graphs: GraphFiles,
+  described: TrainingManifest,
   { shardEntry, gpuFolder }: LoadSettings,
 ): Promise<{ onCpu: Load; onGpu?: Load }> {
   const { kernels } = loadKernels()
   const options = { kernels, ...(shardEntry !== undefined && { threadEntry: new URL(shardEntry) }) }
   const evaluation = await readFile(graphs.evaluation)
-  const base = graphs.base === undefined ? undefined : await readShared(graphs.base)
+  const frozen = graphs.base === undefined ? {} : await openFrozenFile(graphs.base, described)
   const read = async ({ manifest, trainingStep, gpuStep }: StepFiles): Promise<TrainingArtifacts> => ({
     manifest: await readManifestFile(manifest),
     trainingStep: await readFile(trainingStep),
     gpuStep: gpuStep === undefined ? undefined : await readFile(gpuStep),
     evaluation,
-    base,
+    ...frozen,
   })
   const toLoader =
-    (load: (artifacts: TrainingArtifacts) => Promise<LocalTrainer>): Load =>
-    async (step) =>
-      await read(step).then(load).catch(throwGraphsUnusable)
+    (load: (artifacts: TrainingArtifacts, own: BackboneOptions) => Promise<LocalTrainer>): Load =>
+    async (step, own = {}) =>
+      await read(step)
+        .then(async (artifacts) => await load(artifacts, own))
+        .catch(throwGraphsUnusable)
   return {
-    onCpu: toLoader(async (artifacts) => await LocalTrainer.load(artifacts, options)),
+    onCpu: toLoader(async (artifacts, own) => await LocalTrainer.load(artifacts, { ...options, ...own })),
     ...(gpuFolder !== undefined && {
-      onGpu: toLoader(async (artifacts) => await LocalTrainer.loadOnGpu(artifacts, gpuFolder)),
+      onGpu: toLoader(async (artifacts, own) => await LocalTrainer.loadOnGpu(artifacts, gpuFolder, own)),
     }),
-  }
-}
-
-/** Reads into a SharedArrayBuffer, so that all threads use one copy. */
-async function readShared(path: string): Promise<Uint8Array> {
-  const file = await openFile(path)
-  try {
-    const bytes = new Uint8Array(new SharedArrayBuffer(file.size))
-    await file.read(0, bytes)
-    return bytes
-  } finally {
-    await file.close()
   }
 }
 

@@ -6,7 +6,15 @@ import { basename, join } from 'node:path'
 import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { digestHex, computeDigest } from '#lib/digest.ts'
-import { type Progress, type Samples, TrainingDiverged, BufferPool } from '#training/index.ts'
+import {
+  type Progress,
+  type SampleSource,
+  TrainingDiverged,
+  type TrainingManifest,
+  BufferPool,
+} from '#training/index.ts'
+import { FeatureCache, type FeatureCacheSettings } from '#training/runtime/features/feature-cache.ts'
+import { newBatch } from '#training/runtime/samples.ts'
 import { writeDurably } from '#lib/files/durable.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
@@ -39,6 +47,8 @@ export interface OnnxTrainerSettings extends LoadSettings {
   /** Where the sample record is persisted. Without this file, the record is kept only in memory. */
   readonly samplesFile?: string
   readonly onRead?: (report: DataReport) => void
+  /** Where the features of a frozen backbone are kept. Without it, every epoch runs the backbone. */
+  readonly featureCache?: FeatureCacheSettings | undefined
 }
 
 export class OnnxTrainer {
@@ -46,11 +56,15 @@ export class OnnxTrainer {
   readonly #parameters = new ParameterFile()
   readonly #memory = new BufferPool()
   readonly #samples: CampaignSamples
+  readonly #features: FeatureCache | undefined
+  /** The data sets that the feature cache has been purged for. */
+  readonly #purged = new WeakSet<DividedSamples>()
   #trainers: { readonly graphs: string; readonly loaded: LoadedTrainers } | undefined
 
   constructor(settings: OnnxTrainerSettings) {
     this.#settings = settings
     this.#samples = new CampaignSamples(settings.readData, settings.samplesFile, settings.onRead)
+    this.#features = settings.featureCache && new FeatureCache(settings.featureCache)
   }
 
   async train(
@@ -79,6 +93,7 @@ export class OnnxTrainer {
       onProgress: (progress: Progress) => onProgress(running(progress)),
     }
     const result = await withGraphErrors(signal, async () => trainLocally(trainers, round))
+    this.#updateReport()
     const { update: _update, state: _state, ...stats } = result
     const { bytes, state } = await encodeForUpload(result, manifest, job.encoding)
     return { ...stats, ...(await writeUpdate(job, bytes)), state: await writeState(job, state) }
@@ -86,7 +101,6 @@ export class OnnxTrainer {
 
   async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
     const { trainers, samples } = await this.#load(job, signal)
-    const { columns, report: data } = samples
     const { shared, device } = trainers
     const { manifest } = shared
     const global = await this.#parameters.read(job.parameters, manifest.parameterCount)
@@ -99,25 +113,33 @@ export class OnnxTrainer {
         job.evaluation,
       )
     })
-    assertFiniteMetrics(result.metrics, samples.heldOut)
-    return { ...result, columns, device, data }
+    await assertFiniteMetrics(result.metrics, samples.heldOut, manifest)
+    return { ...result, columns: samples.columns, device, data: this.#updateReport() }
   }
 
   async computeStatistics({ device, request }: StatisticsJob): Promise<EvaluateJobResult> {
-    const result = computeStatistics(await this.#settings.readData(device), request)
+    const data = await this.#settings.readData(device)
+    if ('divide' in data) {
+      await data.close?.()
+      throw new TrainingFailure(
+        'DatasetMismatch',
+        'a Statistics task counts the columns of a table, but the data set has images or audio; name a table in spec.dataset',
+      )
+    }
+    const result = computeStatistics(data, request)
     this.#settings.onRead?.(result.data)
     return { ...result, metrics: {} }
   }
 
-  async survey(job: SurveyJob): Promise<Summary> {
-    return await this.#samples.survey(job)
+  async survey(job: SurveyJob, signal?: AbortSignal): Promise<Summary> {
+    return await this.#samples.survey(job, signal)
   }
 
   async #load(job: TrainJob | EvaluateJob, signal: AbortSignal): Promise<JobInputs> {
     const graphs = JSON.stringify([job.graphs, job.gpuFailure])
     if (this.#trainers?.graphs !== graphs) await this.#dropTrainers()
     const manifest = this.#trainers?.loaded.shared.manifest ?? (await readManifestFile(job.graphs.manifest))
-    const samples = await this.#samples.load(job, manifest)
+    const samples = await this.#samples.load(job, manifest, signal)
     if (!this.#trainers) {
       const parameters = await this.#parameters.read(job.parameters, manifest.parameterCount)
       const start = {
@@ -127,10 +149,25 @@ export class OnnxTrainer {
         learningRate: job.learningRate ?? Number.EPSILON,
         signal,
       }
-      const loaded = await withGraphErrors(signal, async () => loadTrainers(job, start, this.#settings))
+      const loaded = await withGraphErrors(signal, async () =>
+        loadTrainers(job, start, this.#settings, this.#features),
+      )
       this.#trainers = { graphs, loaded }
     }
-    return { trainers: this.#trainers.loaded, samples }
+    const inputs = { trainers: this.#trainers.loaded, samples }
+    this.#purgeFeatures(inputs)
+    return inputs
+  }
+
+  #purgeFeatures({ trainers, samples }: JobInputs): void {
+    const [{ backbone }, { content }] = [trainers.shared, samples.training]
+    if (!backbone || !content || this.#purged.has(samples)) return
+    this.#features?.purge(backbone.id, content)
+    this.#purged.add(samples)
+  }
+
+  #updateReport(): DataReport {
+    return this.#samples.updateReport(this.#features?.notes)
   }
 
   async #dropTrainers(): Promise<void> {
@@ -199,16 +236,31 @@ async function withGraphErrors<Result>(signal: AbortSignal, run: () => Promise<R
 }
 
 /** Throws if any metric is not finite, because the hub accepts only finite values. */
-function assertFiniteMetrics(metrics: Readonly<Record<string, number>>, { x }: Samples): void {
+async function assertFiniteMetrics(
+  metrics: Readonly<Record<string, number>>,
+  samples: SampleSource,
+  manifest: TrainingManifest,
+): Promise<void> {
   const nonFinite = Object.entries(metrics).find(([, value]) => !Number.isFinite(value))
   if (!nonFinite) return
-  const remedy = x.includes(NaN)
+  const remedy = (await hasMissingInputs(samples, manifest))
     ? 'some of their inputs are missing: check that the model fills them in'
     : "check the node's data for extreme values and the model for a division by 0 or the logarithm of 0, or lower the learning rate"
   throw new TrainingFailure(
     'TrainingDiverged',
     `metric ${nonFinite[0]} on the held-out samples is ${nonFinite[1]}; ${remedy}`,
   )
+}
+
+async function hasMissingInputs(source: SampleSource, manifest: TrainingManifest): Promise<boolean> {
+  // Decoded files have no missing values.
+  if (source.content) return false
+  const row = newBatch(manifest, 1)
+  for (let index = 0; index < source.count; index++) {
+    await source.fill(Uint32Array.of(index), row)
+    if (row.x.includes(NaN)) return true
+  }
+  return false
 }
 
 /** Converts per-batch losses into the mean over all samples seen so far. */

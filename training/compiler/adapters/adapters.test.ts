@@ -45,7 +45,7 @@ async function evaluateLoss(
 async function roundTrip(
   file: Uint8Array,
   configuration: TrainingConfigurationInput,
-  makeRequest: (compiled: CompiledModel) => TrainRequest,
+  makeRequest: (compiled: CompiledModel) => TrainRequest & { samples: Samples },
 ) {
   const compiled = await compileTraining(readModel(file), { ...configuration, adapters: LORA })
   const request = { ...makeRequest(compiled), epochs: 8, learningRate: 0.01 }
@@ -62,7 +62,7 @@ async function roundTrip(
   }
 }
 
-function sampleRequest({ manifest, initialParameters }: CompiledModel): TrainRequest {
+function sampleRequest({ manifest, initialParameters }: CompiledModel): TrainRequest & { samples: Samples } {
   const numbers = ({ shape }: { shape: number[] }, seed: number) =>
     Float32Array.from(
       someNumbers(

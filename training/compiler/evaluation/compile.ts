@@ -12,6 +12,7 @@ import { ActivationMatcher } from '../../onnx/final-activation.ts'
 import type { Model } from '../../onnx/read.ts'
 import { COMPILED_OPSET, writeModel } from '../../onnx/write.ts'
 import { analyzeModel, type AnalyzedModel } from '../analyze.ts'
+import { hasMediaInput } from '../backbone/split.ts'
 import { BatchSizeError } from '../batch-size.ts'
 import type { CompiledModel } from '../compile.ts'
 import { prepareSupervised, readDataSettings } from '../labels/resolve.ts'
@@ -31,6 +32,8 @@ const Settings = z
   .partial()
 
 const DEFAULT_BATCH_SIZE = 32
+/** Larger batches of images or audio are no faster, and their activations would fill a pod. */
+const MAX_MEDIA_BATCH_SIZE = 4
 const UNUSED = 'tributary.unused'
 const MEAN_SQUARED_ERROR = { type: 'MeanSquaredError' } as const
 
@@ -73,8 +76,9 @@ async function analyze(model: Model, given: TrainingConfiguration): Promise<Anal
     const { prepared, settings } = prepareSupervised(model, sized, { forwardOnly: true })
     return analyzeModel(prepared, settings)
   }
+  const largest = hasMediaInput(model) ? MAX_MEDIA_BATCH_SIZE : Infinity
   try {
-    return await run(given.evaluationBatchSize ?? given.batchSize)
+    return await run(given.evaluationBatchSize ?? Math.min(given.batchSize, largest))
   } catch (error) {
     if (error instanceof BatchSizeError) return run(error.workingSize)
     throw error

@@ -1,9 +1,10 @@
 /*
- * The frozen base weights of a model with adapters. They are downloaded once as a separate file, and all graphs and
- * threads on a node share one copy. The file is a sequence of little-endian tensors.
+ * The frozen weights of a model with adapters or a media input. They are downloaded once as a separate file, and all
+ * graphs and threads on a node share one copy. The file is a sequence of little-endian tensors.
  */
 import type { ModelParameter } from './parameters.ts'
 import type { Adapters } from '../../configuration.ts'
+import type { TensorValue } from '../../graph/graph.ts'
 import { type Base, elementCount } from '../../manifest.ts'
 
 export interface BaseWeight extends ModelParameter {
@@ -55,12 +56,21 @@ export function writeBase(weights: readonly BaseWeight[]): Uint8Array {
   const { bytes, tensors } = computeBaseLayout(weights)
   const file = new Uint8Array(bytes)
   let next = 0
-  for (const { value, rounded } of weights) {
-    const values = value.data as Float32Array
-    for (const part of rounded ? quantizeToInt8(values, value.shape[0] ?? 1) : [values])
-      file.set(new Uint8Array(part.buffer, part.byteOffset, part.byteLength), tensors[next++]?.offset)
+  for (const weight of weights) {
+    for (const [, { data }] of getWeightValues(weight))
+      file.set(new Uint8Array(data.buffer, data.byteOffset, data.byteLength), tensors[next++]?.offset)
   }
   return file
+}
+
+/** The names and values of the inputs that `getWeightInputs` lists. */
+export function getWeightValues({ name, value, rounded }: BaseWeight): [string, TensorValue][] {
+  if (!rounded) return [[name, value]]
+  const [levels, steps] = quantizeToInt8(value.data as Float32Array, value.shape[0] ?? 1)
+  return [
+    [rounded.levels, { type: 'int8', shape: value.shape, data: levels }],
+    [rounded.steps, { type: 'float32', shape: value.shape.slice(0, 1), data: steps }],
+  ]
 }
 
 /** Rounds to the nearest level. Scales are per row, so an outlier costs precision in its own row only. */

@@ -31,7 +31,7 @@ export interface PreparedModel {
   output: string
   parameters: ModelParameter[]
   frozen: FrozenParameter[]
-  /** `base` lists the frozen weights, and `adapted` the weights with an adapter. Both are empty without adapters. */
+  /** `base` lists the frozen weights that are graph inputs, and `adapted` the weights with an adapter. */
   base: BaseWeight[]
   adapted: AdaptedWeight[]
   /** The nodes to compile. If a shared initializer was split, each node refers to its own copy. */
