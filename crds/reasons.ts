@@ -29,6 +29,11 @@ export const REASONS = {
       conditions: ['ParticipantsAvailable'],
       meaning: "None of the campaign's DeviceProfiles has the data set, or the data set of its labels.",
     },
+    DataMismatch: {
+      conditions: ['ParticipantsAvailable', 'Failed'],
+      meaning:
+        'The data set, the EdgeModel and `training.augmentation` do not fit together, such as an image model and a table. The message names the field.',
+    },
     LinkUnknown: {
       conditions: ['ParticipantsAvailable'],
       meaning: '`transfer.linkFraction` requires `link.bandwidth` in each DeviceProfile.',

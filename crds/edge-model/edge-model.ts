@@ -42,6 +42,14 @@ const Source = z
 const Serving = z
   .object({
     nodeSelector: LabelSelector.describe('Nodes whose agent serves the latest version.'),
+    threads: z
+      .int()
+      .min(1)
+      .max(64)
+      .optional()
+      .describe(
+        "Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The condition ThreadsApplied shows whether it is in effect.",
+      ),
   })
   .describe('Where the model is served. If unset, it is not served.')
 

@@ -1,8 +1,9 @@
-// spec.inputs of an EdgeModel: the columns that form the model's input, and their preprocessing.
+// spec.inputs of an EdgeModel: the columns, image or recording that form the model's input, and their preprocessing.
 import { z } from 'zod'
 import { Window, windowRules } from './window.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { Categories, categoriesRules } from './categories.ts'
+import { Audio, Image } from './media.ts'
 import { rule, validations } from '../common/rules.ts'
 
 export const Scale = z
@@ -75,10 +76,21 @@ const Input = z
       .min(1)
       .max(4096)
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .optional()
       .describe('Columns of the data set, in input order. Other columns are not read.'),
     window: Window.optional(),
+    image: Image.optional(),
+    audio: Audio.optional(),
   })
-  .meta(validations(...windowRules))
+  .meta(
+    validations(
+      rule(
+        '[has(self.columns), has(self.image), has(self.audio)].exists_one(given, given)',
+        'set exactly one of columns, image and audio',
+      ),
+      ...windowRules,
+    ),
+  )
   .describe('Composition of the model input.')
 
 export const Inputs = z
@@ -87,16 +99,22 @@ export const Inputs = z
   .max(1)
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
-    'Columns that form the model input, matched by name in any order. Immutable. Defaults to all columns except the labels, in file order.',
+    'The model input: columns, matched by name in any order, or an image or a recording. Immutable. Defaults to all columns except the labels, in file order.',
   )
 
 /** CEL ignores order when it compares sets or map-type lists, but not when it compares the results of map(). */
-const names = (object: string): string => `${object}.inputs.map(i, i.columns.map(c, c.name))`
+const names = (object: string): string =>
+  `${object}.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : [])`
 
 export const inputsRules = [
   rule(
     `has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs && ${names('self')} == ${names('oldSelf')}))`,
     'inputs cannot be changed: create another EdgeModel',
     { fieldPath: '.inputs' },
+  ),
+  rule(
+    '!has(self.inputs) || !has(self.outputs) || self.inputs.all(i, has(i.columns)) || self.outputs.all(o, !has(o.ahead))',
+    'ahead forecasts the rows of a table and cannot be used with image or audio',
+    { fieldPath: '.outputs' },
   ),
 ]

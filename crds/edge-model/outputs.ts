@@ -78,7 +78,7 @@ const Output = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Values of the label column, in class order from 0. Rows with other values are rejected on the node. With below: the class names.',
+        'Values of the label column, or directory names of a folder of images or recordings, in class order from 0. Rows with other values are rejected on the node. With below: the class names.',
       ),
     below: z
       .array(z.number().min(-1e15).max(1e15))

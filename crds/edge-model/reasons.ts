@@ -33,8 +33,14 @@ export const MODEL_REASONS = {
     conditions: ['Admitted', 'RolledOut', 'Published', 'Drifted'],
     meaning: 'The hub does not respond: see [operations.md](../guides/operations.md).',
   },
+  ThreadsDiffer: {
+    conditions: ['ThreadsApplied'],
+    meaning:
+      'Some agents do not have `serving.threads`: they are still reloading, have fewer CPUs, or they or their fetchers are outdated. They keep serving.',
+  },
+  ThreadsApplied: { conditions: ['ThreadsApplied'] },
   HubOutdated: {
-    conditions: ['Admitted', 'RolledOut', 'Published'],
+    conditions: ['Admitted', 'RolledOut', 'Published', 'ThreadsApplied'],
     meaning:
       'The hub is too old to support `spec.rollout`, `spec.publishTo`, or another field that the message names. Upgrade it. A hub without any `rollout` support publishes no version until then.',
   },

@@ -33,13 +33,14 @@ export const Window = z
 const MAX_VALUES = 32_768
 
 export const windowRules = [
+  rule('!has(self.window) || has(self.columns)', 'requires columns', { fieldPath: '.window' }),
   rule(
-    `!has(self.window) || self.window.rows * self.columns.size() <= ${MAX_VALUES}`,
+    `!has(self.window) || !has(self.columns) || self.window.rows * self.columns.size() <= ${MAX_VALUES}`,
     `a window may have at most ${MAX_VALUES} values (rows times columns)`,
     { fieldPath: '.window.rows' },
   ),
   rule(
-    '!has(self.window) || !self.columns.exists(column, has(column.categories))',
+    '!has(self.window) || !has(self.columns) || !self.columns.exists(column, has(column.categories))',
     'windows must be numeric: remove columns with categories',
     { fieldPath: '.window' },
   ),

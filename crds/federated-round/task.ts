@@ -63,9 +63,15 @@ const TRAINING_UNUSED_BY_EVALUATION: UnusedFields = {
   schedule: "self.training.schedule.type == 'Constant' && self.training.schedule.warmupRounds == 0",
   epochs: 'self.training.epochs == 1',
   ...Object.fromEntries(
-    ['classWeights', 'gradientClipping', 'frozenParameters', 'adapters', 'memoryLimit', 'device'].map(
-      (field) => [field, `!has(self.training.${field})`],
-    ),
+    [
+      'classWeights',
+      'augmentation',
+      'gradientClipping',
+      'frozenParameters',
+      'adapters',
+      'memoryLimit',
+      'device',
+    ].map((field) => [field, `!has(self.training.${field})`]),
   ),
 }
 

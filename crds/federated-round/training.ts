@@ -4,6 +4,7 @@ import { MetricName } from '#federation/metrics/settings.ts'
 import { ADAPTER_FIELDS, Device, GradientClipping, LOSSES } from '#training/configuration.ts'
 import { Quantity } from '../common/kubernetes.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
+import { Augmentation } from './augmentation.ts'
 import { Optimizer } from './optimizer.ts'
 import { Schedule } from './schedule.ts'
 import { rule, seconds, validations } from '../common/rules.ts'
@@ -25,6 +26,7 @@ export const Training = z
       .describe(
         "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. SquareRoot uses the square roots of those weights, which costs less accuracy. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal.",
       ),
+    augmentation: Augmentation.optional(),
     gradientClipping: z
       .object(GradientClipping.shape)
       .describe('Clips the gradient of each step.')

@@ -8,6 +8,7 @@ import {
 } from './manifests.ts'
 import { exportDestinations } from './invalid-exports.ts'
 import { labels } from './invalid-labels.ts'
+import { media } from './invalid-media.ts'
 import { retrainings } from './invalid-retrainings.ts'
 import { rollouts } from './invalid-rollouts.ts'
 import { sensorsAndActuators } from './invalid-sensors.ts'
@@ -576,6 +577,7 @@ export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...pods,
   ...modelsAndProfiles,
   ...labels,
+  ...media,
   ...rollouts,
   ...sensorsAndActuators,
   ...retrainings,

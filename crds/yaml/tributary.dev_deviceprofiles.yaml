@@ -120,7 +120,6 @@ spec:
                             message: operators In and NotIn require values; Exists and DoesNotExist must have none
                   description: Nodes that belong to the profile. An empty selector matches every node.
                 datasets:
-                  default: []
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -156,7 +155,8 @@ spec:
                       files:
                         description: Glob of the files to read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. They
                           form one table, in natural name order (2 before 10), and may differ in format.
-                          Subdirectories named key=value add a column.
+                          Subdirectories named key=value add a column. With labels, each file is a sample
+                          instead; **/* reads all.
                         type: string
                         maxLength: 256
                         x-kubernetes-validations:
@@ -165,6 +165,90 @@ spec:
                               %, * and ?, without hidden or parent directories
                             messageExpression: "'\"' + self + '\": must be a file pattern, such as counts-*.csv or site=*/*.parquet, using
                               letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories'"
+                      labels:
+                        type: object
+                        properties:
+                          type:
+                            type: string
+                            enum:
+                              - Folder
+                              - Table
+                              - Masks
+                              - None
+                            description: "Folder: a directory's name is the class of its files. Table: a file lists file names and labels.
+                              Masks: each image has a PNG with the class of each pixel. None: no labels, as
+                              for an autoencoder."
+                          level:
+                            description: "Folder only: the directory that names the class. 1 is directly below hostPath; -1 holds the
+                              file. Default: the first directory that a wildcard of files matches."
+                            type: integer
+                            minimum: -16
+                            maximum: 16
+                          file:
+                            description: "Table only, required: the table of file names and labels, relative to hostPath."
+                            type: string
+                            maxLength: 256
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._ -]*([/][A-Za-z0-9_-][A-Za-z0-9._ -]*)*$')
+                                message: must be a path below hostPath, such as labels.csv, using letters, digits, spaces, -, _ and ., without
+                                  hidden or parent directories
+                                messageExpression: "'\"' + self + '\": must be a path below hostPath, such as labels.csv, using letters,
+                                  digits, spaces, -, _ and ., without hidden or parent directories'"
+                          fileColumn:
+                            description: "Table only: the column of file names. Default: a column with a name such as file, filename,
+                              path, image or id."
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          directory:
+                            description: "Masks only: the masks' directory, relative to hostPath. Default: each mask is beside its image."
+                            type: string
+                            maxLength: 256
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._ -]*([/][A-Za-z0-9_-][A-Za-z0-9._ -]*)*$')
+                                message: must be a path below hostPath, such as masks, using letters, digits, spaces, -, _ and ., without
+                                  hidden or parent directories
+                                messageExpression: "'\"' + self + '\": must be a path below hostPath, such as masks, using letters, digits,
+                                  spaces, -, _ and ., without hidden or parent directories'"
+                          suffix:
+                            description: "Masks only: with _mask, the mask of a.jpg is a_mask.png. Default: a.png."
+                            type: string
+                            maxLength: 64
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[A-Za-z0-9._-]+$')
+                                message: must be a suffix such as _mask, using letters, digits, -, _ and .
+                                messageExpression: "'\"' + self + '\": must be a suffix such as _mask, using letters, digits, -, _ and .'"
+                        required:
+                          - type
+                        x-kubernetes-validations:
+                          - rule: "!has(self.level) || self.type == 'Folder'"
+                            message: "applies only to type Folder: remove it"
+                            fieldPath: .level
+                          - rule: "!has(self.file) || self.type == 'Table'"
+                            message: "applies only to type Table: remove it"
+                            fieldPath: .file
+                          - rule: "!has(self.fileColumn) || self.type == 'Table'"
+                            message: "applies only to type Table: remove it"
+                            fieldPath: .fileColumn
+                          - rule: "!has(self.directory) || self.type == 'Masks'"
+                            message: "applies only to type Masks: remove it"
+                            fieldPath: .directory
+                          - rule: "!has(self.suffix) || self.type == 'Masks'"
+                            message: "applies only to type Masks: remove it"
+                            fieldPath: .suffix
+                          - rule: "!has(self.level) || self.level != 0"
+                            message: "must not be 0: use 1 for the outermost directory"
+                            fieldPath: .level
+                          - rule: self.type != 'Table' || has(self.file)
+                            message: type Table requires file, such as labels.csv
+                          - rule: self.type != 'Masks' || has(self.directory) || has(self.suffix)
+                            message: type Masks requires directory, such as masks, or suffix, such as _mask
+                        description: Makes each file a sample, an image or a WAV recording, and says where its label is.
+                      cacheSize:
+                        description: "Images and audio only: disk space on each node for a campaign's decoded samples, and as much
+                          again for the features of a frozen backbone. 0 turns both caches off. Default: 2Gi."
+                        x-kubernetes-int-or-string: true
+                        pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                       labelColumns:
                         description: "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. An array's
                           name stands for all its elements. If unset, the EdgeModel's outputs name the label."
@@ -407,6 +491,39 @@ spec:
                       - rule: "!has(self.sensor) || !has(self.reread)"
                         message: requires hostPath and cannot be used with sensor
                         fieldPath: .reread
+                      - rule: "!has(self.labels) || (has(self.hostPath) && has(self.files))"
+                        message: requires a directory as hostPath, and files, such as "**/*"
+                        fieldPath: .labels
+                      - rule: "!has(self.cacheSize) || has(self.labels) || has(self.sensor)"
+                        message: "applies only to images and audio: remove it, or set labels"
+                        fieldPath: .cacheSize
+                      - rule: "!has(self.labels) || !has(self.sqlite)"
+                        message: applies only to tables and cannot be used with labels
+                        fieldPath: .sqlite
+                      - rule: "!has(self.labels) || !has(self.time)"
+                        message: applies only to tables and cannot be used with labels
+                        fieldPath: .time
+                      - rule: "!has(self.labels) || !has(self.groupBy)"
+                        message: applies only to tables and cannot be used with labels
+                        fieldPath: .groupBy
+                      - rule: "!has(self.labels) || !has(self.longForm)"
+                        message: applies only to tables and cannot be used with labels
+                        fieldPath: .longForm
+                      - rule: "!has(self.labels) || !has(self.minCellCount)"
+                        message: applies only to tables and cannot be used with labels
+                        fieldPath: .minCellCount
+                      - rule: "!has(self.labels) || !has(self.labelColumns) || self.labels.type == 'Table'"
+                        message: "applies only to tables: remove it, or set labels.type to Table"
+                        fieldPath: .labelColumns
+                      - rule: "!has(self.labels) || !has(self.csv) || self.labels.type == 'Table'"
+                        message: "applies only to tables: remove it, or set labels.type to Table"
+                        fieldPath: .csv
+                      - rule: "!has(self.labels) || !has(self.missing) || self.labels.type == 'Table'"
+                        message: "applies only to tables: remove it, or set labels.type to Table"
+                        fieldPath: .missing
+                      - rule: "!has(self.labels) || !has(self.rename) || self.labels.type == 'Table'"
+                        message: "applies only to tables: remove it, or set labels.type to Table"
+                        fieldPath: .rename
                       - rule: "!has(self.longForm) || has(self.time)"
                         message: requires time, which groups values into rows
                         fieldPath: .longForm
@@ -479,9 +596,9 @@ spec:
                             minLength: 1
                             maxLength: 256
                             description: "Topic filter; + and # are wildcards. {device} captures the device name, and {property} the
-                              property of a single-value message. {node} expands to the node name, so nodes
-                              that share a broker each get their own devices. A $share/GROUP/ prefix creates a
-                              shared subscription."
+                              property of a single-value message. With format JPEG, {label} captures the class
+                              of a frame. {node} expands to the node name, so nodes that share a broker each
+                              get their own devices. A $share/GROUP/ prefix creates a shared subscription."
                           clientId:
                             description: MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each
                               sensor on each node needs its own; actuators can share one. If unset, generated
@@ -512,8 +629,8 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT,
-                              tls.crt and tls.key. Mounted only into collectors.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
+                              cameras, tls.crt and tls.key. Mounted only into collectors.
                         required:
                           - address
                           - topic
@@ -548,7 +665,7 @@ spec:
                             messageExpression: "'\"' + self.topic + '\": # must be the whole last level, such as plant/#'"
                             fieldPath: .topic
                         description: Subscribes to an MQTT 5 or 3.1.1 broker. Supports JSON, single values, SenML, Influx line
-                          protocol and Sparkplug B.
+                          protocol, Sparkplug B and JPEG.
                       opcua:
                         type: object
                         properties:
@@ -584,15 +701,86 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT,
-                              tls.crt and tls.key. Mounted only into collectors.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
+                              cameras, tls.crt and tls.key. Mounted only into collectors.
                         required:
                           - address
                         description: Reads from a PLC or other OPC UA server. The field of each property is a node ID, such as
                           ns=2;s=Speed or nsu=urn:press;s=Speed.
+                      camera:
+                        type: object
+                        properties:
+                          address:
+                            type: string
+                            minLength: 1
+                            maxLength: 512
+                            description: HTTP or HTTPS URL of a JPEG snapshot or an MJPEG stream; the response tells which. {node} expands
+                              to the node name. In the path and query, {username} and {password} expand to the
+                              keys of the Secret.
+                          timeoutSeconds:
+                            description: "Time allowed for a snapshot, or between two frames of a stream. Default: 10."
+                            type: integer
+                            minimum: 1
+                            maximum: 3600
+                          secretRef:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    message: "must be a name: lower-case letters, digits, - and ."
+                                    messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                                description: Name of the Secret.
+                            required:
+                              - name
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
+                              cameras, tls.crt and tls.key. Mounted only into collectors.
+                        required:
+                          - address
+                        x-kubernetes-validations:
+                          - rule: self.address.matches(r'^https?://(([-A-Za-z0-9.]|[{]node[}])+|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?([/?]([-A-Za-z0-9._~%/?:@!$&()*+,;=]|[{](node|username|password)[}])*)?$')
+                              || self.address.matches(r'^[A-Za-z]+://[^/]*@')
+                            message: must be http://HOST:PORT/PATH or https://HOST:PORT/PATH, with no placeholders but {node}, {username}
+                              and {password}; for RTSP, use the address of go2rtc
+                            fieldPath: .address
+                          - rule: "!self.address.matches(r'^[A-Za-z]+://[^/]*@')"
+                            message: "must not contain credentials: put username and password in the Secret of secretRef"
+                            fieldPath: .address
+                          - rule: "!self.address.lowerAscii().matches(r'[?&;_](password|passwd|pass|pwd|loginpas|token|apikey)=[^{&]')"
+                            message: "must not contain a password or token: write {password}, and put the value in the Secret of
+                              secretRef"
+                            fieldPath: .address
+                          - rule: has(self.secretRef) || !(self.address.contains('{username}') || self.address.contains('{password}'))
+                            message: "{username} and {password} require secretRef"
+                            fieldPath: .address
+                        description: Reads JPEG frames from a camera over HTTP, with Basic or Digest authentication if it asks.
+                      frames:
+                        type: object
+                        properties:
+                          perSecond:
+                            description: "Frames to take per second from each camera, such as 0.1 for one in ten seconds. Default: 1; over
+                              MQTT, every frame."
+                            type: number
+                            minimum: 0.0001
+                            maximum: 30
+                          storeEverySeconds:
+                            description: Stores one frame per camera in this time. Actuators still get every frame. If unset, all frames
+                              are stored.
+                            type: integer
+                            minimum: 1
+                            maximum: 86400
+                          frozenAfterSeconds:
+                            description: "A camera that repeats one image for this long is reported, and no longer drives actuators. 0:
+                              never. Default: 30."
+                            type: integer
+                            minimum: 0
+                            maximum: 86400
+                        description: Rates and checks for the frames of a camera, or of mqtt with format JPEG.
                       device:
-                        description: Message field with the device name; for OPC UA, the name itself. Defaults to {device} in the
-                          topic, or else the node.
+                        description: Message field with the device name; for OPC UA and cameras, the name itself. Defaults to {device}
+                          in the topic, or else the node.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -612,13 +800,14 @@ spec:
                             message: must be an IANA time zone name, such as Europe/Berlin
                             messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
                       format:
-                        description: Payload format; JSON includes single values. If unset, detected per message.
+                        description: Payload format; JSON includes single values. If unset, detected per message, except JPEG.
                         type: string
                         enum:
                           - JSON
                           - SenML
                           - Influx
                           - SparkplugB
+                          - JPEG
                       batch:
                         description: Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics
                           need no setting.
@@ -635,6 +824,11 @@ spec:
                         minimum: 1
                         maximum: 86400
                       properties:
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - name
+                        description: "Columns of a row: numbers or numeric strings; true and ON are 1. Required, except for the frames
+                          of a camera."
                         minItems: 1
                         maxItems: 256
                         type: array
@@ -747,19 +941,16 @@ spec:
                               messageExpression: "'\"' + self.name + '\": is a reserved column name: choose another name, and put the
                                 message field in field'"
                               fieldPath: .name
-                        x-kubernetes-list-type: map
-                        x-kubernetes-list-map-keys:
-                          - name
-                        description: "Columns of a row: numbers or numeric strings; true and ON are 1."
                       retentionSeconds:
                         default: 2592000
-                        description: "Older rows are deleted. Default: 30 days. Default: 2592000."
+                        description: "Older rows or frames are deleted. Default: 30 days. Default: 2592000."
                         type: integer
                         minimum: 60
                         maximum: 315360000
                       maximumSize:
                         default: 1Gi
-                        description: "Disk space limit for the rows on each node. The oldest are deleted first. Default: 1Gi."
+                        description: "Disk space limit for the rows or frames on each node. The oldest are deleted first. Default:
+                          1Gi."
                         type: string
                         maxLength: 8
                         x-kubernetes-validations:
@@ -768,10 +959,41 @@ spec:
                             messageExpression: "'\"' + self + '\": must be a size such as 500Mi or 1Gi'"
                     required:
                       - name
-                      - properties
                     x-kubernetes-validations:
-                      - rule: has(self.mqtt) != has(self.opcua)
-                        message: must set exactly one of mqtt and opcua
+                      - rule: "(has(self.mqtt) ? 1 : 0) + (has(self.opcua) ? 1 : 0) + (has(self.camera) ? 1 : 0) == 1"
+                        message: must set exactly one of mqtt, opcua and camera
+                      - rule: has(self.properties) || (has(self.camera) || (has(self.format) && self.format == 'JPEG'))
+                        message: list the columns of a row
+                        fieldPath: .properties
+                        reason: FieldValueRequired
+                      - rule: "!(has(self.camera) || (has(self.format) && self.format == 'JPEG')) || !has(self.properties)"
+                        message: "does not apply to the frames of a camera: remove it"
+                        fieldPath: .properties
+                      - rule: "!(has(self.camera) || (has(self.format) && self.format == 'JPEG')) || !has(self.timestamp)"
+                        message: "does not apply to the frames of a camera: remove it"
+                        fieldPath: .timestamp
+                      - rule: "!(has(self.camera) || (has(self.format) && self.format == 'JPEG')) || !has(self.stepSeconds)"
+                        message: "does not apply to the frames of a camera: remove it"
+                        fieldPath: .stepSeconds
+                      - rule: (has(self.camera) || (has(self.format) && self.format == 'JPEG')) || !has(self.frames)
+                        message: requires camera, or mqtt with format JPEG
+                        fieldPath: .frames
+                      - rule: "!has(self.camera) || !has(self.device) || self.device.matches(r'^[^/+# ]([^/+#]{0,126}[^/+# ])?$')"
+                        message: "must be a name of at most 128 characters without /, + and #"
+                        messageExpression: "'\"' + self.device + '\": must be a name of at most 128 characters without /, + and #'"
+                        fieldPath: .device
+                      - rule: "!(has(self.format) && self.format == 'JPEG') || !has(self.device)"
+                        message: "a JPEG has no fields: put {device} in the topic"
+                        fieldPath: .device
+                      - rule: "!(has(self.format) && self.format == 'JPEG') || !has(self.mqtt) ||
+                          !self.mqtt.topic.contains('{property}')"
+                        message: "a JPEG has no properties: use {label} or + in the topic"
+                        fieldPath: .mqtt
+                      - rule: "!(has(self.format) && self.format == 'JPEG') || !has(self.mqtt) || !self.mqtt.topic.contains('{label}')
+                          || (('/' + self.mqtt.topic + '/').contains('/{label}/') &&
+                          self.mqtt.topic.indexOf('{label}') == self.mqtt.topic.lastIndexOf('{label}'))"
+                        message: "{label} must be one whole level of the topic, such as frigate/{device}/{label}/snapshot"
+                        fieldPath: .mqtt
                       - rule: "!has(self.device) || !has(self.mqtt) || !self.mqtt.topic.contains('{device}')"
                         message: "the topic already has {device}: remove one of the two"
                         fieldPath: .device
@@ -787,14 +1009,15 @@ spec:
                       - rule: "!has(self.batch) || (has(self.mqtt) && (!has(self.format) || self.format == 'JSON'))"
                         message: "applies to JSON over mqtt only: remove it"
                         fieldPath: .batch
-                      - rule: "!has(self.timestamp) || !has(self.format) || self.format == 'JSON' || self.format == 'Influx'"
+                      - rule: "!has(self.timestamp) || !has(self.format) || self.format == 'JSON' || self.format == 'Influx' ||
+                          self.format == 'JPEG'"
                         message: "SenML and Sparkplug B carry their own times: remove it"
                         fieldPath: .timestamp
                       - rule: "!has(self.requestRebirth) || (has(self.mqtt) && (has(self.format) ? self.format == 'SparkplugB' :
                           self.mqtt.topic.contains('spBv1.0/')))"
                         message: "applies to Sparkplug B only: remove it"
                         fieldPath: .requestRebirth
-                      - rule: has(self.opcua) || self.properties.all(p, !has(p.index))
+                      - rule: has(self.opcua) || !has(self.properties) || self.properties.all(p, !has(p.index))
                         message: "index is for OPC UA arrays: select an element of a JSON list with a field such as values.0"
                         fieldPath: .properties
                 actuators:
@@ -860,8 +1083,8 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT,
-                              tls.crt and tls.key. Mounted only into collectors.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
+                              cameras, tls.crt and tls.key. Mounted only into collectors.
                         required:
                           - address
                           - topic
@@ -920,8 +1143,8 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT,
-                              tls.crt and tls.key. Mounted only into collectors.
+                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
+                              cameras, tls.crt and tls.key. Mounted only into collectors.
                           nodeId:
                             type: string
                             maxLength: 256

@@ -105,6 +105,7 @@ spec:
                     type: object
                     properties:
                       columns:
+                        description: Columns of the data set, in input order. Other columns are not read.
                         minItems: 1
                         maxItems: 4096
                         type: array
@@ -226,7 +227,6 @@ spec:
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys:
                           - name
-                        description: Columns of the data set, in input order. Other columns are not read.
                       window:
                         type: object
                         properties:
@@ -261,19 +261,130 @@ spec:
                           - order
                         description: Builds each sample from consecutive rows of one group, in time order, as defined by the
                           DeviceProfile's data set. If unset, each row is a sample.
-                    required:
-                      - columns
+                      image:
+                        type: object
+                        properties:
+                          resize:
+                            description: Scales the shorter side to this many pixels, and then crops the center. If unset, the whole image
+                              is stretched to the model's input size.
+                            type: integer
+                            minimum: 1
+                            maximum: 4096
+                          crop:
+                            description: "Side of the square crop after resize. Default: the model's input size."
+                            type: integer
+                            minimum: 1
+                            maximum: 4096
+                          height:
+                            description: Input height, for a model that takes any size.
+                            type: integer
+                            minimum: 1
+                            maximum: 4096
+                          width:
+                            description: Input width, for a model that takes any size.
+                            type: integer
+                            minimum: 1
+                            maximum: 4096
+                          layout:
+                            description: "Position of the channel axis. Default: the axis of the model's input that has size 1 or 3."
+                            type: string
+                            enum:
+                              - ChannelsFirst
+                              - ChannelsLast
+                          interpolation:
+                            description: "Resizing filter, antialiased as torchvision's is. Default: Bilinear."
+                            type: string
+                            enum:
+                              - Bilinear
+                              - Bicubic
+                          bitDepth:
+                            description: "Bits per channel in the files: 8, or 16 as from thermal cameras. Other files are rejected.
+                              Default: 8."
+                            type: integer
+                            minimum: 8
+                            maximum: 16
+                          divideBy:
+                            description: "Divisor of the pixel values. Set 1 for a model that rescales by itself. Default: 255, or 65535
+                              with bitDepth 16."
+                            type: number
+                            minimum: 0
+                            exclusiveMinimum: true
+                            maximum: 1000000000000000
+                          mean:
+                            description: "Subtracted after the division: one value, or one each for red, green and blue. Default: 0."
+                            minItems: 1
+                            maxItems: 3
+                            type: array
+                            items:
+                              type: number
+                              minimum: -1000000000000000
+                              maximum: 1000000000000000
+                            x-kubernetes-list-type: atomic
+                          std:
+                            description: "Divisor after mean is subtracted: one value, or one for each channel. Default: 1."
+                            minItems: 1
+                            maxItems: 3
+                            type: array
+                            items:
+                              type: number
+                              minimum: 0
+                              exclusiveMinimum: true
+                              maximum: 1000000000000000
+                            x-kubernetes-list-type: atomic
+                        x-kubernetes-validations:
+                          - rule: "!has(self.crop) || has(self.resize)"
+                            message: requires resize; to stretch the image, set height and width
+                            fieldPath: .crop
+                          - rule: "!has(self.crop) || !has(self.resize) || self.crop <= self.resize"
+                            message: must not be larger than resize
+                            fieldPath: .crop
+                          - rule: "!has(self.crop) || !(has(self.height) || has(self.width))"
+                            message: cannot be used with height or width
+                            fieldPath: .crop
+                          - rule: "!has(self.bitDepth) || self.bitDepth in [8, 16]"
+                            message: must be 8 or 16
+                            fieldPath: .bitDepth
+                          - rule: "!has(self.mean) || self.mean.size() != 2"
+                            message: must have 1 or 3 values
+                            fieldPath: .mean
+                          - rule: "!has(self.std) || self.std.size() != 2"
+                            message: must have 1 or 3 values
+                            fieldPath: .std
+                        description: A sample is a JPEG, PNG, WebP or TIFF image. The normalization is built into the model, so
+                          inference requests send a file or raw pixels.
+                      audio:
+                        type: object
+                        properties:
+                          sampleRate:
+                            type: integer
+                            minimum: 1
+                            maximum: 384000
+                            description: Samples per second that the model takes. Files are resampled.
+                          seconds:
+                            description: "Length that recordings are cut or padded to. Default: the model's input size."
+                            type: number
+                            minimum: 0
+                            exclusiveMinimum: true
+                            maximum: 86400
+                        required:
+                          - sampleRate
+                        description: A sample is a WAV recording, mixed to mono, with values from -1 to 1.
                     x-kubernetes-validations:
-                      - rule: "!has(self.window) || self.window.rows * self.columns.size() <= 32768"
+                      - rule: "[has(self.columns), has(self.image), has(self.audio)].exists_one(given, given)"
+                        message: set exactly one of columns, image and audio
+                      - rule: "!has(self.window) || has(self.columns)"
+                        message: requires columns
+                        fieldPath: .window
+                      - rule: "!has(self.window) || !has(self.columns) || self.window.rows * self.columns.size() <= 32768"
                         message: a window may have at most 32768 values (rows times columns)
                         fieldPath: .window.rows
-                      - rule: "!has(self.window) || !self.columns.exists(column, has(column.categories))"
+                      - rule: "!has(self.window) || !has(self.columns) || !self.columns.exists(column, has(column.categories))"
                         message: "windows must be numeric: remove columns with categories"
                         fieldPath: .window
                     description: Composition of the model input.
                   x-kubernetes-list-type: atomic
-                  description: Columns that form the model input, matched by name in any order. Immutable. Defaults to all
-                    columns except the labels, in file order.
+                  description: "The model input: columns, matched by name in any order, or an image or a recording. Immutable.
+                    Defaults to all columns except the labels, in file order."
                 outputs:
                   minItems: 1
                   maxItems: 1
@@ -299,8 +410,9 @@ spec:
                         minimum: 1
                         maximum: 10000
                       classes:
-                        description: "Values of the label column, in class order from 0. Rows with other values are rejected on the
-                          node. With below: the class names."
+                        description: "Values of the label column, or directory names of a folder of images or recordings, in class
+                          order from 0. Rows with other values are rejected on the node. With below: the class
+                          names."
                         minItems: 2
                         maxItems: 1024
                         type: array
@@ -525,6 +637,12 @@ spec:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
                       description: Nodes whose agent serves the latest version.
+                    threads:
+                      description: Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The
+                        condition ThreadsApplied shows whether it is in effect.
+                      type: integer
+                      minimum: 1
+                      maximum: 64
                   required:
                     - nodeSelector
                   description: Where the model is served. If unset, it is not served.
@@ -976,11 +1094,15 @@ spec:
                 - rule: self.source == oldSelf.source
                   message: "source cannot be changed: create another EdgeModel"
                   fieldPath: .source
-                - rule: has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs &&
-                    self.inputs.map(i, i.columns.map(c, c.name)) == oldSelf.inputs.map(i, i.columns.map(c,
-                    c.name))))
+                - rule: "has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs &&
+                    self.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : []) ==
+                    oldSelf.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : [])))"
                   message: "inputs cannot be changed: create another EdgeModel"
                   fieldPath: .inputs
+                - rule: "!has(self.inputs) || !has(self.outputs) || self.inputs.all(i, has(i.columns)) || self.outputs.all(o,
+                    !has(o.ahead))"
+                  message: ahead forecasts the rows of a table and cannot be used with image or audio
+                  fieldPath: .outputs
                 - rule: "has(self.outputs) == has(oldSelf.outputs) && (!has(self.outputs) || (self.outputs == oldSelf.outputs &&
                     self.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : []) == oldSelf.outputs.map(o,
                     has(o.classes) ? o.classes.map(c, c) : [])))"

@@ -40,7 +40,9 @@ function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct }: Out
   }
 }
 
-function toPlannedInput({ columns, window }: Input): PlannedData {
+function toPlannedInput({ columns = [], window, image, audio }: Input): PlannedData {
+  if (image) return { image: sortKeys(image) }
+  if (audio) return { audio: sortKeys(audio) }
   return {
     columns: columns.map(({ name, size, categories, scale, missing }) => ({
       name,
@@ -56,7 +58,12 @@ function toPlannedInput({ columns, window }: Input): PlannedData {
   }
 }
 
-function toSubstitute({ type, fixed }: NonNullable<Input['columns'][number]['missing']>) {
+/** The API server and a manifest file order keys differently. */
+function sortKeys<Settings extends object>(settings: Settings): Settings {
+  return Object.fromEntries(Object.entries(settings).sort(([a], [b]) => (a < b ? -1 : 1))) as Settings
+}
+
+function toSubstitute({ type, fixed }: NonNullable<NonNullable<Input['columns']>[number]['missing']>) {
   return {
     ...(type !== 'Refuse' && { optional: true }),
     ...(fixed && { substitute: fixed.value }),

@@ -60,6 +60,7 @@ function selectServingNodes({ spec }: EdgeModel, nodes: readonly NodeView[]): re
 function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: EdgeModelStatus): ModelPlan {
   const rollout = buildRolloutPlan(model, serving)
   const publishing = buildExportPlan(model, status)
+  const threads = model.spec.serving?.threads
   return {
     uid: model.uid,
     namespace: model.namespace,
@@ -71,5 +72,6 @@ function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: 
     history: serializeHistory(model, status),
     ...(rollout && { rollout }),
     ...(publishing && { publishing }),
+    ...(threads !== undefined && { threads }),
   }
 }

@@ -14,6 +14,7 @@ import { buildHistoryStatus, isHubUnconfirmed, evaluateRecovery } from './recove
 import { retrainingEvents } from './retraining.ts'
 import type { Retraining } from './retraining.ts'
 import { listHeldNodes } from './rollout-plan.ts'
+import { buildThreadsConditions } from './serving-threads.ts'
 import { summarizeAgents } from './agent-summary.ts'
 import type { AgentSummary, RolloutTarget } from './agent-summary.ts'
 import {
@@ -37,6 +38,7 @@ export function buildStatus(
   const conditions = [
     ...buildConditions(observed, rollout),
     ...buildNameConflictConditions(observed, serving),
+    ...buildThreadsConditions(observed, serving),
     ...(retraining?.facts ?? []),
   ]
   return {
@@ -116,6 +118,7 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
           'HubOutdated',
         ],
         GatesPassed: ['GateFailed'],
+        ThreadsApplied: ['HubOutdated'],
         Published: ['CredentialsMissing', 'PublishDenied', 'VersionTaken', 'PublishFailed', 'HubOutdated'],
       },
       warnWhenFalse: ['RetrainingReady'],

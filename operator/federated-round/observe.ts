@@ -119,7 +119,12 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
   if (recovery !== undefined)
     return { ...shared, admitted: 'NotYet', message: recovery, agents: state.agents }
   return {
-    ...{ ...shared, admitted: toAdmission(state), message: describeAdmission(state), agents: state.agents },
+    ...{
+      ...shared,
+      admitted: toAdmission(state),
+      message: describeAdmission(model, state),
+      agents: state.agents,
+    },
     ignoresRollout: model.spec.rollout !== undefined && state.rollout === undefined,
   }
 }
@@ -150,6 +155,11 @@ function toAdmission(state: ModelState): ModelView['admitted'] {
   return state.phase === Phase.REFUSED ? 'Refused' : 'NotYet'
 }
 
-function describeAdmission(state: ModelState): string {
+function describeAdmission({ status }: EdgeModelResource, state: ModelState): string {
+  // The operator withholds the model from a hub that would ignore some of its settings.
+  const outdated = status?.conditions?.find(
+    ({ type, reason }) => type === 'Admitted' && reason === 'HubOutdated',
+  )
+  if (outdated && state.phase === Phase.UNKNOWN) return `${outdated.reason}: ${outdated.message}`
   return state.message === '' ? 'the hub is reading the model file' : `${state.reason}: ${state.message}`
 }

@@ -21,6 +21,8 @@ import {
 import type { CampaignResult } from './restore/record.ts'
 import { getReportedRejection } from './training-pod/rejected-pods.ts'
 import { describeRestored, findLostProgress } from './restore/restore.ts'
+import { findAugmentationMismatch } from './participants/data-mismatch.ts'
+import { getCampaignDataConfig } from './participants/participants.ts'
 import { findProfileError } from './participants/profile-errors.ts'
 import { listUnsupportedFields } from './task-plan.ts'
 import { countNodes, getParticipantStates, listCarriedNodes, planNextRound } from './next-round.ts'
@@ -57,6 +59,7 @@ const CHECKS: Check[] = [
   checkSuspendedBeforeStart,
   checkModelReplaced,
   checkModelAdmitted,
+  checkAugmentation,
   checkHubFailure,
   checkRoundOpen,
   checkHubOutdated,
@@ -152,6 +155,11 @@ function checkModelAdmitted(observed: Observation): Situation | undefined {
     case 'Yes':
       return undefined
   }
+}
+
+function checkAugmentation({ campaign, model }: Observation): Situation | undefined {
+  const mismatch = findAugmentationMismatch(getCampaignDataConfig(campaign, model?.data))
+  return mismatch === undefined ? undefined : toFailed('DataMismatch', mismatch)
 }
 
 function checkHubFailure({ hub }: Observation): Situation | undefined {

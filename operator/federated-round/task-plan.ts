@@ -33,6 +33,7 @@ const NEWER_FIELDS: Record<string, (spec: FederatedRoundSpec) => boolean> = {
   'task.type': (spec) => !isTrainingSpec(spec),
   'training.loss.type': ({ training }) => training?.loss.type === 'Model',
   'training.classWeights': ({ training }) => training?.classWeights === 'SquareRoot',
+  'training.augmentation': ({ training }) => training?.augmentation !== undefined,
   'evaluation.metrics': ({ evaluation }) => evaluation.metrics !== undefined,
   'evaluation.split': ({ evaluation }) => evaluation.split === 'Stratified',
   'until.metric': ({ until }) => until !== undefined && !MEAN_METRICS.includes(until.metric),

@@ -1,10 +1,11 @@
-/* Stores an EdgeModel's columns, window and classes in an ONNX metadata entry. Runtimes ignore this entry. */
+/* Stores an EdgeModel's inputs and classes in an ONNX metadata entry. Runtimes ignore this entry. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { BinaryReader } from '@bufbuild/protobuf/wire'
 import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'
 import { z } from 'zod'
 
 import { ModelError } from '../errors.ts'
+import { AudioDescription, ImageDescription } from './media.ts'
 
 /** Stored in published models, so this format must stay compatible. Unknown keys are stripped. */
 export const DataDescription = z.object({
@@ -24,6 +25,10 @@ export const DataDescription = z.object({
     .optional(),
   /** Set if a sample is a window of several rows. */
   window: z.object({ rows: z.int().min(1), order: z.enum(['RowsFirst', 'ColumnsFirst']) }).optional(),
+  /** Set if a sample is an image. The input takes raw pixels. */
+  image: ImageDescription.optional(),
+  /** Set if a sample is a recording. */
+  audio: AudioDescription.optional(),
   /** Class labels, in index order. */
   classes: z.array(z.string()).optional(),
   /** A single-output model predicts class 1 when its output exceeds this value. */

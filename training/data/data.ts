@@ -11,6 +11,8 @@ import {
 } from './data-description.ts'
 import { ActivationMatcher } from '../onnx/final-activation.ts'
 import { type ColumnStatistics, type LearnedFields, withStatistics } from './learned-scales.ts'
+import type { MediaSettings } from './media.ts'
+import { withMediaInput } from './media-input.ts'
 import { readModel } from '../onnx/read.ts'
 import { type Scale, replaceScales, withScaledInput } from './scaled-input.ts'
 import { replaceLabelScale, withScaledOutput } from './scaled-output.ts'
@@ -22,7 +24,7 @@ import { withBatchSize } from '../onnx/batch-axis.ts'
 import { withDetachedLoss } from '../onnx/transforms/detached-loss.ts'
 
 /** The data settings that the operator writes into a model's plan as JSON. */
-export interface PlannedData extends Omit<DataDescription, 'anomaly'> {
+export interface PlannedData extends Omit<DataDescription, 'anomaly' | 'image' | 'audio'>, MediaSettings {
   readonly columns?: (DescribedColumn & Partial<Scale> & { readonly learnt?: LearnedFields })[]
   /** Scales the labels. With `learnt`, center and width are placeholders until the survey completes. */
   readonly labelScale?: { readonly center?: number; readonly width?: number; readonly learnt?: boolean }
@@ -55,7 +57,8 @@ export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
 
 /** @param data a PlannedData as JSON */
 export function applyDataSettings(model: Uint8Array, data: string): Uint8Array {
-  const planned = readPlannedData(model, data)
+  const { image, audio, ...planned } = readPlannedData(model, data)
+  if (image ?? audio) return applyMediaSettings(model, { image, audio }, planned)
   const { columns = [], window, reconstruct } = planned
   if (isPreparedFor(model, planned))
     return withDescription(model, { ...planned, ...describeThresholds(model, planned) })
@@ -67,6 +70,17 @@ export function applyDataSettings(model: Uint8Array, data: string): Uint8Array {
     ...planned,
     ...describeThresholds(model, planned),
   })
+}
+
+function applyMediaSettings(
+  source: Uint8Array,
+  settings: MediaSettings,
+  planned: Omit<PlannedData, keyof MediaSettings>,
+): Uint8Array {
+  const { model, media } = withMediaInput(source, { ...planned, ...settings }, (sized) =>
+    isPreparedFor(sized, planned) ? sized : withOutputSettings(sized, planned),
+  )
+  return withDescription(model, { ...planned, ...media, ...describeThresholds(source, planned) })
 }
 
 /** Whether the file is a published version that has all the nodes that the settings would add. */

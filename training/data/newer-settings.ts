@@ -11,6 +11,7 @@ export function listNewerSettings(planned: Settings): string[] {
   const outputs = Object.entries(OUTPUT_FIELDS).filter(([key]) => key in planned)
   const hasArrays = planned.columns?.some(({ size }) => size !== undefined) === true
   return [
+    ...['image', 'audio'].filter((key) => key in planned).map((key) => `spec.inputs[0].${key}`),
     ...(hasArrays ? ['spec.inputs[0].columns[].size'] : []),
     ...outputs.map(([, field]) => `spec.outputs[0].${field}`),
   ]

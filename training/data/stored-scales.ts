@@ -1,6 +1,6 @@
 /* Reads the scales that a file already has, so that a published version can be the source of an EdgeModel. */
 import { CENTERS, LABEL_CENTERS, LABEL_WIDTHS, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
-import { readModel } from '../onnx/read.ts'
+import { type Model, readModel } from '../onnx/read.ts'
 import { type DataDescription, descriptionIn } from './data-description.ts'
 import type { LearnedFields } from './learned-scales.ts'
 import type { Scale } from './scaled-input.ts'
@@ -14,12 +14,15 @@ export interface StoredScales {
   readonly label: Scale | undefined
 }
 
+/** Returns no values if the model lacks the constant. */
+export function readConstant({ nodes, initializers }: Model, name: string): ArrayLike<number | bigint> {
+  const value = nodes.find(({ outputs }) => outputs[0] === name)?.attributes['value']
+  return (value?.kind === 'tensor' ? value.value : initializers.get(name))?.data ?? []
+}
+
 export function readStoredScales(bytes: Uint8Array): StoredScales {
-  const { nodes, initializers } = readModel(bytes)
-  const read = (name: string): ArrayLike<number | bigint> => {
-    const value = nodes.find(({ outputs }) => outputs[0] === name)?.attributes['value']
-    return (value?.kind === 'tensor' ? value.value : initializers.get(name))?.data ?? []
-  }
+  const model = readModel(bytes)
+  const read = (name: string) => readConstant(model, name)
   const [centers, widths, substitutes] = [read(CENTERS), read(WIDTHS), read(SUBSTITUTES)]
   return {
     input: (index) => toScale(centers[index], widths[index], substitutes[index]),
@@ -54,8 +57,10 @@ export function awaitsSurvey(stored: Scale | undefined, learnt: LearnedFields | 
   return (!learnt.scale || isIdentity) && (!learnt.substitute || stored.substitute === 0)
 }
 
+type Layout = Pick<DataDescription, 'columns' | 'window'>
+
 /** Whether the file describes the same columns, categories and window, and has an anomaly score if one is wanted. */
-export function hasSameLayout(model: Uint8Array, planned: DataDescription, wantsScore = false): boolean {
+export function hasSameLayout(model: Uint8Array, planned: Layout, wantsScore = false): boolean {
   const stored = findDescription(model)
   if (!stored || (wantsScore && !stored.anomaly)) return false
   return describeLayout(stored) === describeLayout(planned)
@@ -70,7 +75,7 @@ function findDescription(model: Uint8Array): DataDescription | undefined {
   }
 }
 
-function describeLayout({ columns = [], window }: DataDescription): string {
+function describeLayout({ columns = [], window }: Layout): string {
   const layout = columns.map(({ name, size, categories, optional }) => [
     ...[name, size, categories],
     categories && optional,

@@ -14,6 +14,7 @@ import {
   withCampaignSettings,
 } from '../training-pod/dataset-config.ts'
 import { getStatisticsDataConfig } from '../training-pod/statistics-config.ts'
+import { findDataMismatch } from './data-mismatch.ts'
 
 export interface Candidate {
   node: NodeView
@@ -30,8 +31,7 @@ export function findCandidates(
   data: ModelDataConfig = {},
 ): Candidate[] {
   const { participants, dataset } = campaign.spec
-  const statistics = campaign.spec.task?.statistics
-  const config = statistics ? getStatisticsDataConfig(statistics) : withCampaignSettings(data, campaign.spec)
+  const config = getCampaignDataConfig(campaign, data)
   const offers = participants.profiles
     .flatMap((name) => profiles.filter((profile) => profile.name === name))
     .flatMap((profile) => {
@@ -41,7 +41,9 @@ export function findCandidates(
         dataset: buildNodeDataset(declared, config, profile.spec.datasets),
         ...getRateLimit(campaign, profile),
       }
-      return [{ selector: profile.spec.nodeSelector, part, isUsable: !isLinkUnknown(campaign, profile) }]
+      const isUsable =
+        !isLinkUnknown(campaign, profile) && !findDataMismatch(declared, config, profile.spec.datasets)
+      return [{ selector: profile.spec.nodeSelector, part, isUsable }]
     })
   const found: Candidate[] = []
   for (const node of nodes) {
@@ -50,6 +52,11 @@ export function findCandidates(
     if (offer?.isUsable) found.push({ node, ...offer.part })
   }
   return found.sort((a, b) => compareNames(a.node.name, b.node.name))
+}
+
+export function getCampaignDataConfig({ spec }: FederatedRound, data: ModelDataConfig = {}): ModelDataConfig {
+  const statistics = spec.task?.statistics
+  return statistics ? getStatisticsDataConfig(statistics) : withCampaignSettings(data, spec)
 }
 
 /** Whether transfer.linkFraction is set although the profile declares no link bandwidth. */

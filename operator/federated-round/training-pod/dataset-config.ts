@@ -1,14 +1,18 @@
 // Derives a node's data set configuration from the EdgeModel's inputs and outputs and from the DeviceProfile.
 import { basename } from 'node:path'
+import { parseQuantity } from '#crds/common/quantity.ts'
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#lib/memoize.ts'
+import type { Augmentation, MediaSettings } from '#training/data/media.ts'
 
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
-export interface ModelDataConfig {
+export interface ModelDataConfig extends MediaSettings {
+  /** The campaign's augmentation, unless it changes nothing. */
+  augmentation?: Augmentation
   /** Input columns in order. If absent, all columns except the labels are used, in file order. */
   featureColumns?: readonly string[]
   /** Input columns that may have missing values, which the model imputes. */
@@ -47,9 +51,8 @@ export interface ModelDataConfig {
 
 export const getModelDataConfig = memoize(
   ({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelDataConfig => {
-    const columns = inputs?.flatMap((input) => input.columns)
+    const [{ columns, window, ...media } = {}] = inputs ?? []
     const optional = columns?.filter(({ missing }) => missing && missing.type !== 'Refuse') ?? []
-    const [window] = inputs?.map((input) => input.window) ?? []
     const [output] = outputs ?? []
     const categorical =
       columns?.flatMap(({ name, categories }) => (categories ? [[name, categories] as const] : [])) ?? []
@@ -60,6 +63,7 @@ export const getModelDataConfig = memoize(
       ...(categorical.length > 0 && { featureCategories: Object.fromEntries(categorical) }),
       ...(sizes.length > 0 && { featureSizes: Object.fromEntries(sizes) }),
       ...(window && { window }),
+      ...media,
       ...(output && toLabelConfig(output)),
     }
   },
@@ -68,6 +72,7 @@ export const getModelDataConfig = memoize(
 interface CampaignSettings {
   readonly training?:
     | {
+        readonly augmentation?: Augmentation | undefined
         readonly loss?:
           | {
               readonly type: string
@@ -83,8 +88,16 @@ interface CampaignSettings {
 export function withCampaignSettings(config: ModelDataConfig, spec: CampaignSettings): ModelDataConfig {
   const loss = spec.training?.loss
   const labeled = loss?.type === 'Model' ? withLabelInputs(config, loss.model?.labels) : config
-  return spec.evaluation?.split === 'Stratified' ? withStratified(labeled) : labeled
+  const split = spec.evaluation?.split === 'Stratified' ? withStratified(labeled) : labeled
+  return spec.training?.augmentation ? withAugmentation(spec.training.augmentation)(split) : split
 }
+
+const withAugmentation = memoize(({ horizontalFlip, ...others }: Augmentation) => {
+  const augmentation = { ...(horizontalFlip && { horizontalFlip }), ...others }
+  return memoize((config: ModelDataConfig): ModelDataConfig =>
+    Object.keys(augmentation).length > 0 ? { ...config, augmentation } : config,
+  )
+})
 
 function withLabelInputs(config: ModelDataConfig, inputs: readonly string[] | undefined): ModelDataConfig {
   if (!inputs) return withOptionalLabels(config)
@@ -102,8 +115,8 @@ const withStratified = memoize((config: ModelDataConfig): ModelDataConfig => ({
 }))
 
 /** The data set configuration sent to a node: the DeviceProfile's description merged with the model's needs. */
-export type NodeDataset = Omit<FileDataset, 'name' | 'labelColumns'> &
-  Omit<ModelDataConfig, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom }
+export type NodeDataset = Omit<FileDataset, 'name' | 'labelColumns' | 'cacheSize'> &
+  Omit<ModelDataConfig, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom; cacheBytes?: number }
 
 /** The file with delayed labels, in the data set's directory. */
 interface LabelsFrom {
@@ -114,18 +127,23 @@ interface LabelsFrom {
 
 /** If the model needs labels and neither it nor the profile names their column, the node reports the error. */
 export function buildNodeDataset(
-  { name: _name, labelColumns = [], minCellCount, ...described }: FileDataset,
+  { name: _name, labelColumns = [], minCellCount, cacheSize, ...described }: FileDataset,
   { later, ...model }: ModelDataConfig,
   datasets: readonly FileDataset[] = [],
 ): NodeDataset {
+  const cacheBytes = parseQuantity(cacheSize)
   return {
     // Keep the key order: see serializeDataset in profile-config.ts.
     ...{ ...described, labelColumns, ...model },
     // Only Statistics pods get the floor, so editing it replaces no training pod.
     ...(model.otherCategory && minCellCount !== undefined && { minCellCount }),
     ...(later && resolveLabelFile(later, datasets)),
+    ...(cacheBytes !== undefined && { cacheBytes: toSafeSize(cacheBytes) }),
   }
 }
+
+const toSafeSize = (bytes: number): number =>
+  Math.min(Math.max(Math.floor(bytes), 0), Number.MAX_SAFE_INTEGER)
 
 function resolveLabelFile(
   { dataset, ...others }: NonNullable<ModelDataConfig['later']>,
@@ -161,7 +179,7 @@ export function getSurveyShape({
   inputs = [],
   outputs = [],
 }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): Pick<SurveyPlan, 'columns' | 'classes' | 'labels'> {
-  const columns = inputs.flatMap((input) => input.columns)
+  const columns = inputs.flatMap((input) => input.columns ?? [])
   const [{ classes, below, scale } = {}] = outputs
   return {
     columns: columns.some(needsSurvey) ? columns.length : 0,

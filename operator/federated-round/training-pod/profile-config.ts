@@ -32,10 +32,10 @@ export function buildProfileEnv({ dataset, bytesPerSecond }: ProfileConfig): Env
 
 /** Memoized, because all nodes of a profile share the same data set object. */
 const serializeDataset = memoize((dataset: ProfileConfig['dataset']): string => {
-  const { hostPath: _path, files: _files, labelColumns, ...others } = dataset
+  const { hostPath: _path, files, labelColumns, ...others } = dataset
   const path = `${DATA_DIR}/${splitDatasetPath(dataset).name}`
   // Keep the key order: this text must match the text in pods that older releases created.
-  return JSON.stringify({ labelColumns, path, ...others })
+  return JSON.stringify({ labelColumns, path, ...others, ...(others.labels && { files }) })
 })
 
 export function buildRateLimitEnv(bytesPerSecond: number | undefined): EnvironmentVariable[] {

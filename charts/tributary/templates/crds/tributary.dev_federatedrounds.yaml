@@ -779,6 +779,42 @@ spec:
                         - Equal
                         - Balanced
                         - SquareRoot
+                    augmentation:
+                      type: object
+                      properties:
+                        horizontalFlip:
+                          description: "Images: mirrors half of the samples, and their masks."
+                          type: boolean
+                        randomCropPixels:
+                          description: "Images: moves the crop by up to this many pixels in each direction. Beyond the image, its edge is repeated."
+                          type: integer
+                          minimum: 1
+                          maximum: 256
+                        brightness:
+                          description: "Images: 0.2 multiplies the pixels by a factor from 0.8 to 1.2."
+                          type: number
+                          minimum: 0
+                          exclusiveMinimum: true
+                          maximum: 1
+                        contrast:
+                          description: "Images: 0.2 multiplies the pixels' distance from the mean gray by a factor from 0.8 to 1.2."
+                          type: number
+                          minimum: 0
+                          exclusiveMinimum: true
+                          maximum: 1
+                        shiftSeconds:
+                          description: "Audio: moves the recording by up to this time in either direction, and fills with silence."
+                          type: number
+                          minimum: 0
+                          exclusiveMinimum: true
+                          maximum: 86400
+                        gainDecibels:
+                          description: "Audio: changes the level by up to this much, up or down."
+                          type: number
+                          minimum: 0
+                          exclusiveMinimum: true
+                          maximum: 40
+                      description: Random changes to training samples, drawn from the seed. Evaluation uses none. All but horizontalFlip prevent caching the features of a frozen backbone during training.
                     gradientClipping:
                       type: object
                       properties:
@@ -2002,6 +2038,10 @@ spec:
                   message: "this task.type does not use training.classWeights: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.classWeights: remove it'"
                   fieldPath: .training.classWeights
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) || (!has(self.training.augmentation))"
+                  message: "this task.type does not use training.augmentation: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.augmentation: remove it'"
+                  fieldPath: .training.augmentation
                 - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) || (!has(self.training.gradientClipping))"
                   message: "this task.type does not use training.gradientClipping: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.gradientClipping: remove it'"

@@ -1,0 +1,108 @@
+// Checks that a data set, the EdgeModel and the augmentation are of one medium, and that the labels fit the outputs.
+import type { FileDataset } from '#crds/device-profile/readings.ts'
+import type { ModelDataConfig } from '../training-pod/dataset-config.ts'
+
+const AUGMENTATIONS = {
+  image: ['horizontalFlip', 'randomCropPixels', 'brightness', 'contrast'],
+  audio: ['shiftSeconds', 'gainDecibels'],
+} as const
+
+/** The fields of the EdgeModel's outputs that each key comes from. They apply only to labels in a table. */
+const TABLE_OUTPUTS = { labelColumns: 'column', labelLimits: 'below', scaledLabels: 'scale' } as const
+
+const describeInput = ({ image, audio }: ModelDataConfig): string => {
+  if (image) return 'images'
+  return audio ? 'audio' : 'columns'
+}
+
+/** No edit can repair this mismatch, because the campaign's training and the model's inputs are immutable. */
+export function findAugmentationMismatch(config: ModelDataConfig): string | undefined {
+  const { augmentation = {}, audio } = config
+  for (const medium of ['image', 'audio'] as const) {
+    const field = AUGMENTATIONS[medium].find((name) => augmentation[name] !== undefined)
+    if (field && !config[medium])
+      return `training.augmentation.${field} requires an EdgeModel with inputs[0].${medium}, and this one takes ${describeInput(config)}: remove it`
+  }
+  const { shiftSeconds = 0 } = augmentation
+  if (audio?.seconds === undefined || shiftSeconds < audio.seconds) return undefined
+  return `training.augmentation.shiftSeconds is ${shiftSeconds}, but a sample lasts ${audio.seconds} s: set a fraction of that`
+}
+
+/** @param datasets all data sets of the same DeviceProfile */
+export function findDataMismatch(
+  dataset: FileDataset,
+  config: ModelDataConfig,
+  datasets: readonly FileDataset[],
+): string | undefined {
+  const problem =
+    checkMedium(dataset, config) ??
+    checkDelayedLabels(config, datasets) ??
+    (dataset.frames ? checkFrameLabels(config) : checkFolderLabels(dataset, config))
+  return problem && `data set ${dataset.name} ${problem}`
+}
+
+function checkMedium(dataset: FileDataset, config: ModelDataConfig): string | undefined {
+  const { labels, frames } = dataset
+  if (!labels && !frames) return checkTable(dataset, config)
+  const holds = frames ? 'has camera frames' : 'has images or recordings (labels is set)'
+  if (config.otherCategory) return `${holds}, but a Statistics task reads only tables`
+  if (config.image) return undefined
+  if (frames) return `${holds}, but the EdgeModel has no inputs[0].image: create one that has`
+  return config.audio
+    ? undefined
+    : `${holds}, but the EdgeModel has no inputs[0].image or .audio: create one that has`
+}
+
+function checkTable({ collected, cacheSize }: FileDataset, config: ModelDataConfig): string | undefined {
+  if (config.image ?? config.audio) {
+    const remedy = collected
+      ? 'use a camera or a folder of files'
+      : 'set its labels, such as { type: Folder }'
+    return `is a table, but the EdgeModel takes ${describeInput(config)}: ${remedy}`
+  }
+  return cacheSize === undefined ? undefined : 'is a table, which is not cached: remove cacheSize'
+}
+
+function checkDelayedLabels(
+  { later }: ModelDataConfig,
+  datasets: readonly FileDataset[],
+): string | undefined {
+  return later && datasets.some(({ name, frames }) => frames && name === later.dataset)
+    ? `cannot take labels from the camera frames of ${later.dataset}: name a sensor with readings in outputs[0].later`
+    : undefined
+}
+
+function checkFrameLabels({
+  later,
+  labelClasses,
+  unlabeled,
+  optionalLabels,
+}: ModelDataConfig): string | undefined {
+  if (later ?? labelClasses ?? unlabeled ?? optionalLabels) return undefined
+  return "has camera frames, which need labels: set the EdgeModel's outputs[0].later, or its classes if the topic has {label}"
+}
+
+function checkFolderLabels({ labels }: FileDataset, config: ModelDataConfig): string | undefined {
+  if (!labels || labels.type === 'Table' || config.unlabeled) return undefined
+  const problem = checkTableOutputs(config) ?? LABEL_CHECKS[labels.type](config)
+  return problem && `has labels.type ${labels.type}, ${problem}`
+}
+
+function checkTableOutputs(config: ModelDataConfig): string | undefined {
+  const [, field] = Object.entries(TABLE_OUTPUTS).find(([key]) => key in config) ?? []
+  return field && `but the EdgeModel's outputs[0].${field} needs type Table`
+}
+
+const LABEL_CHECKS: Record<'Folder' | 'Masks' | 'None', (config: ModelDataConfig) => string | undefined> = {
+  Folder: ({ labelClasses, ignoredLabels }) => {
+    if (ignoredLabels) return "but the EdgeModel's outputs[0].ignore needs type Table or Masks"
+    return labelClasses
+      ? undefined
+      : "so the EdgeModel must list the directories' names in outputs[0].classes: create one that does"
+  },
+  Masks: ({ audio }) => audio && 'but the EdgeModel takes audio: use Folder or Table',
+  None: ({ optionalLabels }) =>
+    optionalLabels
+      ? undefined
+      : 'but the model needs labels: set another type, or use outputs[0].reconstruct',
+}
