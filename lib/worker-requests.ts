@@ -62,7 +62,7 @@ export class RequestWorker<Request extends Message, Reply extends Message, Progr
     const { transfer, signal } = options
     const id = ++this.#lastId
     this.postMessage({ ...request, id }, transfer)
-    const pending = { ...Promise.withResolvers<Reply | Failure>(), ...options }
+    const pending = Object.assign(Promise.withResolvers<Reply | Failure>(), options)
     this.#pending.set(id, pending)
     if (!signal) return pending.promise
     const cancel = (): void => this.postMessage({ id, kind: 'cancel' })
@@ -89,6 +89,8 @@ export function expectReply<Reply extends Message, Kind extends Reply['kind']>(
 
 interface Service<Request, Reply, Progress> {
   handle(request: Request, signal: AbortSignal, report: (progress: Progress) => void): Promise<Reply> | Reply
+  /** Set if `handle` does not use its signal. Saves creating one for each request, which is slow. */
+  readonly ignoresSignal?: boolean
   /** If absent, an error in `handle` crashes the worker. */
   readonly toFailure?: (error: unknown) => Omit<Failure, 'kind'>
   /** Wraps the handling of each request, including sending the reply. Use it to hold a lock, for example. */
@@ -101,13 +103,14 @@ export function serveRequests<Request extends Message, Reply extends Message, Pr
   service: Service<Request, Reply, Progress>,
 ): void {
   const controllers = new Map<number, AbortController>()
+  const shared = service.ignoresSignal ? new AbortController() : undefined
   const queue = new SerialQueue()
   port.on('message', (request: Request & Envelope) => {
     const { id, kind } = request
     if (id === undefined) return
     if (kind === 'cancel') return controllers.get(id)?.abort()
-    const controller = new AbortController()
-    controllers.set(id, controller)
+    const controller = shared ?? new AbortController()
+    if (!shared) controllers.set(id, controller)
     const report = (progress: Progress): void => port.postMessage({ id, kind: 'progress', progress })
     const respond = async (): Promise<void> => {
       try {

@@ -53,10 +53,11 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono {
   get('/v2/health/live', (c) => c.json({ live: true }))
   get('/v2/health/ready', (c) => c.json({ ready: ready() }, ready() ? 200 : 503))
   // All routes below require a token.
-  app.use(async (c, next) => {
-    authenticate(c, options)
-    await next()
-  })
+  if (options.tokens)
+    app.use(async (c, next) => {
+      authenticate(c, options)
+      await next()
+    })
   get('/v2', (c) => c.json({ name: 'tributary', version: softwareVersion, extensions }))
   for (const path of ['/v2/models/:name', '/v2/models/:name/versions/:version']) {
     get(path, (c) => c.json(toModelMetadata(resolveModel(c, options))))

@@ -1,7 +1,5 @@
 // Writes an inference response: JSON, then any binary outputs. Large outputs are serialized in slices, because building
 // one array and one string would take ten times the output's memory.
-import type { Context } from 'hono'
-
 import { toBinary } from './binary-tensors.ts'
 import type { ActiveModel } from '../install/catalog.ts'
 import { type InferenceRequest, JSON_LENGTH } from './inference-request.ts'
@@ -10,6 +8,8 @@ import type { Reservation } from './request-budget.ts'
 import { DATATYPES, toJsonElements } from './json-tensors.ts'
 
 const SLICE_ELEMENTS = 16_384
+/** Short texts are joined first, because each buffer costs an allocation and a reservation. */
+const FLUSH_CHARACTERS = 4096
 /** Memory overhead of each binary string, which needs two small buffers. */
 const BYTES_PER_BINARY_STRING = 256
 
@@ -20,16 +20,21 @@ interface Result extends Pick<ActiveModel, 'manifest'> {
 }
 
 export function respond(
-  c: Context,
   request: Omit<InferenceRequest, 'inputs'>,
   { manifest, outputs, memory, anomalyThreshold }: Result,
 ): Response {
   const before = memory.bytes
   const json: Uint8Array[] = []
   const binary: Uint8Array[] = []
+  let pending = ''
+  const flush = () => {
+    memory.add(pending.length)
+    json.push(Buffer.from(pending))
+    pending = ''
+  }
   const write = (text: string) => {
-    memory.add(text.length)
-    json.push(Buffer.from(text))
+    pending += text
+    if (pending.length >= FLUSH_CHARACTERS) flush()
   }
   const head = { model_name: manifest.name, model_version: String(manifest.version), id: request.id }
   const parameters = anomalyThreshold === undefined ? undefined : { anomaly_threshold: anomalyThreshold }
@@ -46,13 +51,19 @@ export function respond(
     } else writeData(output, write)
   }
   write(']}')
+  flush()
   const jsonBytes = sumLengths(json)
   const bodyBytes = jsonBytes + sumLengths(binary)
   memory.add(bodyBytes)
   const body = Buffer.concat([...json, ...binary])
   memory.shrinkTo(before + bodyBytes)
-  if (binary.length === 0) return c.body(body, 200, { 'Content-Type': 'application/json' })
-  return c.body(body, 200, { 'Content-Type': 'application/octet-stream', [JSON_LENGTH]: String(jsonBytes) })
+  // c.body() would build a Headers object, which is slow. Hono still adds the request's warnings.
+  if (binary.length === 0) return new Response(body, { headers: { 'content-type': 'application/json' } })
+  const headers = {
+    'content-type': 'application/octet-stream',
+    [JSON_LENGTH.toLowerCase()]: String(jsonBytes),
+  }
+  return new Response(body, { headers })
 }
 
 function writeData(output: TensorValue, write: (text: string) => void): void {

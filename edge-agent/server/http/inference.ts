@@ -20,7 +20,7 @@ import {
 import type { ModelDescription, TensorDescription, TensorValue } from '../runtime/messages.ts'
 import { InferenceError } from '../runtime/model-thread.ts'
 import { toCachedPrediction, type PredictionCache } from './prediction-cache.ts'
-import { type BodyLimits, readBody } from './request-body.ts'
+import { type BodyLimits, getBindings, readBody } from './request-body.ts'
 import type { Reservation } from './request-budget.ts'
 import type { CompletedInference } from '../monitoring/shadow-runner.ts'
 import { checkCategories, fromTable, detectTableInputs } from './table-request.ts'
@@ -93,7 +93,9 @@ async function compute(c: Context, request: Decoded, context: InferenceContext) 
   const working = estimateWorkingBytes(inputs, description)
   memory.assertPossible(working)
   const before = memory.bytes
-  const options = { signal: c.req.raw.signal, onStart: () => memory.add(working) }
+  // A signal is slow to create, and a connected client's request needs one only if it must wait.
+  const canStart = !thread.isBusy && getBindings(c)?.incoming.socket.destroyed === false
+  const options = { signal: canStart ? undefined : c.req.raw.signal, onStart: () => memory.add(working) }
   const results = await counts.measureLatency(
     manifest,
     async () => await thread.run(inputs, requested, options),
@@ -104,7 +106,7 @@ async function compute(c: Context, request: Decoded, context: InferenceContext) 
       results.reduce((sum, { shape }) => sum + (shape[0] ?? 1) * BYTES_PER_PREDICTION, 0),
   )
   const outputs = selectOutputs(results, names, description)
-  const response = respond(c, request, { manifest, outputs, memory, anomalyThreshold: anomaly?.threshold })
+  const response = respond(request, { manifest, outputs, memory, anomalyThreshold: anomaly?.threshold })
   const prediction = toCachedPrediction(manifest, results, description)
   cache.add(request.id, prediction)
   return { response, answered: { ...prediction, thread, inputs, names: requested } }

@@ -13,6 +13,7 @@ export interface JsonSize {
 
 const toCharCode = (character: string): number => character.charCodeAt(0)
 const [QUOTE, BACKSLASH] = [toCharCode('"'), toCharCode('\\')]
+const [ZERO, NINE] = [toCharCode('0'), toCharCode('9')]
 
 /** Heap bytes (64-bit V8) for the value that each character starts. For example, `"` starts a string. */
 const HEAP_COST = buildCostTable({ ',': 8, '.': 16, e: 16, E: 16, '"': 32, '[': 56, '{': 72, ':': 160 })
@@ -31,6 +32,11 @@ export function measureJson(bytes: Uint8Array): JsonSize {
   let [end, level, depth, heap, parser] = [0, 0, 0, 0, 0]
   while (end < bytes.length && (level > 0 || depth === 0)) {
     const byte = bytes[end] as number
+    // Most bytes are digits, which cost nothing.
+    if (byte >= ZERO && byte <= NINE) {
+      end++
+      continue
+    }
     heap += HEAP_COST[byte] as number
     parser += PARSER_COST[byte] as number
     level += NESTING[byte] as number

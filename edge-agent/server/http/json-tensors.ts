@@ -78,7 +78,9 @@ export function assertTypeAndShape(given: Omit<JsonTensor, 'data'>, expected: Te
 
 /** Converts the elements from `start` up to `end`. Throws InvalidOutputError for a non-finite number. */
 export function toJsonElements({ name, type, data }: TensorValue, start = 0, end = data.length): unknown[] {
-  const values = Array.from(data.slice(start, end) as Iterable<unknown>, (value) => fromElement(value, type))
+  // A plain loop, because Array.from() on a typed array is ten times slower.
+  const values: unknown[] = []
+  for (let at = start; at < Math.min(end, data.length); at++) values.push(fromElement(data[at], type))
   const invalidAt = values.findIndex((value) => typeof value === 'number' && !Number.isFinite(value))
   if (invalidAt < 0) return values
   const element = `element ${start + invalidAt} is ${String(values[invalidAt])}`
@@ -125,10 +127,12 @@ function collect(item: unknown, shape: readonly number[], name: string, into: un
 function toArray(given: readonly unknown[], expected: TensorDescription): TensorData {
   const { type } = expected
   const values = withMissing(given, expected)
-  for (const [index, value] of values.entries()) {
-    if (isElement(value, type) || Number.isNaN(value)) continue
+  const index = values.findIndex(
+    type === 'float32' ? isNoFloat32 : (value) => !isElement(value, type) && !Number.isNaN(value),
+  )
+  if (index >= 0) {
     throw new InvalidTensorError(
-      `input ${expected.name}: element ${index} is ${formatValue(value)}, expected ${describeType(type)}`,
+      `input ${expected.name}: element ${index} is ${formatValue(values[index])}, expected ${describeType(type)}`,
     )
   }
   switch (type) {
@@ -158,6 +162,11 @@ function withMissing(
     const where = `element ${index}, of column ${JSON.stringify(column?.name)}, is null`
     throw new InvalidTensorError(`input ${name}: ${where}; the column is not optional, so send a number`)
   })
+}
+
+/** A fast check for the most common type. NaN is accepted. */
+function isNoFloat32(value: unknown): boolean {
+  return typeof value !== 'number' || Math.abs(Math.fround(value)) === Infinity
 }
 
 function isElement(value: unknown, type: ElementType): boolean {

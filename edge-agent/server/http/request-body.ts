@@ -1,5 +1,5 @@
 // Receives, decompresses and parses request bodies. Reserves memory before each stage. Throws only HttpError.
-import type { IncomingMessage } from 'node:http'
+import { Readable } from 'node:stream'
 import { createGunzip, createInflate } from 'node:zlib'
 
 import type { HttpBindings } from '@hono/node-server'
@@ -12,6 +12,8 @@ import type { Reservation } from './request-budget.ts'
 
 /** Generous: tensors have at most 16 dimensions. */
 const MAX_DEPTH = 1024
+const EMPTY = Buffer.alloc(0)
+const UTF8 = new TextDecoder()
 const DECOMPRESSORS = { gzip: createGunzip, deflate: createInflate }
 /** Content types that clients send with JSON bodies, including curl's default. */
 const MAY_BE_JSON = /json|octet-stream|x-www-form-urlencoded|text\/plain/
@@ -39,9 +41,11 @@ export async function readBody(c: Context, limits: BodyLimits): Promise<Buffer> 
     const message = `Content-Encoding ${encoding} is not supported; send gzip, deflate or none`
     throw new HttpError(415, message, { 'Accept-Encoding': 'gzip, deflate' })
   }
+  const decompressor = DECOMPRESSORS[encoding]().end(body)
   try {
-    return await readChunks(DECOMPRESSORS[encoding]().end(body), limits, 'decompressed request body')
+    return await readChunks(decompressor, limits, 'decompressed request body')
   } catch (error) {
+    decompressor.destroy()
     if (error instanceof HttpError) throw error
     throw new HttpError(400, `the request body is not ${encoding}, although its Content-Encoding declares it`)
   }
@@ -50,42 +54,79 @@ export async function readBody(c: Context, limits: BodyLimits): Promise<Buffer> 
 async function receive(c: Context, { maximumBytes, memory }: BodyLimits): Promise<Buffer> {
   const declaredLength = Number(c.req.header('Content-Length') ?? NaN)
   if (declaredLength > maximumBytes) throw tooLarge('request body', maximumBytes)
-  const incoming: IncomingMessage | undefined = getBindings(c)?.incoming
-  // Destroying the stream would close the connection before the client receives the error.
-  const chunks = incoming?.iterator({ destroyOnReturn: false }) ?? c.req.raw.body
-  if (!chunks) return Buffer.alloc(0)
+  const stream = getBindings(c)?.incoming ?? Readable.from(c.req.raw.body ?? [])
   try {
-    return await readChunks(chunks, { maximumBytes: declaredLength || maximumBytes, memory }, 'request body')
+    return await readChunks(stream, { maximumBytes: declaredLength || maximumBytes, memory }, 'request body')
   } catch (error) {
     if (error instanceof HttpError) throw error
     throw new HttpError(400, 'the upload was aborted before the request body was complete')
   }
 }
 
+/**
+ * Uses events, which cost a fraction of an async iterator. A failure only pauses the stream: destroying it would close
+ * the connection before the client receives the error.
+ */
+async function readChunks(stream: Readable, limits: BodyLimits, what: string): Promise<Buffer> {
+  const body = new GrowingBody(limits, what)
+  const { promise, resolve, reject } = Promise.withResolvers<undefined>()
+  const onData = (chunk: Uint8Array) => {
+    try {
+      body.append(chunk)
+    } catch (error) {
+      stream.off('data', onData).pause()
+      reject(error)
+    }
+  }
+  const onClose = () => stream.readableEnded || reject(new Error('the stream closed before its end'))
+  if (stream.destroyed) onClose()
+  stream.on('data', onData).on('end', resolve).on('error', reject).on('close', onClose)
+  try {
+    await promise
+    return body.bytes
+  } finally {
+    body.clear()
+  }
+}
+
 /** Reserves memory as bytes arrive, ignoring the declared size. A single buffer keeps tiny chunks cheap. */
-async function readChunks(
-  chunks: AsyncIterable<Uint8Array>,
-  { maximumBytes, memory }: BodyLimits,
-  what: string,
-): Promise<Buffer> {
-  const before = memory.bytes
-  let buffer = Buffer.alloc(0)
-  let length = 0
-  for await (const chunk of chunks) {
-    const needed = length + chunk.byteLength
-    if (needed > maximumBytes) throw tooLarge(what, maximumBytes)
-    if (needed > buffer.byteLength) {
-      const size = Math.min(maximumBytes, Math.max(needed, 2 * buffer.byteLength))
+class GrowingBody {
+  readonly #limits: BodyLimits
+  readonly #what: string
+  readonly #reservedBefore: number
+  #buffer = EMPTY
+  #length = 0
+
+  constructor(limits: BodyLimits, what: string) {
+    this.#limits = limits
+    this.#what = what
+    this.#reservedBefore = limits.memory.bytes
+  }
+
+  append(chunk: Uint8Array): void {
+    const { maximumBytes, memory } = this.#limits
+    const needed = this.#length + chunk.byteLength
+    if (needed > maximumBytes) throw tooLarge(this.#what, maximumBytes)
+    if (needed > this.#buffer.byteLength) {
+      const size = Math.min(maximumBytes, Math.max(needed, 2 * this.#buffer.byteLength))
       memory.add(size)
       const larger = Buffer.allocUnsafe(size)
-      buffer.copy(larger, 0, 0, length)
-      buffer = larger
-      memory.shrinkTo(before + size)
+      this.#buffer.copy(larger, 0, 0, this.#length)
+      this.#buffer = larger
+      memory.shrinkTo(this.#reservedBefore + size)
     }
-    buffer.set(chunk, length)
-    length = needed
+    this.#buffer.set(chunk, this.#length)
+    this.#length = needed
   }
-  return buffer.subarray(0, length)
+
+  get bytes(): Buffer {
+    return this.#buffer.subarray(0, this.#length)
+  }
+
+  /** The stream's listeners would otherwise keep the bytes in memory after their reservation has ended. */
+  clear(): void {
+    this.#buffer = EMPTY
+  }
 }
 
 function tooLarge(what: string, maximumBytes: number): HttpError {
@@ -122,7 +163,7 @@ export function parseJson<Schema extends z.ZodType>(
 
 function decodeJson(c: Context, json: Uint8Array): unknown {
   try {
-    return JSON.parse(new TextDecoder().decode(json))
+    return JSON.parse(UTF8.decode(json))
   } catch {
     const type = c.req.header('Content-Type')?.toLowerCase()
     if (type === undefined || MAY_BE_JSON.test(type)) throw new HttpError(400, 'the request body is not JSON')

@@ -33,14 +33,21 @@ export function estimateWorkingBytes(
   return estimateTensorBytes(inputs) + bytesPerSample * (samples - 1)
 }
 
+/** Whether every dynamic dimension is 1. */
+export function isSmallestSize(
+  inputs: readonly TensorValue[],
+  expected: readonly TensorDescription[],
+): boolean {
+  return inputs.every(({ shape }, index) =>
+    shape.every((size, axis) => size === 1 || size === expected[index]?.shape[axis]),
+  )
+}
+
 export function isOrdinarySize(
   inputs: readonly TensorValue[],
   expected: readonly TensorDescription[],
 ): boolean {
-  const isSmallestPossible = inputs.every(({ shape }, index) =>
-    shape.every((size, axis) => size === 1 || size === expected[index]?.shape[axis]),
-  )
-  if (isSmallestPossible) return true
+  if (isSmallestSize(inputs, expected)) return true
   return (
     batchSizes(inputs, expected).every((size) => size <= ORDINARY_SAMPLES) &&
     estimateTensorBytes(inputs) <= ORDINARY_BYTES

@@ -146,7 +146,12 @@ export class IsolatedLoader implements ModelLoader {
   async load(bytes: Uint8Array, threads?: number): Promise<ModelThread> {
     const { entry, gpu, profileFolder } = this.#options
     const load = async () =>
-      await ModelThread.load(entry, bytes, { ...DEFAULT_LIMITS, profileFolder, threads }, gpu !== undefined)
+      await ModelThread.load(
+        entry,
+        bytes,
+        { ...DEFAULT_LIMITS, profileFolder, threads, allowsInline: true },
+        gpu !== undefined,
+      )
     const thread = await this.#withMemory(bytes.byteLength, 0, load)
     gpu?.onLoaded(thread.description.whyNoGpu)
     return thread

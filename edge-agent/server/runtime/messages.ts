@@ -77,6 +77,8 @@ export interface ModelDescription {
   readonly whyNoGpu?: string | undefined
   /** Working memory per additional sample in a batch; absent if unknown. */
   readonly bytesPerSample?: number | undefined
+  /** Set if the smallest request always takes a fraction of a millisecond. */
+  readonly isTiny?: boolean | undefined
 }
 
 export type ModelRequest =
@@ -116,6 +118,8 @@ export interface SessionSettings {
   /** If set, the model's working memory is measured. */
   readonly profileFolder?: string | undefined
   readonly threads?: number | undefined
+  /** Whether to find out if the model is tiny. Decodes the whole file. */
+  readonly mayBeTiny?: boolean | undefined
 }
 
 export interface ModelThreadSettings extends SessionSettings {

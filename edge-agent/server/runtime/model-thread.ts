@@ -1,15 +1,19 @@
 // Runs a model in its own worker thread, so that it cannot block other models, health checks or the hub stream. The
 // bounded queue lives on the main thread, so a request that times out or is aborted while queued never runs.
+// The main thread computes only single samples of a tiny model (tiny-model.ts).
 import { getErrorMessage } from '#lib/errors.ts'
 import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
 import '#training/onnx/no-telemetry.ts'
+import { toExclusiveBuffer } from './exclusive-buffer.ts'
 import { withGpuLock } from './gpu-lock.ts'
+import { InlineModel } from './inline-model.ts'
 import { isOrdinarySize } from './input-checks.ts'
 import type {
   ModelDescription,
   ModelReply,
   ModelRequest,
   ModelThreadSettings,
+  SessionSettings,
   TensorValue,
 } from './messages.ts'
 
@@ -23,6 +27,8 @@ export interface ModelThreadLimits {
   readonly profileFolder?: string | undefined
   /** Threads on which ONNX Runtime computes a request; defaults to 1. */
   readonly threads?: number | undefined
+  /** Whether the calling thread may compute single samples of a tiny model. */
+  readonly allowsInline?: boolean
 }
 
 export const DEFAULT_LIMITS: ModelThreadLimits = { loadMs: 120_000, inferenceMs: 10_000, maximumPending: 64 }
@@ -42,7 +48,7 @@ export class InferenceError extends Error {
 
 export interface RunOptions {
   /** Aborting drops the request if it is still queued. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
   /** Called when the request leaves the queue. If this callback throws, the request is dropped. */
   readonly onStart?: () => void
 }
@@ -52,11 +58,15 @@ export type InferenceObserver = () => (() => void) | undefined
 
 type Reply = ModelReply | Failure
 
-interface Job extends RunOptions, PromiseWithResolvers<Reply> {
+interface JobRequest {
   readonly body: ModelRequest
   readonly timeoutMs: number
   readonly isOrdinary: boolean
-  timer?: NodeJS.Timeout
+}
+
+interface Job extends JobRequest, PromiseWithResolvers<Reply> {
+  readonly onStart: RunOptions['onStart']
+  readonly timer: NodeJS.Timeout
 }
 
 /** The running computation. It outlives its job's timeout, because ONNX Runtime cannot be interrupted. */
@@ -75,17 +85,18 @@ export class ModelThread {
   readonly #gpu: boolean
   readonly #waiting = new Set<Job>()
   readonly #uses = new Set<Promise<unknown>>()
+  #inline: InlineModel | undefined
   #running: Running | undefined
   #observer: InferenceObserver | undefined
   #description: ModelDescription = { inputs: [], outputs: [] }
   #closedError: Error | undefined
 
-  private constructor(entry: URL, limits: ModelThreadLimits, gpu: boolean) {
+  private constructor(entry: URL, limits: ModelThreadLimits, { gpu = false, mayBeTiny }: SessionSettings) {
     this.#gpu = gpu
     this.#limits = limits
     const { profileFolder, threads = 1 } = limits
     this.threads = threads
-    const workerData: ModelThreadSettings = { role: 'model', gpu, profileFolder, threads }
+    const workerData: ModelThreadSettings = { role: 'model', gpu, profileFolder, threads, mayBeTiny }
     this.#worker = new RequestWorker(entry, {
       workerData,
       toCrashError: (error) => new Error(getErrorMessage(error)),
@@ -101,12 +112,14 @@ export class ModelThread {
     limits: ModelThreadLimits = DEFAULT_LIMITS,
     gpu = false,
   ): Promise<ModelThread> {
-    const thread = new ModelThread(entry, limits, gpu)
+    const copy = limits.allowsInline && !gpu ? InlineModel.copyIfSmall(bytes) : undefined
+    const thread = new ModelThread(entry, limits, { gpu, mayBeTiny: copy !== undefined })
     try {
       const body = { kind: 'load', bytes: toExclusiveBuffer(bytes) } as const
       const reply = await thread.#enqueue({ body, timeoutMs: limits.loadMs, isOrdinary: true })
       const toError = ({ message }: { message: string }) => new InferenceError('failed', message, true)
       thread.#description = expectReply(reply, 'loaded', toError).description
+      if (copy && thread.#description.isTiny) thread.#inline = await InlineModel.load(copy)
       return thread
     } catch (error) {
       await thread.terminate()
@@ -140,7 +153,7 @@ export class ModelThread {
       throw new InferenceError('busy', `${pending} requests are already pending`)
     const isOrdinary = isOrdinarySize(inputs, this.#description.inputs)
     const body = { kind: 'run', inputs, outputs } as const
-    const reply = await this.#enqueue({ ...options, body, timeoutMs: this.#limits.inferenceMs, isOrdinary })
+    const reply = await this.#enqueue({ body, timeoutMs: this.#limits.inferenceMs, isOrdinary }, options)
     const toError = ({ message }: { message: string }) =>
       new InferenceError('failed', message, isOrdinary || !OUT_OF_MEMORY.test(message))
     return expectReply(reply, 'ran', toError).outputs
@@ -168,6 +181,7 @@ export class ModelThread {
   async terminate(): Promise<void> {
     this.#close('the model version was unloaded')
     await Promise.allSettled([this.#running?.job?.promise])
+    await this.#inline?.release()
     if (this.#running) this.#worker.unref()
     else await this.#stopWorker()
   }
@@ -178,20 +192,24 @@ export class ModelThread {
     await (this.#gpu ? withGpuLock(stop, AbortSignal.timeout(this.#limits.loadMs)).catch(stop) : stop())
   }
 
-  async #enqueue(request: Omit<Job, keyof PromiseWithResolvers<Reply>>): Promise<Reply> {
+  async #enqueue(
+    { body, timeoutMs, isOrdinary }: JobRequest,
+    { signal, onStart }: RunOptions = {},
+  ): Promise<Reply> {
     if (this.#closedError) throw this.#closedError
-    const job: Job = { ...request, ...Promise.withResolvers<Reply>() }
+    const { promise, resolve, reject } = Promise.withResolvers<Reply>()
+    const timer = setTimeout(() => this.#timeOut(job), timeoutMs)
+    const job: Job = { body, timeoutMs, isOrdinary, onStart, timer, promise, resolve, reject }
     const abort = () => this.#drop(job, new InferenceError('aborted', 'the client closed the connection'))
     this.#waiting.add(job)
-    job.timer = setTimeout(() => this.#timeOut(job), job.timeoutMs)
-    job.signal?.addEventListener('abort', abort)
-    if (job.signal?.aborted) abort()
+    signal?.addEventListener('abort', abort)
+    if (signal?.aborted) abort()
     this.#startNext()
     try {
-      return await job.promise
+      return await promise
     } finally {
-      clearTimeout(job.timer)
-      job.signal?.removeEventListener('abort', abort)
+      clearTimeout(timer)
+      signal?.removeEventListener('abort', abort)
     }
   }
 
@@ -230,7 +248,9 @@ export class ModelThread {
   #start(job: Job): void {
     const { body, isOrdinary } = job
     const onSurvived = isOrdinary ? this.#observer?.() : undefined
-    this.#worker.request(body, { transfer: body.kind === 'load' ? [body.bytes.buffer] : [] }).then(
+    const transfer = body.kind === 'load' ? [body.bytes.buffer] : []
+    const replying = this.#inline?.tryRun(body) ?? this.#worker.request(body, { transfer })
+    replying.then(
       (reply) => this.#receive(reply),
       (error: unknown) => {
         this.#running?.job?.reject(new InferenceError('gone', getErrorMessage(error), isOrdinary))
@@ -239,7 +259,7 @@ export class ModelThread {
     )
     this.#waiting.delete(job)
     this.#running = { job, isOrdinary, onSurvived }
-    job.timer?.refresh()
+    job.timer.refresh()
   }
 
   #receive(reply: Reply): void {
@@ -255,11 +275,4 @@ export class ModelThread {
     this.#closedError ??= new InferenceError('gone', message)
     for (const job of this.#waiting) this.#drop(job, this.#closedError)
   }
-}
-
-/** Copies the bytes if their buffer is shared, as it is for small files that Node.js reads into its pool. */
-function toExclusiveBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
-  const { buffer } = bytes
-  if (buffer instanceof ArrayBuffer && buffer.byteLength === bytes.byteLength) return new Uint8Array(buffer)
-  return Uint8Array.from(bytes)
 }

@@ -1,4 +1,4 @@
-// Wraps an ONNX Runtime session. Inference blocks the thread, so use this only in a worker or child process.
+// Wraps an ONNX Runtime session. Inference blocks the thread, so the HTTP thread uses it only for tiny models.
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import * as ort from '#training/onnx/onnx-runtime.ts'
 
@@ -11,6 +11,7 @@ import {
   type TensorDescription,
   type TensorValue,
 } from './messages.ts'
+import { hasFixedCost, isInstant } from './tiny-model.ts'
 import { Profile } from './working-memory.ts'
 
 /** Limits the memory used to probe a fixed batch size. */
@@ -32,7 +33,8 @@ export class Session {
 
   /** Detaches the buffer of `bytes`. */
   static async load(bytes: Uint8Array, settings: SessionSettings = {}): Promise<Session> {
-    const { gpu, profileFolder } = settings
+    const { gpu, profileFolder, mayBeTiny } = settings
+    const isPredictable = mayBeTiny && hasFixedCost(bytes)
     const profile =
       gpu || profileFolder === undefined ? undefined : await Profile.create(bytes, profileFolder)
     try {
@@ -44,7 +46,7 @@ export class Session {
       if (!profile) await run(1)
       const endProfiling = () => session.#session.endProfiling()
       const bytesPerSample = await profile?.measureBytesPerSample({ run, endProfiling })
-      if (bytesPerSample !== undefined) session.description = { ...session.description, bytesPerSample }
+      await session.#describeCost(bytesPerSample, isPredictable)
       return session
     } finally {
       await profile?.remove()
@@ -76,6 +78,17 @@ export class Session {
     const session = new Session(chosen.session, descriptionIn(bytes), chosen.whyNoGpu)
     release(bytes)
     return session
+  }
+
+  async #describeCost(bytesPerSample: number | undefined, isPredictable = false): Promise<void> {
+    const { inputs } = this.description
+    // A string's length is not part of its shape.
+    const isTiny =
+      isPredictable &&
+      inputs.every(({ type }) => type !== 'string') &&
+      (await isInstant(async () => await this.#runOnZeros(inputs)))
+    if (bytesPerSample !== undefined) this.description = { ...this.description, bytesPerSample }
+    if (isTiny) this.description = { ...this.description, isTiny }
   }
 
   async #runOnZeros(inputs: readonly TensorDescription[], batchSize = 1): Promise<void> {
@@ -111,6 +124,10 @@ export class Session {
     const fetches = outputs.length > 0 ? outputs : this.#session.outputNames
     const results = await this.#session.run(feeds, [...fetches])
     return fetches.map((name) => fromTensor(name, results[name]))
+  }
+
+  async release(): Promise<void> {
+    await this.#session.release()
   }
 }
 

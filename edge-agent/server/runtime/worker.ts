@@ -29,6 +29,7 @@ function serveModel(port: MessagePort, settings: SessionSettings): void {
       garbageBytes += estimateTensorBytes(outputs)
       return { kind: 'ran', outputs }
     },
+    ignoresSignal: true,
     toFailure: (error) => ({ message: getErrorMessage(error) }),
     async wrap(respond) {
       await (gpu && session?.description.whyNoGpu === undefined ? withGpuLock(respond) : respond())

@@ -1,0 +1,55 @@
+import { expect, it } from 'vitest'
+
+import { floatTensor, int64Tensor } from '#training/graph/graph.ts'
+import { modelBytes, node, x } from '#training/testdata/models.ts'
+
+import { scalingModel, slowModel } from '../../testing/published-models.ts'
+import { InlineModel } from './inline-model.ts'
+import { hasFixedCost, isInstant } from './tiny-model.ts'
+
+const reshapeBy = (shape: string) =>
+  modelBytes({
+    nodes: [node('Shape', ['x'], 'own'), node('Reshape', ['x', shape], 'y')],
+    initializers: { constant: int64Tensor([-1], [1]) },
+    inputs: [x('batch', 3), { name: 'given', type: 'int64', shape: [2] }],
+  })
+
+it.each([
+  { name: 'arithmetic', model: scalingModel(2), want: true },
+  { name: 'a reshape by a constant', model: reshapeBy('constant'), want: true },
+  { name: "a reshape by an input's shape", model: reshapeBy('own'), want: true },
+  { name: "a reshape by an input's values", model: reshapeBy('given'), want: false },
+  { name: 'an operator that can enlarge its input', model: slowModel(2), want: false },
+])('decides whether the cost of $name is fixed', ({ model, want }) => {
+  expect(hasFixedCost(model)).toBe(want)
+})
+
+it('does not call a run of milliseconds instant', async () => {
+  expect(await isInstant(async () => await new Promise((resolve) => setTimeout(resolve, 3)))).toBe(false)
+})
+
+it('copies only small models', () => {
+  const large = modelBytes({
+    nodes: [node('MatMul', ['x', 'w'], 'y')],
+    initializers: { w: floatTensor(new Float32Array(300_000), [3, 100_000]) },
+  })
+  expect(InlineModel.copyIfSmall(large)).toBeUndefined()
+  expect(InlineModel.copyIfSmall(scalingModel(2))).toEqual(new Uint8Array(scalingModel(2)))
+})
+
+it("computes single samples inline, and leaves batches to the model's thread", async () => {
+  const inline = await InlineModel.load(scalingModel(2))
+  const run = (samples: number, outputs: string[] = []) => {
+    const data = new Float32Array(3 * samples).fill(1)
+    return inline.tryRun({
+      kind: 'run',
+      inputs: [{ name: 'x', type: 'float32', shape: [samples, 3], data }],
+      outputs,
+    })
+  }
+  expect(await run(1)).toMatchObject({ kind: 'ran', outputs: [{ data: Float32Array.of(2, 2, 2) }] })
+  expect(await run(1, ['none'])).toMatchObject({ kind: 'failed' })
+  expect(run(2)).toBeUndefined()
+  await inline.release()
+  expect(run(1)).toBeUndefined()
+})
