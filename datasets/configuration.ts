@@ -4,6 +4,7 @@ import { isAbsolute, normalize, relative } from 'node:path'
 import { z } from 'zod'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { AudioSettings, Augmentation, ImageSettings } from '#training/data/media.ts'
 import { TIME_FORMATS } from './time/parse-time.ts'
 
 const ColumnName = z.string().min(1).max(256)
@@ -15,6 +16,19 @@ const CsvConfiguration = z.strictObject({
   skipLines: z.array(z.int().min(1)).max(1024).optional(),
   comment: z.string().min(1).max(8).optional(),
   header: z.array(ColumnName).min(2).max(4096).optional(),
+})
+
+const RelativePath = z
+  .string()
+  .regex(/^[^./][^/]*(\/[^./][^/]*)*$/, 'expected a path without hidden or parent directories')
+
+const FolderLabels = z.strictObject({
+  type: z.enum(['Folder', 'Table', 'Masks', 'None']),
+  level: z.int().optional(),
+  file: RelativePath.optional(),
+  fileColumn: ColumnName.optional(),
+  directory: RelativePath.optional(),
+  suffix: z.string().min(1).max(64).optional(),
 })
 
 const Fields = z.strictObject({
@@ -100,6 +114,18 @@ const Fields = z.strictObject({
       otherwise: z.string().min(1).max(256).optional(),
     })
     .optional(),
+  /** Makes each file a sample, and says where its label is. */
+  labels: FolderLabels.optional(),
+  /** With `labels`: the end of `path` that is below the data set's directory. Default: from the first wildcard. */
+  files: RelativePath.optional(),
+  /** The file holds a camera's frames. The table settings apply to the file with their labels. */
+  frames: z.literal(true).optional(),
+  /** As in the EdgeModel's inputs. The model's input shape supplies what they leave out. */
+  image: ImageSettings.optional(),
+  audio: AudioSettings.optional(),
+  augmentation: Augmentation.optional(),
+  /** Limit of each cache of samples on disk; 0 turns them off. Default: DEFAULT_CACHE_BYTES. */
+  cacheBytes: z.int().min(0).optional(),
   /** With `EachRound`, the data may grow and is read again before every round. */
   reread: z.enum(['Never', 'EachRound']).optional(),
   /** Limit on the decompressed file size. */
@@ -110,11 +136,14 @@ const Fields = z.strictObject({
   maximumRows: z.int().min(1).default(50_000_000),
 })
 
+export const DEFAULT_CACHE_BYTES = 2 * 1024 ** 3
+
 export const NO_LABEL_COLUMN =
   'no label column is set; name it in the EdgeModel outputs or the DeviceProfile labelColumns'
 
 export const DatasetConfiguration = Fields.refine(
-  ({ labelColumns, unlabeled, optionalLabels }) => unlabeled ?? optionalLabels ?? labelColumns.length > 0,
+  ({ labelColumns, unlabeled, optionalLabels, labels, frames }) =>
+    unlabeled ?? optionalLabels ?? ((labels ?? frames) !== undefined || labelColumns.length > 0),
   { error: NO_LABEL_COLUMN, path: ['labelColumns'] },
 )
 export type DatasetConfiguration = z.infer<typeof DatasetConfiguration>

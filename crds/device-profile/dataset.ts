@@ -2,7 +2,8 @@
 import { z } from 'zod'
 import { CsvSettings } from './csv.ts'
 import { DataTime, GroupBy, LongForm } from './data-time.ts'
-import { ObjectName } from '../common/kubernetes.ts'
+import { DatasetLabels } from './dataset-labels.ts'
+import { ObjectName, Quantity } from '../common/kubernetes.ts'
 import { type Rule, patternString, rule, validations } from '../common/rules.ts'
 import { ShortName } from './sensors.ts'
 import { SqliteSettings } from './sqlite.ts'
@@ -34,6 +35,39 @@ const fileFormatRule = (field: string, what: string, endings: readonly string[])
 /** Fields that configure file reading. They do not apply to sensors, whose rows have a fixed format. */
 const FILE_FIELDS = ['files', 'csv', 'sqlite', 'missing', 'rename', 'time', 'groupBy', 'longForm', 'reread']
 
+/** Fields that apply to rows, and those among them that also apply to a table of labels. */
+const ROW_FIELDS = ['sqlite', 'time', 'groupBy', 'longForm', 'minCellCount']
+const LABEL_TABLE_FIELDS = ['labelColumns', 'csv', 'missing', 'rename']
+
+const MEDIA_RULES = [
+  rule(
+    '!has(self.labels) || (has(self.hostPath) && has(self.files))',
+    'requires a directory as hostPath, and files, such as "**/*"',
+    { fieldPath: '.labels' },
+  ),
+  rule(
+    '!has(self.cacheSize) || has(self.labels) || has(self.sensor)',
+    'applies only to images and audio: remove it, or set labels',
+    { fieldPath: '.cacheSize' },
+  ),
+  ...ROW_FIELDS.map((field) =>
+    rule(
+      `!has(self.labels) || !has(self.${field})`,
+      'applies only to tables and cannot be used with labels',
+      {
+        fieldPath: `.${field}`,
+      },
+    ),
+  ),
+  ...LABEL_TABLE_FIELDS.map((field) =>
+    rule(
+      `!has(self.labels) || !has(self.${field}) || self.labels.type == 'Table'`,
+      'applies only to tables: remove it, or set labels.type to Table',
+      { fieldPath: `.${field}` },
+    ),
+  ),
+]
+
 const ColumnName = z.string().min(1).max(256)
 
 const MissingValue = z
@@ -62,8 +96,12 @@ export const Dataset = z
     )
       .optional()
       .describe(
-        'Glob of the files to read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. They form one table, in natural name order (2 before 10), and may differ in format. Subdirectories named key=value add a column.',
+        'Glob of the files to read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. They form one table, in natural name order (2 before 10), and may differ in format. Subdirectories named key=value add a column. With labels, each file is a sample instead; **/* reads all.',
       ),
+    labels: DatasetLabels.optional(),
+    cacheSize: Quantity.optional().describe(
+      "Images and audio only: disk space on each node for a campaign's decoded samples, and as much again for the features of a frozen backbone. 0 turns both caches off. Default: 2Gi.",
+    ),
     labelColumns: z
       .array(ColumnName)
       .min(1)
@@ -115,6 +153,7 @@ export const Dataset = z
           fieldPath: `.${field}`,
         }),
       ),
+      ...MEDIA_RULES,
       rule('!has(self.longForm) || has(self.time)', 'requires time, which groups values into rows', {
         fieldPath: '.longForm',
       }),

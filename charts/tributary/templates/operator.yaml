@@ -56,6 +56,8 @@ spec:
               value: {{ .Values.agent.storePath | quote }}
             - name: TRIBUTARY_AGENT_PORT
               value: {{ .Values.agent.port | quote }}
+            - name: TRIBUTARY_AGENT_RESOURCES
+              value: {{ .Values.agent.resources | toJson | quote }}
             - name: TRIBUTARY_COLLECTOR
               value: {{ .Values.collector | toJson | quote }}
             - name: TRIBUTARY_DEPLOYMENT_NAME

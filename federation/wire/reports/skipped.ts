@@ -3,7 +3,7 @@
 /**
  * - `line`: was never a row, so nothing is lost.
  * - `row`: data that the model does not see. Rows read plus rows skipped equal the rows in the files.
- * - `sample`: could not be made from the rows that were read.
+ * - `sample`: could not be made from the rows that were read, or from its image or recording.
  * - `file`: was not read.
  */
 type Unit = 'line' | 'row' | 'sample' | 'file'
@@ -17,6 +17,8 @@ export const SKIP_REASONS = {
   totals: { unit: 'line', meaning: 'totals at the end of a file' },
   otherMessage: { unit: 'line', meaning: 'a JSON line with none of the columns' },
   unusedTag: { unit: 'line', meaning: 'a tag that the model does not use' },
+  repeatedFile: { unit: 'line', meaning: 'repeats a file and its label in a label table' },
+  unknownFile: { unit: 'line', meaning: 'a row of a label table that names no file, or several' },
   brokenLine: { unit: 'row', meaning: 'cut off or malformed' },
   zeroBytes: { unit: 'row', meaning: 'damaged by zero bytes, as after a power cut' },
   unterminatedLine: { unit: 'row', meaning: 'the last line of a growing file, without a line end' },
@@ -30,6 +32,17 @@ export const SKIP_REASONS = {
   noLabel: { unit: 'sample', meaning: 'has no label, or none yet' },
   ignoredLabel: { unit: 'sample', meaning: 'all its labels are listed in `ignore`' },
   unknownLabel: { unit: 'sample', meaning: 'the label is not a class of the model' },
+  undeclaredClass: { unit: 'sample', meaning: 'in a directory that is not a class of the model' },
+  conflictingLabel: { unit: 'sample', meaning: 'the label table gives the file different labels' },
+  noMask: { unit: 'sample', meaning: 'the image has no mask' },
+  invalidMask: { unit: 'sample', meaning: 'the mask is broken, or has another size or unknown classes' },
+  brokenFile: { unit: 'sample', meaning: 'an image or recording that is truncated or corrupt' },
+  unsupportedFile: { unit: 'sample', meaning: 'an unsupported format or bit depth, or several frames' },
+  oversizedFile: { unit: 'sample', meaning: 'too many bytes or pixels' },
+  unreadableFile: { unit: 'sample', meaning: 'permission is denied, or the disk fails' },
+  deletedFile: { unit: 'sample', meaning: 'deleted or damaged after it was listed' },
+  brokenLink: { unit: 'sample', meaning: 'a symlink that dangles or points outside the directory' },
+  strayFile: { unit: 'file', meaning: 'neither an image nor a recording' },
   emptyFile: { unit: 'file', meaning: 'the file is empty' },
   auxiliaryFile: {
     unit: 'file',

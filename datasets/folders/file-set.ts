@@ -1,0 +1,232 @@
+// The SampleSet of a list of images or recordings: scans the files, splits them, and reports what was skipped.
+import { type Summary, summarize } from '#federation/survey/summary.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { type DataReport, formatCounts } from '#federation/wire/reports/data-report.ts'
+import { sumSkipped } from '#federation/wire/reports/skipped.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { computeDigest } from '#lib/digest.ts'
+import type { MediaDescription } from '#training/data/media.ts'
+import type { TrainingManifest } from '#training/index.ts'
+import type { SampleSource } from '#training/runtime/sample-source.ts'
+
+import { DEFAULT_CACHE_BYTES, type DatasetConfiguration } from '../configuration.ts'
+import { hasClassLabels } from '../label-notes.ts'
+import type {
+  Division,
+  Extent,
+  PrepareContext,
+  SampleSet,
+  SplitIndices,
+  SplitOptions,
+  SurveyRequest,
+} from '../sample-set.ts'
+import { listIndices, pickRows } from '../windows/select.ts'
+import { type SplitFiles, splitFiles } from './split-files.ts'
+import type { EncodedFiles, OnSkip } from './encoded-files.ts'
+import { UNSAVED_INDEX, listUsable, noteCacheProblem, noteCopies } from './file-report.ts'
+import { FileSource } from './file-source.ts'
+import { FileStore } from './file-store.ts'
+import {
+  checkLabelShape,
+  countLabelValues,
+  describeInput,
+  describeMasks,
+  toModelLabels,
+} from './fit-model.ts'
+import { hashText } from './hash.ts'
+import { SampleCodec } from './sample-codec.ts'
+import { type Scan, type ScanOptions, scanFiles } from './scan.ts'
+import { SkipLog, noteCount } from './skip-log.ts'
+import { addTrained } from './name-split.ts'
+import { countMaskClasses } from './survey-masks.ts'
+
+export interface FileSetOptions extends Pick<ScanOptions, 'onDecode' | 'onProgress'> {
+  /** Pass the same store for each read of a data set. By default nothing is cached or remembered. */
+  readonly store?: FileStore | undefined
+  readonly onSkip?: OnSkip | undefined
+}
+
+interface Prepared extends Scan {
+  /** Each sample's file in `records`. */
+  readonly samples: Uint32Array
+  readonly labels: Float32Array
+  readonly source: FileSource
+}
+
+export function getSourceId({ path, labels }: DatasetConfiguration): string {
+  return JSON.stringify([path, labels])
+}
+
+export class FileSet implements SampleSet {
+  readonly grows: boolean
+  readonly extent: Extent
+  readonly #files: EncodedFiles
+  readonly #configuration: DatasetConfiguration
+  readonly #options: FileSetOptions
+  readonly #store: FileStore
+  /** Failures of the cache before this read do not concern it. */
+  readonly #notStored: number
+  #log = new SkipLog()
+  #splitNotes: string[] = []
+  #prepared: Prepared | undefined
+  #context: PrepareContext = {}
+
+  constructor(files: EncodedFiles, configuration: DatasetConfiguration, options: FileSetOptions = {}) {
+    this.grows = configuration.reread === 'EachRound'
+    this.extent = { source: getSourceId(configuration), ends: files.ends }
+    this.#files = files
+    this.#configuration = configuration
+    this.#options = options
+    this.#store = options.store ?? new FileStore()
+    this.#notStored = this.#store.cache?.usage.notStored ?? 0
+  }
+
+  /** After `prepare`: the index of each sample in the list of files. */
+  get usable(): Uint32Array {
+    const { samples, selected } = this.#getPrepared()
+    return samples.map((file) => selected[file] as number)
+  }
+
+  /** After `prepare`: all samples. */
+  get source(): SampleSource {
+    return this.#getPrepared().source
+  }
+
+  /** Decodes the files for the model, or without one as `media` describes. With neither, as in a survey, it cannot. */
+  async prepare({
+    manifest,
+    round,
+    signal,
+    ...context
+  }: PrepareContext & { media?: MediaDescription }): Promise<void> {
+    const [files, configuration] = [this.#files, this.#configuration]
+    const { augmentation, cacheBytes = DEFAULT_CACHE_BYTES } = configuration
+    this.#context = { round, signal }
+    const media = manifest ? describeInput(configuration, manifest) : context.media
+    if (!media) return
+    if (manifest) checkLabelShape(files, media, manifest)
+    const codec = new SampleCodec(media, augmentation, describeMasks(files, configuration, manifest))
+    const scan = await scanFiles(files, {
+      ...{ ...this.#options, store: this.#store, source: this.extent.source, grows: this.grows },
+      ...{ codec, cacheBytes, round, signal },
+    })
+    this.#prepared = this.#selectSamples(scan, manifest)
+  }
+
+  /** The next read leaves out the files that were lost, instead of substituting others. */
+  isStale(): boolean {
+    return (this.#prepared?.source.lost ?? 0) > 0
+  }
+
+  async divide(manifest: TrainingManifest, split: SplitOptions): Promise<Division> {
+    if (!this.#prepared) await this.prepare({ manifest })
+    const { records, samples, labels, source } = this.#getPrepared()
+    if (samples.length === 0) throw this.#noSamplesError()
+    const { files, index } = records
+    const mayBeClasses =
+      hasClassLabels(manifest) || (manifest.loss.type === 'Model' && this.#isStratified(split))
+    const hashed = {
+      path: files.path,
+      names: pickRows(index.names, index.count, samples),
+      contents: new Float64Array(samples).map((file) => index.getContentHash(file)),
+      labels: mayBeClasses ? labels : undefined,
+      times: files.times && pickRows(files.times, files.count, samples),
+    }
+    const indices = await this.#split(hashed, split)
+    if (!hashed.times && indices.training.length > 0)
+      await this.#store.saveTrained(addTrained(await this.#store.loadTrained(), hashed, indices.training))
+    this.#splitNotes = noteCopies(hashed.contents, labels, hashed.times && indices.heldOut)
+    await this.#store.pinIndex(this.#context.round)
+    source.setHeldOut(indices.heldOut)
+    // All nodes take the input's layout from the model, so there is nothing to compare.
+    return { ...indices, source, columns: computeDigest(Buffer.from('media')) }
+  }
+
+  /** No file can be decoded before the model is compiled, so broken ones and copies are counted as samples. */
+  async summarize(split: SplitOptions, request: SurveyRequest): Promise<Summary> {
+    const { path, count, labels, times, hasMasks } = this.#files
+    const { labelClasses, labelLimits, ignoredLabels: ignored } = this.#configuration
+    const { minimum, classes = labelLimits ? labelLimits.length + 1 : (labelClasses?.length ?? 0) } = request
+    const names = new Float64Array(count).map((_, file) => hashText(this.#files.getName(file)))
+    const hashed = { path, names, contents: names, times, labels: this.#pickSurveyLabels(classes, split) }
+    const training =
+      count < Math.max(2, minimum)
+        ? listIndices(count, () => true)
+        : (await this.#split(hashed, split)).training
+    const samples = { x: new Float32Array(), y: pickRows(labels, count, training), count: training.length }
+    const summary = summarize(samples, { ...request, classes, columns: 0, columnOf: () => 0 })
+    if (!hasMasks || summary.classes.length === 0) return summary
+    const counts = await countMaskClasses(this.#files, training, {
+      classes,
+      ignored,
+      signal: this.#context.signal,
+    })
+    return { ...summary, classes: counts }
+  }
+
+  getReport(): DataReport {
+    const { count, skipped, notes } = this.#files
+    const { samples = { length: count }, source = { lost: 0 } } = this.#prepared ?? {}
+    return {
+      rows: count,
+      samples: samples.length - source.lost,
+      skipped: sumSkipped([skipped, this.#log.skipped, { deletedFile: source.lost }]),
+      notes: [...this.#noteStorage(), ...notes, ...this.#log.notes, ...this.#splitNotes],
+    }
+  }
+
+  #selectSamples(scan: Scan, manifest: TrainingManifest | undefined): Prepared {
+    const { records } = scan
+    const { files, codec } = records
+    this.#log = new SkipLog(this.#options.onSkip)
+    const samples = listUsable(records, this.#log)
+    const added = this.#files.count - files.count
+    const when = this.grows ? 'in the next round' : 'after a restart, or with reread: EachRound'
+    this.#log.notes.push(...noteCount(added, `files that were added later, and are read ${when}`))
+    const takesLabels = !manifest || countLabelValues(manifest) > 0
+    if (!takesLabels && (files.hasMasks || files.labelColumns.length > 0))
+      this.#log.notes.push("the model takes no labels, so the files' labels are not used")
+    const labels = takesLabels ? pickRows(files.labels, files.count, samples) : new Float32Array()
+    const typed = manifest ? toModelLabels(files, labels, manifest) : labels
+    const source = new FileSource(records, samples, codec.maskValues > 0 ? undefined : typed)
+    return { ...scan, samples, labels, source }
+  }
+
+  async #split(files: SplitFiles, split: SplitOptions): Promise<SplitIndices> {
+    const kind = this.#isStratified(split) ? HoldoutSplit.STRATIFIED : split.kind
+    return splitFiles(files, { ...split, kind }, await this.#store.loadTrained())
+  }
+
+  #isStratified({ kind }: SplitOptions): boolean {
+    return (
+      kind === HoldoutSplit.STRATIFIED || (kind === HoldoutSplit.RANDOM && !!this.#configuration.stratified)
+    )
+  }
+
+  #pickSurveyLabels(classes: number, split: SplitOptions): Float32Array | undefined {
+    return classes > 0 || this.#isStratified(split) ? this.#files.labels : undefined
+  }
+
+  #noteStorage(): string[] {
+    const notes = this.#store.hasUnsaved ? [UNSAVED_INDEX] : []
+    const usage = this.#store.cache?.usage
+    if (!this.#prepared || !usage?.problem || usage.notStored === this.#notStored) return notes
+    const { records, samples } = this.#prepared
+    return [...notes, noteCacheProblem(usage.problem, records.measure(samples.length))]
+  }
+
+  #noSamplesError(): TrainingFailure {
+    const { rows, skipped, notes } = this.getReport()
+    const problems = [
+      `none of its ${rows} files can be used`,
+      `skipped: ${formatCounts(skipped) || 'none'}`,
+      ...notes,
+    ]
+    return new TrainingFailure('DatasetUnreadable', `data set ${this.#files.path}: ${problems.join('; ')}`)
+  }
+
+  #getPrepared(): Prepared {
+    if (!this.#prepared) throw new Error('unreachable: the files are used only after prepare')
+    return this.#prepared
+  }
+}

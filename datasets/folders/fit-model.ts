@@ -1,0 +1,96 @@
+// Checks a data set's files against the compiled model. Errors quote no name and no label.
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { type MediaDescription, resolveMedia } from '#training/data/media.ts'
+import { ModelError } from '#training/errors.ts'
+import type { TrainingManifest } from '#training/index.ts'
+import type { Labels } from '#training/runtime/sample-source.ts'
+
+import type { DatasetConfiguration } from '../configuration.ts'
+import { formatShape } from '../shapes.ts'
+import { IGNORED_CLASS } from '../table/classes.ts'
+import type { EncodedFiles } from './encoded-files.ts'
+import type { MaskLabels } from './sample-codec.ts'
+
+export function mismatchError({ path }: Pick<EncodedFiles, 'path'>, message: string): TrainingFailure {
+  return new TrainingFailure('DatasetMismatch', `data set ${path}: ${message}`)
+}
+
+export function describeInput(
+  configuration: DatasetConfiguration,
+  manifest: TrainingManifest,
+): MediaDescription {
+  if (!configuration.image && !configuration.audio)
+    throw mismatchError(
+      configuration,
+      "it holds images or recordings; set image or audio in the EdgeModel's inputs",
+    )
+  try {
+    return resolveMedia(configuration, manifest.input.shape)
+  } catch (error) {
+    throw error instanceof ModelError ? mismatchError(configuration, error.message) : error
+  }
+}
+
+export function countLabelValues({ label }: TrainingManifest): number {
+  return label.shape.slice(1).reduce((product, size) => product * size, 1)
+}
+
+/** Returns undefined unless the files have masks and the model, if there is one, takes labels. */
+export function describeMasks(
+  files: EncodedFiles,
+  { labelClasses, ignoredLabels }: DatasetConfiguration,
+  manifest: TrainingManifest | undefined,
+): MaskLabels | undefined {
+  if (!files.hasMasks || (manifest && countLabelValues(manifest) === 0)) return undefined
+  return { classes: (manifest && countClasses(manifest)) ?? labelClasses?.length, ignored: ignoredLabels }
+}
+
+function countClasses({ label, loss }: TrainingManifest): number | undefined {
+  return loss.type === 'BinaryCrossEntropy' ? 2 : label.classes
+}
+
+/** Throws unless the model takes as many label values as a sample has, or none. */
+export function checkLabelShape(
+  files: EncodedFiles,
+  media: MediaDescription,
+  manifest: TrainingManifest,
+): void {
+  const expected = countLabelValues(manifest)
+  if (expected === 0) return
+  const takes = `the model's label shape ${formatShape(manifest.label.shape.slice(1))} needs ${expected}`
+  const width = files.labelColumns.length
+  if (files.hasMasks) {
+    if (!media.image) throw mismatchError(files, 'labels.type Masks applies only to images')
+    const { height, width: columns } = media.image
+    if (height * columns !== expected)
+      throw mismatchError(files, `its masks have ${height} × ${columns} values, like the input; ${takes}`)
+  } else if (width === 0) {
+    const remedy =
+      "set the data set's labels.type or, for an autoencoder, reconstruct: true in the EdgeModel's outputs"
+    throw mismatchError(files, `its files have no labels; ${takes}: ${remedy}`)
+  } else if (width !== expected)
+    throw mismatchError(files, `its files have ${width} label values each; ${takes}`)
+}
+
+/** Converts labels to the model's type. Throws if any is outside the loss's range. */
+export function toModelLabels(files: EncodedFiles, labels: Float32Array, manifest: TrainingManifest): Labels {
+  const { type, classes = 2 ** 24, ignores } = manifest.label
+  const isProbability = manifest.loss.type === 'BinaryCrossEntropy'
+  const isValid = (label: number): boolean => {
+    if (Number.isNaN(label)) return ignores === true
+    if (type === 'int32') return Number.isInteger(label) && label >= 0 && label < classes
+    return !isProbability || (label >= 0 && label <= 1)
+  }
+  const wrong = labels.reduce((count, label) => count + Number(!isValid(label)), 0)
+  if (wrong > 0) {
+    const expected = type === 'int32' ? `an integer class from 0 to ${classes - 1}` : 'a number from 0 to 1'
+    throw mismatchError(
+      files,
+      `${wrong} of its labels are not ${expected}; to use other names or numbers, list them as classes in the EdgeModel's outputs`,
+    )
+  }
+  if (type !== 'int32') return labels
+  return new Int32Array(labels.length).map((_, at) =>
+    Number.isNaN(labels[at]) ? IGNORED_CLASS : (labels[at] as number),
+  )
+}

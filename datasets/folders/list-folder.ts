@@ -1,0 +1,115 @@
+// Lists a folder's files with their labels, and opens none of them. Errors and notes quote only the manifests.
+import { basename, dirname } from 'node:path'
+
+import { formatCounts } from '#federation/wire/reports/data-report.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { redactError } from '#lib/redact-errors.ts'
+
+import type { DatasetConfiguration } from '../configuration.ts'
+import { MismatchError, UnreadableError } from '../table/errors.ts'
+import { encodeLabels } from '../windows/encode-labels.ts'
+import { listIndices, pickRows } from '../windows/select.ts'
+import { labelByDirectory } from './directory-labels.ts'
+import type { EncodedFiles, OnSkip } from './encoded-files.ts'
+import { hashText } from './hash.ts'
+import type { Folder, LabeledFiles } from './labeled-files.ts'
+import { isMask, labelByMasks } from './mask-labels.ts'
+import { SkipLog } from './skip-log.ts'
+import { labelByTable } from './table-labels.ts'
+import { walkFolder } from './walk.ts'
+
+export interface ListOptions {
+  readonly signal?: AbortSignal | undefined
+  readonly onSkip?: OnSkip | undefined
+}
+
+const LABELERS = { Folder: labelByDirectory, Table: labelByTable, Masks: labelByMasks, None: labelNothing }
+
+/** Throws a TrainingFailure if no file has a label. */
+export async function listFolder(
+  configuration: DatasetConfiguration,
+  { signal, onSkip }: ListOptions = {},
+): Promise<EncodedFiles> {
+  const log = new SkipLog(onSkip)
+  try {
+    const { root, pattern } = splitPath(configuration)
+    const { type = 'None', file } = configuration.labels ?? {}
+    const isExcluded = (name: string) => name === file || (type === 'Masks' && isMask(name, configuration))
+    const files = await walkFolder(root, pattern, { log, signal, isExcluded })
+    if (files.count === 0) throw noFilesError(pattern)
+    const folder = { root, pattern, files, configuration, log, signal }
+    return toEncodedFiles(folder, encode(folder, await label(folder, type)))
+  } catch (error) {
+    signal?.throwIfAborted()
+    throw toFailure(error, configuration.path, log)
+  }
+}
+
+function splitPath({ path, files }: DatasetConfiguration): { root: string; pattern: string } {
+  if (files !== undefined && path.endsWith(`/${files}`))
+    return { root: path.slice(0, -files.length - 1), pattern: files }
+  const [, root = dirname(path), pattern = basename(path)] = /^([^*?]+)\/([^/]*[*?].*)$/s.exec(path) ?? []
+  return { root, pattern }
+}
+
+async function label(folder: Folder, type: keyof typeof LABELERS): Promise<LabeledFiles> {
+  if (!folder.configuration.unlabeled || type === 'None') return await LABELERS[type](folder)
+  folder.log.notes.push(`the model takes no labels, so those of labels.type ${type} are not used`)
+  return labelNothing(folder)
+}
+
+function labelNothing({ files }: Folder): LabeledFiles {
+  return { indices: listIndices(files.count, () => true), labelColumns: [], labels: new Float32Array() }
+}
+
+/** Applies the EdgeModel's thresholds and ignored labels, and drops the files whose labels are all ignored. */
+function encode({ configuration, files, log }: Folder, labeled: LabeledFiles): LabeledFiles {
+  const { indices, labelColumns } = labeled
+  const width = labelColumns.length
+  if (width === 0) return labeled
+  const labels = encodeLabels(labeled.labels, configuration)
+  const kept = listIndices(indices.length, (sample) => {
+    const isIgnored = labels.subarray(sample * width, (sample + 1) * width).every(Number.isNaN)
+    if (isIgnored) log.add(files.getName(indices[sample] as number), 'ignoredLabel')
+    return !isIgnored
+  })
+  if (kept.length === 0) throw new MismatchError('no file has a label that the model can use')
+  return {
+    labelColumns,
+    indices: kept.map((sample) => indices[sample] as number),
+    labels: pickRows(labels, indices.length, kept),
+  }
+}
+
+function toEncodedFiles({ files, configuration, log }: Folder, labeled: LabeledFiles): EncodedFiles {
+  const { indices, labelColumns, labels, masks } = labeled
+  const locate = (sample: number): number => indices[sample] as number
+  return {
+    ...{ path: configuration.path, count: indices.length, labelColumns, labels },
+    ...{ hasMasks: masks !== undefined, skipped: log.skipped, notes: log.notes },
+    getName: (sample) => files.getName(locate(sample)),
+    getStamp(sample) {
+      const stamp = files.getStamp(locate(sample))
+      return masks ? hashText(`${stamp} ${masks.files.getStamp(masks.indices[sample] as number)}`) : stamp
+    },
+    read(sample) {
+      const bytes = files.read(locate(sample))
+      if (typeof bytes === 'string') return bytes
+      const mask = masks?.files.read(masks.indices[sample] as number)
+      return typeof mask === 'string' ? mask : { bytes, ...(mask && { mask }) }
+    },
+  }
+}
+
+function noFilesError(pattern: string): UnreadableError {
+  const hint = pattern.includes('**') ? '' : '; to read subdirectories, set the data set\'s files to "**/*"'
+  return new UnreadableError(`no image or recording matches the pattern${hint}`)
+}
+
+function toFailure(error: unknown, path: string, { skipped, notes }: SkipLog): TrainingFailure {
+  const isMismatch = error instanceof MismatchError
+  const problem = isMismatch || error instanceof UnreadableError ? error.message : redactError(error)
+  const counts = formatCounts(skipped)
+  const message = [`data set ${path}: ${problem}`, ...(counts ? [`skipped: ${counts}`] : []), ...notes]
+  return new TrainingFailure(isMismatch ? 'DatasetMismatch' : 'DatasetUnreadable', message.join('; '))
+}

@@ -1,0 +1,34 @@
+// Counts skipped files by reason. A name goes only to the local `onSkip` callback.
+import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
+
+import type { OnSkip } from './encoded-files.ts'
+import { hasMediaExtension } from './file-names.ts'
+
+export class SkipLog {
+  readonly skipped: Skipped = {}
+  readonly notes: string[] = []
+  readonly #onSkip: OnSkip | undefined
+
+  constructor(onSkip?: OnSkip) {
+    this.#onSkip = onSkip
+  }
+
+  add(name: string, reason: SkipReason, detail?: string): void {
+    countSkipped(this.skipped, reason)
+    this.#onSkip?.(name, reason, detail)
+  }
+
+  /** A file without a label is a lost sample only if it looks like one. Returns whether it does. */
+  addUnlabeled(name: string, reason: SkipReason): boolean {
+    const isMedia = hasMediaExtension(name)
+    this.add(name, isMedia ? reason : 'strayFile')
+    return isMedia
+  }
+}
+
+export const formatCount = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? '' : 's'}`
+
+/** Formats a note as `text: count`. There is none for a count of 0. */
+export const noteCount = (count: number, text: string, remedy?: string): string[] =>
+  count === 0 ? [] : [`${text}: ${count}${remedy === undefined ? '' : `; ${remedy}`}`]

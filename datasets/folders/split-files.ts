@@ -1,0 +1,39 @@
+// Splits files by time if they have times, and otherwise by name. Throws if the split does not suit them.
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+
+import type { SplitIndices, SplitOptions } from '../sample-set.ts'
+import { isShuffled, notClassesError, splitIndices } from '../split.ts'
+import { isOneClassEach } from '../stratified.ts'
+import { listIndices } from '../windows/select.ts'
+import { mismatchError } from './fit-model.ts'
+import { type HashedFiles, splitByName } from './name-split.ts'
+
+export interface SplitFiles extends Omit<HashedFiles, 'classes'> {
+  readonly path: string
+  /** Given if they may be classes. */
+  readonly labels: Float32Array | undefined
+  /** Unix seconds. */
+  readonly times: Float64Array | undefined
+}
+
+export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Float64Array): SplitIndices {
+  const { path, names, labels, times } = files
+  const count = names.length
+  if (split.fraction >= 1) return { training: new Uint32Array(), heldOut: listIndices(count, () => true) }
+  if (split.fraction > 0 && count === 1)
+    throw mismatchError(files, 'holding out its only file leaves none to train on')
+  if (times) return splitByTime(path, times, split)
+  const classes = labels && isOneClassEach(labels, count) ? labels : undefined
+  if (split.kind === HoldoutSplit.STRATIFIED && !classes) throw notClassesError(path)
+  return splitByName({ ...files, classes }, split, trained)
+}
+
+function splitByTime(path: string, times: Float64Array, split: SplitOptions): SplitIndices {
+  if (isShuffled(split.kind)) {
+    const problem =
+      'neighboring frames are nearly identical, so a random split would test on what was trained on'
+    throw mismatchError({ path }, `${problem}; set evaluation.split of the FederatedRound to Tail`)
+  }
+  const spans = new Float64Array(2 * times.length).map((_, at) => times[at >> 1] as number)
+  return splitIndices({ count: times.length, labels: new Float32Array() }, { ...split, spans }, path)
+}

@@ -1,0 +1,179 @@
+// Labels files from a table of names and labels, in any format that data sets may have. Rows without a file and files
+// without a usable row are counted. A file whose rows disagree is skipped.
+import { join } from 'node:path'
+
+import { type SkipReason, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
+import { redactError } from '#lib/redact-errors.ts'
+
+import { readRows } from '../formats/read.ts'
+import { IGNORED_CLASS } from '../table/classes.ts'
+import { quote } from '../table/diagnosis.ts'
+import { MismatchError, UnreadableError } from '../table/errors.ts'
+import { KeyColumn } from '../table/key-column.ts'
+import type { ModelColumns } from '../table/settings.ts'
+import type { Rows } from '../table/table.ts'
+import { listIndices, pickRows } from '../windows/select.ts'
+import type { Folder, LabeledFiles } from './labeled-files.ts'
+import { NO_FILE, NameMatcher, SEVERAL_FILES } from './name-matcher.ts'
+import { formatCount, noteCount } from './skip-log.ts'
+
+/** Tried in order. Column names ignore case, spaces, - and _. */
+const FILE_COLUMNS = [
+  ...['filepath', 'path', 'filename', 'file', 'fname', 'imagepath', 'imagename', 'image', 'imageid', 'img'],
+  ...['audiopath', 'audio', 'wav', 'name', 'id'],
+]
+const LABEL_COLUMNS = ['label', 'labels', 'class', 'classname', 'category', 'target']
+const [NO_ROW, CONFLICT] = [-1, -2]
+
+interface Columns {
+  readonly file: string
+  readonly labels: readonly string[]
+}
+
+interface LabelTable extends Rows {
+  /** For each row: the index of its file, NO_FILE or SEVERAL_FILES. */
+  readonly matches: Float64Array
+}
+
+export async function labelByTable(folder: Folder): Promise<LabeledFiles> {
+  const { files, configuration, log } = folder
+  const table = await readLabelTable(folder).catch((error: unknown) => {
+    const title = `labels.file ${configuration.labels?.file}`
+    if (error instanceof MismatchError) throw new MismatchError(`${title}: ${error.message}`)
+    throw new UnreadableError(
+      `${title}: ${error instanceof UnreadableError ? error.message : redactError(error)}`,
+    )
+  })
+  Object.assign(log.skipped, sumSkipped([log.skipped, table.skipped]))
+  const rows = assignRows(folder, table)
+  const indices = listIndices(files.count, (index) => {
+    const reason = findSkipReason(folder, table, rows[index] as number)
+    if (reason) log.addUnlabeled(files.getName(index), reason)
+    return !reason
+  })
+  const kept = indices.map((index) => rows[index] as number)
+  const labels = pickRows(table.features, table.rows, kept)
+  const classes = configuration.labelClasses?.length
+  return {
+    indices,
+    labelColumns: table.featureColumns,
+    labels: classes === undefined ? labels : labels.map((label) => (label < classes ? label : IGNORED_CLASS)),
+  }
+}
+
+async function readLabelTable(folder: Folder): Promise<LabelTable> {
+  const { files, log, configuration } = folder
+  const columns = await findColumns(folder)
+  const matcher = new NameMatcher(files)
+  const table = await readMatches(folder, columns, (cell) => matcher.match(cell))
+  if (table.matches.some((match) => match >= 0)) return table
+  const byName = await readMatches(folder, columns, (cell) => matcher.matchBaseName(cell))
+  if (byName.matches.some((match) => match >= 0)) {
+    log.notes.push('no path in the label table exists, so its rows are matched by file name alone')
+    return byName
+  }
+  const remedy = byName.matches.includes(SEVERAL_FILES)
+    ? 'its names fit several files: list paths'
+    : `check ${configuration.labels?.fileColumn ? '' : 'or set '}labels.fileColumn, and files`
+  throw new MismatchError(
+    `column ${quote(columns.file)} has ${formatCount(table.rows, 'row')}, but names none of the ${files.count} files; ${remedy}`,
+  )
+}
+
+/** Reads the labels as optional features, so that an empty or unknown label skips its file instead of the table. */
+async function readMatches(
+  folder: Folder,
+  { file, labels }: Columns,
+  match: (cell: string) => number,
+): Promise<LabelTable> {
+  const { labelClasses, ignoredLabels = [] } = folder.configuration
+  const key = createKeyColumn(file, match)
+  const categories = labelClasses && [...labelClasses, ...ignoredLabels.map(String)]
+  const rows = await readColumns(folder, {
+    ...{ featureColumns: labels, optionalColumns: labels, extraKeys: [key], otherCategory: true },
+    featureCategories: categories && Object.fromEntries(labels.map((name) => [name, categories])),
+  })
+  return { ...rows, matches: key.values(rows.rows) }
+}
+
+async function readColumns({ root, configuration }: Folder, columns: Partial<ModelColumns>): Promise<Rows> {
+  const { labels, csv, missing, rename, reread } = configuration
+  const settings = { csv, missing, rename, grows: reread === 'EachRound', labelColumns: [], ...columns }
+  return await readRows(join(root, labels?.file ?? ''), settings, configuration)
+}
+
+function createKeyColumn(name: string, parse: (cell: string) => number): KeyColumn {
+  return new KeyColumn(name, parse, () => ({ what: 'is not a file name', remedies: [] }))
+}
+
+async function findColumns(folder: Folder): Promise<Columns> {
+  const { labels, labelColumns } = folder.configuration
+  const header = "; if the table has no header, name its columns in the data set's csv.header"
+  const file = labels?.fileColumn ?? (await findColumn(folder, FILE_COLUMNS, labelColumns))
+  if (file === undefined)
+    throw new MismatchError(
+      `no column has a name such as file, path or image; set labels.fileColumn${header}`,
+    )
+  if (labelColumns.length > 0) return { file, labels: labelColumns }
+  const label = await findColumn(folder, LABEL_COLUMNS, [file])
+  if (label === undefined)
+    throw new MismatchError("no column has a name such as label or class; set the data set's labelColumns")
+  return { file, labels: [label] }
+}
+
+/** Each probe stops at the column's first cell. Other errors are left to the real read. */
+async function findColumn(folder: Folder, names: readonly string[], taken: readonly string[]) {
+  const stop = (): never => {
+    throw new UnreadableError('probe found the column')
+  }
+  for (const name of names.filter((candidate) => !taken.includes(candidate))) {
+    const probe = readColumns(folder, { featureColumns: [], extraKeys: [createKeyColumn(name, stop)] })
+    if (!((await probe.catch((error: unknown) => error)) instanceof MismatchError)) return name
+  }
+  return undefined
+}
+
+/** Returns each file's row, NO_ROW or CONFLICT. A row with labels replaces one that lacks some. */
+function assignRows({ files, log }: Folder, table: LabelTable): Int32Array {
+  const rows = new Int32Array(files.count).fill(NO_ROW)
+  for (const [row, file] of table.matches.entries()) {
+    const known = rows[file] ?? NO_ROW
+    if (file < 0) countSkipped(log.skipped, 'unknownFile')
+    else if (known === NO_ROW) rows[file] = row
+    else if (known !== CONFLICT) {
+      rows[file] = mergeRows(table, known, row)
+      countSkipped(log.skipped, 'repeatedFile', Number(rows[file] !== CONFLICT))
+    }
+  }
+  const count = (match: number): number => table.matches.filter((file) => file === match).length
+  log.notes.push(
+    ...noteCount(count(SEVERAL_FILES), 'rows of the label table whose name fits several files', 'list paths'),
+    ...noteCount(count(NO_FILE), 'rows of the label table whose file is not in the data set'),
+    // Inexact column names are expected, because the default ones are spelled loosely.
+    ...(table.notes ?? [])
+      .filter((note) => !note.includes('name differs'))
+      .map((note) => `label table: ${note}`),
+  )
+  return rows
+}
+
+function mergeRows(table: Rows, one: number, other: number): number {
+  const [first, second] = [getRow(table, one), getRow(table, other)]
+  if (first.some(Number.isNaN)) return other
+  return second.some(Number.isNaN) || first.every((label, at) => label === second[at]) ? one : CONFLICT
+}
+
+function getRow({ features, rows }: Rows, row: number): Float32Array {
+  const width = features.length / rows
+  return features.subarray(row * width, (row + 1) * width)
+}
+
+function findSkipReason({ configuration }: Folder, table: Rows, row: number): SkipReason | undefined {
+  if (row < 0) return row === NO_ROW ? 'noLabel' : 'conflictingLabel'
+  const { labelClasses, ignoredLabels = [] } = configuration
+  const labels = getRow(table, row)
+  if (labels.some(Number.isNaN)) return 'noLabel'
+  return labelClasses && labels.includes(labelClasses.length + ignoredLabels.length)
+    ? 'unknownLabel'
+    : undefined
+}
