@@ -1,11 +1,13 @@
 // The kubelet creates a campaign's directory as root; this file gives it to the training user. An unexpected owner or
-// file type is an error. Unlocked directories of deleted or long-unused campaigns are removed.
+// file type is an error. Unlocked directories of deleted or long-unused campaigns are removed. Other unlocked
+// directories lose their caches, which a pod leaves behind if it is stopped before its campaign finishes.
 import type { Stats } from 'node:fs'
 import { chmod, chown, lstat, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'
 
+import { getCacheDir } from './cache-dir.ts'
 import { DirectoryLock, LOCK_FILE } from './lock.ts'
 
 export interface PrepareOptions {
@@ -95,6 +97,8 @@ async function removeStaleDirs(parentDir: string, options: PrepareOptions): Prom
       const isStale = options.deleted.includes(name) || (await isExpired(folder, options))
       if (isStale && (await removeIfUnused(folder, options)))
         log.info({ folder }, 'removed directory of deleted or expired campaign')
+      else if (await lstat(getCacheDir(folder)).catch(() => undefined))
+        await removeIfUnused(folder, options, getCacheDir(folder))
     } catch (error) {
       log.warn({ folder, error: String(error) }, 'failed to remove stale campaign directory')
     }
@@ -108,13 +112,13 @@ async function isExpired(folder: string, { keepDays, now }: PrepareOptions): Pro
   return now - lastUsed >= keepDays * DAY_MS
 }
 
-async function removeIfUnused(folder: string, { now }: PrepareOptions): Promise<boolean> {
+async function removeIfUnused(folder: string, { now }: PrepareOptions, path = folder): Promise<boolean> {
   const stats = await lstat(folder)
   if (!stats.isDirectory()) return false
   const lock = DirectoryLock.tryAcquire(folder, () => now)
   if (!lock) return false
   try {
-    await rm(folder, { recursive: true, force: true })
+    await rm(path, { recursive: true, force: true })
     return true
   } finally {
     lock.release()

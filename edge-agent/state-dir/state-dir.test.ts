@@ -163,6 +163,16 @@ describe("cleanup of other campaigns' directories", () => {
     expect(await readdir(join(campaignsFolder, '.controllers', 'north'))).toEqual(['unknown'])
   })
 
+  it('removes the caches of other campaigns, unless their directories are locked', async () => {
+    const names = ['stopped', 'running']
+    for (const name of names) await mkdir(join(await createDir(name), 'cache'))
+    const lock = DirectoryLock.tryAcquire(join(campaignsFolder, 'running'), Date.now)
+    await prepare()
+    lock?.release()
+    const entries = await Promise.all(names.map((name) => readdir(join(campaignsFolder, name))))
+    expect(entries.map((found) => found.includes('cache'))).toEqual([false, true])
+  })
+
   it('keeps the directory of a deleted campaign while it is locked', async () => {
     const lock = DirectoryLock.tryAcquire(await createDir('deleted'), Date.now)
     await prepare({ deleted: ['deleted'] })

@@ -16,7 +16,7 @@ export interface StepFiles {
 
 export interface GraphFiles extends StepFiles {
   readonly evaluation: string
-  /** The frozen base weights, when adapters are used. */
+  /** The frozen weights: base weights, then the backbone. Absent if the model has neither. */
   readonly base?: string | undefined
   /** The graphs of the node's personal model. Set only for Ditto. */
   readonly personal?: StepFiles | undefined
@@ -142,6 +142,18 @@ export type ThreadReply =
 export interface ReadNotice {
   readonly kind: 'read'
   readonly data: DataReport
+}
+
+/** Counts the files that are new or changed. */
+export interface DecodeProgress {
+  readonly done: number
+  readonly total: number
+}
+
+/** The thread sends this notice, unprompted, while it takes long to decode a data set's files. */
+export interface DecodeNotice {
+  readonly kind: 'decoding'
+  readonly progress: DecodeProgress
 }
 
 export interface ThreadSettings {

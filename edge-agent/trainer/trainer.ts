@@ -12,6 +12,7 @@ import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { Pacer } from '#federation/wire/transfer/pacer.ts'
 import { VerifiedFiles } from '#federation/wire/verified-files.ts'
 
+import { reclaimCachesOnFullDisk, removeCaches } from '../state-dir/cache-dir.ts'
 import { logDataRead } from './data/data-log.ts'
 import { type HandoverSettings, HandoverState } from './handover/handover.ts'
 import { ClientState } from './outbox/client-state.ts'
@@ -59,22 +60,15 @@ const LAST_UPDATE_TIMEOUT_MS = 5_000
 
 /** Resolves with the reason once the campaign has finished. Rejects on abort. */
 export async function runTraining(options: TrainOptions): Promise<string> {
-  const { campaign, node, dataset, dataFolder, log, random } = options
+  const { campaign, node, dataset, log, random } = options
   const { outbox, state, unsettled, memories, blobFolder, journal } = await openStores(options)
   const { hub, now = () => performance.now() } = options
   const pacer = createPacer(options)
   const connect = (endpoint: HubEndpoint) => new HubHttp(endpoint, { pacer })
   const uplink = await Uplink.open({ hub, connect, stateFile: memories.parent, log, random, now })
   logKernels(log)
-  const shardEntry = options.shardEntry?.href
-  const samplesFile = join(options.workFolder, 'samples.json')
-  const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
-  const thread = new TrainerThread(options.threadEntry, settings, {
-    onRead: (read) => {
-      logDataRead(log, read)
-    },
-  })
-  const trainer = new JournaledTrainer(thread, journal, {
+  reclaimCachesOnFullDisk(options.workFolder)
+  const trainer = new JournaledTrainer(createThread(options), journal, {
     dataset,
     softwareVersion: options.softwareVersion,
     pod: options.pod,
@@ -102,10 +96,12 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   }
   const callbacks = { notify, reportKept, onAccepted } satisfies Partial<WorkContext>
   const context: WorkContext = { ...shared, ...files, ...callbacks, http: uplink, trainer, hasSeenController }
+  let isFinished = false
   try {
     const listener = createListener({ participant, outbox, unsettled, resender, hasSeenController }, options)
     const reason = await Promise.race([participant.finished, uplink.follow(listener, signal)])
     if (options.handover) await handOverLastUpdate(context, participant)
+    isFinished = true
     return reason
   } finally {
     await journal.close()
@@ -115,7 +111,24 @@ export async function runTraining(options: TrainOptions): Promise<string> {
     // Wait for pending writes. Otherwise they could corrupt the state of the next pod that uses this directory.
     await Promise.all([participant.idle(), resender.idle()])
     await Promise.all([memories.parent.flush(), memories.acceptances.flush()])
+    // The directory may stay for days, but its copies of the data need not.
+    if (isFinished) await removeCaches(options.workFolder)
   }
+}
+
+function createThread(options: TrainOptions): TrainerThread {
+  const { dataset, dataFolder, log } = options
+  const shardEntry = options.shardEntry?.href
+  const samplesFile = join(options.workFolder, 'samples.json')
+  const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
+  return new TrainerThread(options.threadEntry, settings, {
+    onRead: (read) => {
+      logDataRead(log, read)
+    },
+    onDecode: (progress) => {
+      log.info(progress, "decoding the data set's files")
+    },
+  })
 }
 
 /** The campaign can finish before the response to an accepted upload arrives. */

@@ -11,6 +11,8 @@ import { redactError } from '#lib/redact-errors.ts'
 import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
 import { FAILURE_REASONS, type FailureReason, TrainingFailure } from '#federation/wire/training-failures.ts'
 import type {
+  DecodeNotice,
+  DecodeProgress,
   EvaluateJobResult,
   EvaluateJob,
   Job,
@@ -30,6 +32,7 @@ const CANCEL_TIMEOUT_MS = 5_000
 interface TrainerThreadOptions {
   readonly limits?: ResourceLimits
   readonly onRead?: (data: DataReport) => void
+  readonly onDecode?: (progress: DecodeProgress) => void
 }
 
 type JobWorker = RequestWorker<Job, ThreadReply, TrainerProgress>
@@ -88,7 +91,7 @@ export class TrainerThread implements Trainer {
   }
 
   #startWorker(): JobWorker {
-    const { limits, onRead } = this.#options
+    const { limits, onRead, onDecode } = this.#options
     const worker: JobWorker = new RequestWorker(this.#entry, {
       workerData: this.#settings,
       ...(limits && { resourceLimits: limits }),
@@ -96,8 +99,9 @@ export class TrainerThread implements Trainer {
       toExitError: (code) =>
         new TrainingFailure('TrainerCrashed', `the training thread exited with code ${code}`),
     })
-    return worker.on('message', (message: ThreadReply | ReadNotice) => {
+    return worker.on('message', (message: ThreadReply | ReadNotice | DecodeNotice) => {
       if (message.kind === 'read') onRead?.(message.data)
+      if (message.kind === 'decoding') onDecode?.(message.progress)
     })
   }
 }

@@ -7,12 +7,11 @@ import { serveRequests } from '#lib/worker-requests.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 
 import { redactError } from '#lib/redact-errors.ts'
-import { readDataset } from '#datasets/dataset.ts'
-import { readDatasetConfiguration } from '#datasets/configuration.ts'
 import { toTrainingFailure } from '#federation/wire/training-failures.ts'
-import type { Job, ReadNotice, ThreadReply, ThreadSettings, TrainerProgress } from '../jobs.ts'
-import type { Extent } from '../data/sample-record.ts'
+import { reclaimCachesOnFullDisk } from '../../state-dir/cache-dir.ts'
+import type { DecodeNotice, Job, ReadNotice, ThreadReply, ThreadSettings, TrainerProgress } from '../jobs.ts'
 import { OnnxTrainer } from '../onnx/onnx-trainer.ts'
+import { createDataReader, locateCache } from './data-reader.ts'
 
 const PROGRESS_INTERVAL_MS = 1000
 
@@ -20,7 +19,7 @@ export function serveJobs(port: MessagePort, trainer: OnnxTrainer): void {
   serveRequests<Job, ThreadReply, TrainerProgress>(port, {
     // A canceled job stops only at its next optimizer step, and the next job waits for that.
     async handle(job, signal, report) {
-      if (job.kind === 'survey') return { kind: 'surveyed', result: await trainer.survey(job) }
+      if (job.kind === 'survey') return { kind: 'surveyed', result: await trainer.survey(job, signal) }
       if (job.kind === 'statistics')
         return { kind: 'evaluated', result: await trainer.computeStatistics(job) }
       if (job.kind === 'evaluate') return { kind: 'evaluated', result: await trainer.evaluate(job, signal) }
@@ -42,15 +41,26 @@ function throttle(send: (progress: TrainerProgress) => void): (progress: Trainer
 
 const settings = workerData as Partial<ThreadSettings> | null
 if (parentPort && settings?.role === 'trainer') {
-  const { dataset, dataFolder, samplesFile, shardEntry } = settings as ThreadSettings
+  const { samplesFile, shardEntry } = settings as ThreadSettings
   const port = parentPort
-  const readData = async (_device: string | undefined, extent?: Extent) =>
-    await readDataset(readDatasetConfiguration(dataset, dataFolder), extent)
+  const readData = createDataReader(settings as ThreadSettings, (progress) => {
+    port.postMessage({ kind: 'decoding', progress } satisfies DecodeNotice)
+  })
+  const featureCache = locateCache(settings as ThreadSettings, 'features')
+  reclaimCachesOnFullDisk(dirname(samplesFile))
   const onRead = (data: DataReport) => {
     port.postMessage({ kind: 'read', data } satisfies ReadNotice)
   }
   serveJobs(
     port,
-    new OnnxTrainer({ shardEntry, readData, onRead, samplesFile, gpuFolder: dirname(samplesFile) }),
+    new OnnxTrainer({
+      shardEntry,
+      readData,
+      onRead,
+      samplesFile,
+      featureCache,
+      holdsOneGraph: true,
+      gpuFolder: dirname(samplesFile),
+    }),
   )
 }
