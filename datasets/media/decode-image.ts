@@ -1,0 +1,119 @@
+/*
+ * Decodes an image to the pixels of Pillow's `exif_transpose(open(file)).convert('RGB')`: color profiles and alpha are
+ * dropped. Grayscale stays one channel. The decoder's own messages may quote the file, so none is passed on.
+ */
+import type { Metadata } from 'sharp'
+
+import { MediaError } from './errors.ts'
+import { convertCmyk, type Pixels } from './pixels.ts'
+import { findChunk } from './png.ts'
+import { loadSharp } from './sharp.ts'
+import { requireFormat } from './sniff.ts'
+
+/** Bounds the buffer between the two passes of a resize. */
+const MAX_SIDE = 32_768
+/** The default of `failOn` rejects a JPEG with stray bytes between its segments, which cameras write. */
+const OPTIONS = { ignoreIcc: true, failOn: 'truncated', autoOrient: true, limitInputPixels: false } as const
+const COLOR_SPACES: Record<string, readonly string[]> = {
+  uchar: ['srgb', 'b-w', 'cmyk'],
+  ushort: ['rgb16', 'grey16'],
+}
+
+interface Expected {
+  readonly maxPixels: number
+  /** Default: 8 or 16. */
+  readonly bitDepth?: 8 | 16
+}
+
+/** Validates the header and decodes nothing. */
+async function openImage(bytes: Uint8Array, expected: Expected) {
+  const format = requireFormat(bytes, 'image')
+  const image = (await loadSharp())(bytes, OPTIONS)
+  const reject = (): never => {
+    throw new MediaError('Corrupt', `truncated or corrupt ${format}`)
+  }
+  const header = await image.metadata().catch(reject)
+  checkSize(header, expected.maxPixels)
+  if ((header.pages ?? 1) > 1 || (format === 'PNG' && isAnimated(bytes)))
+    throw new MediaError('MultipleFrames', `${format} with several frames or pages; store one in each file`)
+  checkSamples(header, format, expected)
+  return { image, header, format, reject }
+}
+
+/** Estimates the memory for decoding, and for the first pass of a resize to sides of at most `side`. */
+export async function measureImage(bytes: Uint8Array, expected: Expected, side: number): Promise<number> {
+  const { header, format } = await openImage(bytes, expected)
+  const { height, width, channels, depth, isProgressive, orientation = 1 } = header
+  const pixelBytes = Math.max(channels, 3) * (depth === 'ushort' ? 2 : 1)
+  // Some decoders hold the whole image beside their output: a progressive JPEG as 16-bit coefficients.
+  const held = isProgressive || format === 'WebP' || format === 'TIFF' ? 2 : 0
+  const copies = 1 + held + Number(orientation > 1)
+  return height * width * (pixelBytes * copies + 1) + 4 * Math.max(height, width) * side
+}
+
+export async function decodeImage(bytes: Uint8Array, expected: Expected): Promise<Pixels> {
+  const { image, header, reject } = await openImage(bytes, expected)
+  const { space, depth, hasAlpha } = header
+  if (hasAlpha) image.removeAlpha()
+  // Keeping the file's color space prevents every conversion, including that of 16 bits to 8.
+  if (space !== 'srgb') image.pipelineColourspace(space).toColourspace(space)
+  const { data, info } = await image.raw({ depth }).toBuffer({ resolveWithObject: true }).catch(reject)
+  return toPixels(data, info, header)
+}
+
+function toPixels(
+  bytes: Uint8Array,
+  { height, width, channels }: { height: number; width: number; channels: number },
+  { space, depth }: Metadata,
+): Pixels {
+  // A plain Uint8Array, not a Buffer, keeps the loops that read it monomorphic.
+  const data = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
+  if (space === 'cmyk' && channels === 4) return { height, width, channels: 3, data: convertCmyk(data) }
+  if (channels !== 1 && channels !== 3)
+    throw new MediaError('UnsupportedFormat', 'image with extra channels; convert it to grayscale or RGB')
+  return { height, width, channels, data: depth === 'ushort' ? toWords(data) : data }
+}
+
+/** Views the bytes as 16-bit values. Copies them if they are not aligned. */
+export function toWords(bytes: Uint8Array): Uint16Array {
+  const { buffer, byteOffset } = bytes.byteOffset % 2 === 0 ? bytes : new Uint8Array(bytes)
+  return new Uint16Array(buffer, byteOffset, bytes.length / 2)
+}
+
+function checkSize({ height, width }: Metadata, maxPixels: number): void {
+  if (height * width > maxPixels)
+    throw new MediaError('TooLarge', `image of more than ${maxPixels} pixels; scale it down`)
+  if (Math.max(height, width) > MAX_SIDE)
+    throw new MediaError('TooLarge', `image with a side of more than ${MAX_SIDE} pixels; scale it down`)
+}
+
+function checkSamples(
+  { space, depth, channels, hasAlpha }: Metadata,
+  format: string,
+  { bitDepth }: Expected,
+): void {
+  const spaces = COLOR_SPACES[depth]
+  if (!spaces)
+    throw new MediaError(
+      'BitDepth',
+      `${format} with signed, 32-bit or float pixels; convert it to 8 or 16 bits`,
+    )
+  if (!spaces.includes(space) || channels - Number(hasAlpha) > (space === 'cmyk' ? 4 : 3))
+    throw new MediaError(
+      'UnsupportedFormat',
+      `${format} that is not grayscale, RGB or 8-bit CMYK; convert it`,
+    )
+  if (depth === 'ushort' && bitDepth === 8)
+    throw new MediaError(
+      'BitDepth',
+      `16-bit ${format}; convert it, or set the EdgeModel's image.bitDepth to 16`,
+    )
+  if (depth === 'uchar' && bitDepth === 16)
+    throw new MediaError('BitDepth', `8-bit ${format}, but the EdgeModel's image.bitDepth is 16`)
+}
+
+/** libvips reads an animated PNG as its first frame and reports one page. */
+function isAnimated(png: Uint8Array): boolean {
+  const control = findChunk(png, 'acTL')?.data
+  return control !== undefined && control.length >= 4 && Buffer.from(control).readUInt32BE() > 1
+}
