@@ -7,6 +7,7 @@ import {
   type InvalidManifest,
 } from './manifests.ts'
 import { exportDestinations } from './invalid-exports.ts'
+import { folders } from './invalid-folders.ts'
 import { labels } from './invalid-labels.ts'
 import { media } from './invalid-media.ts'
 import { retrainings } from './invalid-retrainings.ts'
@@ -578,6 +579,7 @@ export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...modelsAndProfiles,
   ...labels,
   ...media,
+  ...folders,
   ...rollouts,
   ...sensorsAndActuators,
   ...retrainings,

@@ -260,6 +260,15 @@ describe('settings that an older hub would ignore', () => {
     })
   })
 
+  it('include an image input', () => {
+    const images = { ...model, spec: { source: model.spec.source, inputs: [{ image: {} }] } }
+    const { actions, status } = decide(anObservation({ phase: Phase.UNKNOWN }, { model: images }))
+    expect(actions).toEqual([])
+    expect(status?.conditions?.find(({ type }) => type === 'Ready')?.message).toContain(
+      'spec.inputs[0].image',
+    )
+  })
+
   it('are sent once the hub is upgraded', () => {
     const { actions } = decide(
       anObservation({ phase: Phase.UNKNOWN, supportsLabelSettings: true }, { model }),
