@@ -50,3 +50,15 @@ it("creates no symlink in the device's data when a data set's file is inside the
   expect(linkDatasets(join(root, 'disk'), dataDir, datasets)).toEqual([])
   expect(readdirSync(dataDir)).toEqual(['b.csv'])
 })
+
+it.each([
+  { name: 'a class', file: 'red/1.png', labels: { type: 'Folder' }, root: '' },
+  { name: 'the classes', file: 'red/dark/1.png', labels: { type: 'Folder' }, root: 'red' },
+  { name: 'images beside a table', file: 'a.csv', labels: { type: 'Table', file: 'a.csv' }, root: '' },
+  { name: 'images beside masks', file: 'm/1.png', labels: { type: 'Masks', directory: 'm' }, root: '' },
+] as const)('finds the root if a directory named like the hostPath holds $name', (example) => {
+  for (const dir of ['red', dirname(example.file)]) mkdirSync(join(root, dir), { recursive: true })
+  writeFileSync(join(root, example.file), '')
+  const dataset = { hostPath: '/srv/red', files: '**/*', labels: example.labels }
+  expect(resolveDatasetPath(root, dataset)).toBe(join(root, example.root, '**/*'))
+})

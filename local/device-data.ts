@@ -1,16 +1,27 @@
 // Links a device's data files onto its simulated disk, where the training pod expects them. A hostPath maps to the
 // longest matching suffix under data/<device>/: `/srv/traffic/samples.csv` is `data/<device>/traffic/samples.csv` or
 // `data/<device>/samples.csv`. A multi-file data set may also use data/<device>/ itself as its directory.
-import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { FileDataset } from '#crds/device-profile/readings.ts'
 
-type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files'>
+type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files' | 'labels'>
 
-function findLocalPath(dir: string, { hostPath, files }: DatasetLocation): string | undefined {
+function findLocalPath(dir: string, { hostPath, files, labels }: DatasetLocation): string | undefined {
   const parts = hostPath.split('/').filter((part) => part !== '')
   const candidates = parts.map((_, index) => join(dir, ...parts.slice(index)))
-  return [...candidates, ...(files === undefined ? [] : [dir])].find(existsSync)
+  const found = candidates.find((path) => existsSync(path) && !(labels && isPartOfDataset(path, dir, labels)))
+  return found ?? (files !== undefined && existsSync(dir) ? dir : undefined)
+}
+
+/** Detects a subdirectory that only happens to be named like the hostPath, such as a class or `images`. */
+function isPartOfDataset(path: string, dir: string, labels: NonNullable<FileDataset['labels']>): boolean {
+  if (!statSync(path).isDirectory()) return true
+  const marker = labels.file ?? labels.directory
+  if (marker !== undefined) return !existsSync(join(path, marker)) && existsSync(join(dir, marker))
+  return (
+    labels.type === 'Folder' && readdirSync(path, { withFileTypes: true }).every((entry) => entry.isFile())
+  )
 }
 
 /** Returns the path of a data set in a device's data directory, in the form that readTable accepts. */

@@ -8,8 +8,7 @@ import { API_VERSION } from '#crds/common/names.ts'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { toTrainingSpec, type TrainingSpec } from '#crds/federated-round/spec-access.ts'
-import type { Table } from '#datasets/read.ts'
+import { getSeed, toTrainingSpec, type TrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { CompiledTraining } from '#federation/coordinator/compiler.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
@@ -18,10 +17,12 @@ import { getErrorMessage } from '#lib/errors.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import type { CompiledModel } from '#training/index.ts'
-import { compileCampaign } from './compile.ts'
+import { joinFrozenFile } from '#training/runtime/features/frozen-file.ts'
+import { compileCampaign, getHoldout } from './compile.ts'
 import { simulateCampaign, type RunPlan } from './engine/engine.ts'
 import { TrainerPool } from './engine/trainer-pool.ts'
 import { NO_OUTAGE } from './fleet/speeds-and-outages.ts'
+import type { SharedData } from './fleet/tables.ts'
 import { chooseScratchDir, estimateModelCopies } from './scratch.ts'
 
 export interface Baseline {
@@ -47,8 +48,8 @@ export interface BaselineInput {
   readonly model: Uint8Array
   /** The result of `compileCampaign`, which all baselines share unless they have class weights. */
   readonly compiled: CompiledModel
-  readonly tables: ReadonlyMap<string, Table>
-  readonly test: Table
+  readonly tables: ReadonlyMap<string, SharedData>
+  readonly test: SharedData
   /** Entry module of the worker threads and child processes. Needed only in a bundle. */
   readonly entry?: URL
   readonly signal: AbortSignal
@@ -65,7 +66,7 @@ export async function* simulateBaselines(
   input: BaselineInput,
 ): AsyncGenerator<BaselineResult | { readonly name: string; readonly error: string }> {
   const { spec, model, tables, entry, signal } = input
-  const { spans: _unsplit, ...test } = input.test
+  const test = withoutSpans(input.test)
   const scratch = await chooseScratchDir(estimateModelCopies(spec, tables.size), model.length)
   const root = await mkdtemp(join(scratch, 'tributary-'))
   const compiler = startModelCompiler({ folder: root, ...(entry && { entry }) })
@@ -96,6 +97,13 @@ export async function* simulateBaselines(
   }
 }
 
+/** The test set is not split, so it needs no times. */
+function withoutSpans(data: SharedData): SharedData {
+  if ('folders' in data) return data
+  const { spans: _spans, ...table } = data
+  return table
+}
+
 type Shared = Omit<RunPlan, keyof ReturnType<typeof buildObjects> | 'log' | 'onRound'>
 
 async function runBaseline(
@@ -103,7 +111,7 @@ async function runBaseline(
   input: BaselineInput,
   shared: Shared,
 ): Promise<BaselineResult> {
-  const graphs = toGraphs(await compileBaseline(baseline, input))
+  const graphs = toGraphs(await compileBaseline(baseline, input, shared.pool))
   const { round, rounds, failures, final } = await simulateCampaign({
     ...shared,
     ...buildObjects(toTrainingSpec(input.spec), baseline),
@@ -121,24 +129,41 @@ async function runBaseline(
 
 async function compileBaseline(
   { devices }: Baseline,
-  { spec, model, compiled, tables }: BaselineInput,
+  input: BaselineInput,
+  pool: TrainerPool,
 ): Promise<CompiledModel> {
+  const { spec, model, compiled } = input
   const { classWeights = 'Equal' } = spec.training ?? {}
   if (classWeights === 'Equal') return compiled
   const counts = new Array<number>(compiled.manifest.label.classes ?? 2).fill(0)
   for (const device of devices)
-    for (const label of tables.get(device)?.labels ?? [])
-      if (label in counts) counts[label] = (counts[label] ?? 0) + 1
+    for (const [label, count] of (await countClasses(device, input, pool)).entries())
+      if (label in counts) counts[label] = (counts[label] ?? 0) + count
   return await compileCampaign(spec, model, computeClassWeights(classWeights, counts))
 }
 
-function toGraphs({
-  manifest,
-  trainingStep,
-  evaluation,
-  base,
-  initialParameters,
-}: CompiledModel): CompiledTraining {
+async function countClasses(
+  device: string,
+  { spec, tables, signal }: BaselineInput,
+  pool: TrainerPool,
+): Promise<ReadonlyMap<number, number>> {
+  const counts = new Map<number, number>()
+  const data = tables.get(device)
+  for (const label of data?.labels ?? []) counts.set(label, (counts.get(label) ?? 0) + 1)
+  if (!data || !('folders' in data) || counts.size > 0) return counts
+  // Only decoding the masks reveals their classes.
+  const { fraction: holdoutFraction, kind: holdoutSplit } = getHoldout(spec)
+  const split = { holdoutFraction, holdoutSplit, campaignSeed: getSeed(spec) }
+  const { classes } = await pool.survey(
+    { kind: 'survey', device, minimumSamples: 0, columns: 0, ...split },
+    signal,
+  )
+  return new Map(classes.entries())
+}
+
+function toGraphs(compiled: CompiledModel): CompiledTraining {
+  const { manifest, trainingStep, evaluation, initialParameters } = compiled
+  const base = joinFrozenFile(compiled)
   return {
     ...{ trainingStep, evaluation, ...(base && { base }), parameters: initialParameters },
     manifest: Buffer.from(JSON.stringify(manifest)),
@@ -157,7 +182,8 @@ function buildObjects(
   const source = { storageUri: 'configmap://simulated/model.onnx' }
   const spec = FederatedRoundSpec.parse({
     ...{ modelRef: { name: NAME }, dataset: NAME, participants: { profiles: [NAME] }, rounds },
-    training: { ...training, classWeights: undefined, memoryLimit: undefined },
+    // The compiled model has the class weights, and the data has the augmentation.
+    training: { ...training, classWeights: undefined, augmentation: undefined, memoryLimit: undefined },
     ...(until?.patience !== undefined && { until }),
     publish,
     evaluation: { ...evaluation, ...own.evaluation },

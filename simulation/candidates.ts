@@ -2,6 +2,10 @@
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { getCampaignDataConfig } from '#local/folder/dataset.ts'
+import {
+  findAugmentationMismatch,
+  findDataMismatch,
+} from '#operator/federated-round/participants/data-mismatch.ts'
 import { findCandidates, type Candidate } from '#operator/federated-round/participants/participants.ts'
 import { toDataProfile, toNodeView, toObserved } from '#operator/runtime/views.ts'
 import { validateDataset } from './fleet/tables.ts'
@@ -11,6 +15,8 @@ export function validateCandidates(
   folder: Pick<CampaignFolder, 'profiles' | 'models' | 'nodes'>,
   round: Manifest<FederatedRoundSpec>,
 ): string[] {
+  const mismatches = findMismatches(folder, round)
+  if (mismatches.length > 0) return mismatches
   let problem: string | undefined
   for (const { dataset } of getCandidates(folder, round).values()) {
     problem = validateDataset(dataset)
@@ -18,6 +24,29 @@ export function validateCandidates(
   }
   const subject = `FederatedRound ${JSON.stringify(round.metadata.name)}: data set ${JSON.stringify(round.spec.dataset)}`
   return problem === undefined ? [] : [`${subject}: ${problem}`]
+}
+
+/** Finds a data set or an augmentation that does not fit the model's kind of input. */
+export function findMismatches(
+  folder: Pick<CampaignFolder, 'profiles' | 'models'>,
+  round: Manifest<FederatedRoundSpec>,
+): string[] {
+  const { metadata, spec } = round
+  const config = getCampaignDataConfig(folder, round)
+  const ofProfiles = folder.profiles
+    .filter(
+      ({ metadata: { name, namespace } }) =>
+        namespace === metadata.namespace && spec.participants.profiles.includes(name),
+    )
+    .map((profile) => {
+      const { datasets } = toDataProfile(profile).spec
+      const dataset = datasets.find(({ name }) => name === spec.dataset)
+      const problem = dataset && findDataMismatch(dataset, config, datasets)
+      return problem && `DeviceProfile ${JSON.stringify(profile.metadata.name)}: ${problem}`
+    })
+  return [findAugmentationMismatch(config), ...ofProfiles].flatMap((problem) =>
+    problem ? [`FederatedRound ${JSON.stringify(metadata.name)}: ${problem}`] : [],
+  )
 }
 
 export function getCandidates(

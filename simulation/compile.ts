@@ -3,6 +3,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { buildTrainingConfig } from '#operator/federated-round/plan.ts'
 import { BatchSizeError } from '#training/compiler/batch-size.ts'
+import { descriptionIn } from '#training/data/data-description.ts'
 import {
   type CompiledModel,
   compileTraining,
@@ -25,13 +26,15 @@ export async function compileCampaign(
     classWeights: _ofSurvey,
     ...configuration
   } = buildTrainingConfig(spec) as Record<string, unknown>
-  const compile = (evaluationBatchSize: number): Promise<CompiledModel> =>
+  const compile = (evaluationBatchSize: number | undefined): Promise<CompiledModel> =>
     compileTraining(readModel(model), {
       ...(configuration as TrainingConfigurationInput),
       ...(classWeights && { classWeights }),
-      evaluationBatchSize,
+      ...(evaluationBatchSize !== undefined && { evaluationBatchSize }),
     })
-  return await compile(EVALUATION_BATCH).catch((error: unknown) => {
+  const { image, audio } = descriptionIn(model) ?? {}
+  // A large batch of images would need gigabytes.
+  return await compile((image ?? audio) ? undefined : EVALUATION_BATCH).catch((error: unknown) => {
     if (error instanceof BatchSizeError) return compile(error.workingSize)
     throw error
   })

@@ -2,11 +2,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import type { Table } from '#datasets/read.ts'
 import { getCandidates } from './candidates.ts'
 import type { DeviceParts } from './engine/device.ts'
 import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import { prepareSimulation } from './prepare.ts'
-import { toDeviceTable, type DeviceData } from './fleet/tables.ts'
+import { DeviceReader } from './engine/device-reader.ts'
+import type { DeviceData } from './fleet/tables.ts'
 import { writeTestFolder, type TestFolder } from './testing/folder.ts'
 
 let folder: string
@@ -39,7 +41,7 @@ it('splits by a device column and excludes that column from the features', async
     ['x', 2],
     ['y', 4],
   ])
-  const table = toDeviceTable(fleet?.data.get('x') ?? { reason: 'InternalError', message: 'x has no data' })
+  const table = (await new DeviceReader(fleet?.data ?? new Map(), undefined).read('x')) as Table
   expect(table.featureColumns).toEqual(['a', 'b', 'c'])
   const own = [rows[0], rows[3]].map((row) => row?.split(',').slice(0, 3).map(Number))
   expect([...table.features]).toEqual(own.flat())

@@ -1,20 +1,22 @@
 // Builds a fleet's devices and their data. Campaigns on the same data set get the same devices and rows.
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { Random } from '#training/random.ts'
+import { resolveDatasetPath } from '#local/device-data.ts'
 import { readCampaignFolder, readFolderManifests } from '#local/folder/campaign-folder.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { getCandidates } from './candidates.ts'
-import { type PartitionedTable, readByDevice } from './fleet/split-by-column.ts'
+import { readByDevice } from './fleet/split-by-column.ts'
 import type { DeviceParts } from './engine/device.ts'
 import { createOutageSchedule, drawSpeeds } from './fleet/speeds-and-outages.ts'
-import { FleetError, type Fleet } from './fleet/fleet.ts'
+import { FleetError, type Fleet, type Split } from './fleet/fleet.ts'
 import type { SimulationInput } from './input.ts'
 import { partitionRows } from './fleet/split.ts'
 import {
   readDeviceData,
-  readSharedTable,
-  readCombinedTable,
+  readSharedData,
+  hasFiles,
+  type SharedData,
   countRows,
   type DeviceData,
 } from './fleet/tables.ts'
@@ -40,6 +42,12 @@ async function readDeviceNames(folder: string, path: string, column: string): Pr
   )
   // Return the placeholder; the simulation then reports that no device has the data set.
   if (datasets.length === 0) return [placeholder]
+  if (datasets.some(hasFiles))
+    throw FleetError.of(
+      'data.split.type',
+      'Column',
+      'images and audio have no columns; use Folders or Dirichlet',
+    )
   const names = new Set<string>()
   for (const dataset of new Map(datasets.map((one) => [JSON.stringify(one), one])).values()) {
     const { rows } = await rethrowAsFleetError(readByDevice(path, dataset, column))
@@ -85,26 +93,34 @@ export async function loadDeviceData(
 async function partitionSharedData(
   { folder, fleet, campaign }: SimulationInput,
   dataset: Candidate['dataset'],
-): Promise<PartitionedTable> {
+): Promise<{ table: SharedData; rows: ReadonlyMap<string, Uint32Array> }> {
   const { split, file } = fleet.data
   const path = resolve(folder, file ?? '')
   if (split.type === 'Column') return await rethrowAsFleetError(readByDevice(path, dataset, split.column))
   if (split.type === 'Folders') throw new Error('unreachable: the Folders split has no shared rows')
-  const reading =
+  const paths =
     file === undefined
-      ? readCombinedTable([...campaign.data.values()], dataset)
-      : readSharedTable(path, dataset)
-  const table = await rethrowAsFleetError(reading)
-  const { labelColumns } = dataset
-  if (split.type !== 'Even' && labelColumns.length > 1) {
-    const columns = `the data set has ${labelColumns.length} label columns`
-    throw FleetError.of('data.split.type', split.type, `${columns}, so it cannot be split by class; use Even`)
-  }
+      ? [...campaign.data.values()].map((dir) => resolveDatasetPath(dir, dataset))
+      : [dataset.labels ? join(path, dataset.files ?? '') : path]
+  const table = await rethrowAsFleetError(readSharedData(paths, dataset))
+  if (split.type !== 'Even') assertOneLabel(split, 'folders' in table ? table : dataset, hasFiles(dataset))
   // Split the rows among all devices, even non-participants, so that a device's rows are equal in all campaigns.
   const names = getNodeNames(campaign)
   const random = new Random(fleet.seed, SPLIT_STREAM)
   const parts = partitionRows(split, { count: table.rows, labels: table.labels }, names.length, random)
   return { table, rows: new Map(names.map((name, index) => [name, parts[index] ?? new Uint32Array()])) }
+}
+
+function assertOneLabel(
+  { type }: Split,
+  { labelColumns }: Pick<SharedData, 'labelColumns'>,
+  isMedia: boolean,
+): void {
+  const { length } = labelColumns
+  if (length === 1 || (length === 0 && !isMedia)) return
+  const problem =
+    length === 0 ? 'the files have masks or no labels' : `the data set has ${length} label columns`
+  throw FleetError.of('data.split.type', type, `${problem}, so it cannot be split by class; use Even`)
 }
 
 /** An error in shared data belongs to no single device, so it is reported as a FleetError. */

@@ -3,7 +3,6 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { toDataReport } from '#datasets/dataset.ts'
 import { describeData } from '#federation/wire/reports/data-report.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -18,8 +17,8 @@ import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import type { SimulationInput } from './input.ts'
 import { simulateCampaign, type RunResult, type RunPlan } from './engine/engine.ts'
 import { estimateModelCopies, chooseScratchDir } from './scratch.ts'
-import { readTestSet, type TestSet } from './test-set.ts'
-import type { DeviceData } from './fleet/tables.ts'
+import { describeUndecoded, readTestSet, type TestSet } from './test-set.ts'
+import { type DeviceData, type SharedData, getReport } from './fleet/tables.ts'
 
 export interface SimulationOptions {
   readonly pool: TrainerPoolOptions
@@ -60,7 +59,8 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
         onWarning,
         onRound: (finished) => onRound(name, finished),
       })
-      outcomes.push({ ...outcome, notes: pools.dropKnownNotes(outcome.notes) })
+      outcomes.push(pools.dropKnownWarnings(outcome))
+      pools.warnAboutTestFiles()
       await rm(directory, { recursive: true, force: true })
     }
     return outcomes
@@ -71,11 +71,17 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
   }
 }
 
+/** Returns the data whose warnings are printed at the start. A device reports on a folder of its own when it reads it. */
+function getReportedData(own: DeviceData | undefined): SharedData | undefined {
+  if (!own || 'reason' in own) return undefined
+  return 'folders' in own.table && !own.rows ? undefined : own.table
+}
+
 /** Returns each file's warnings once, even if several devices share the file. */
 function collectDataWarnings(data: readonly DeviceData[]): string[] {
-  const tables = new Set(data.flatMap((own) => ('table' in own ? [own.table] : [])))
+  const tables = new Set(data.flatMap((own) => getReportedData(own) ?? []))
   return [...tables].flatMap((table) =>
-    describeData(toDataReport(table)).map((line) => `${table.path}: ${line}`),
+    describeData(getReport(table)).map((line) => `${table.path}: ${line}`),
   )
 }
 
@@ -89,6 +95,7 @@ interface LoadedPool {
 class TrainerPoolCache {
   readonly #prepared: SimulationInput
   readonly #options: SimulationOptions
+  readonly #warned = new Set<string>()
   #last: (LoadedPool & { readonly dataset: string }) | undefined
 
   constructor(prepared: SimulationInput, options: SimulationOptions) {
@@ -118,12 +125,24 @@ class TrainerPoolCache {
     return model && dataset && (await readTestSet(folder, dataset, model.spec))
   }
 
-  /** Drops the notes that `acquire` has already reported for a device's file. */
-  dropKnownNotes(notes: RunResult['notes']): RunResult['notes'] {
-    return notes.filter(({ device, message }) => {
-      const own = this.#last?.data.get(device)
-      return !(own && 'table' in own && own.table.notes?.includes(message))
+  /** Drops the notes that `acquire` has already reported, and the skip counts of tables. */
+  dropKnownWarnings(result: RunResult): RunResult {
+    const data = this.#last?.data ?? new Map<string, DeviceData>()
+    const notes = result.notes.filter(({ device, message }) => {
+      const reported = getReportedData(data.get(device))
+      return !(reported && getReport(reported).notes.includes(message))
     })
+    const hasFolders = [...data.values()].some((own) => 'table' in own && 'folders' in own.table)
+    return { ...result, notes, skipped: hasFolders ? result.skipped : undefined }
+  }
+
+  /** Broken test files are found only by the first evaluation. */
+  warnAboutTestFiles(): void {
+    const { pool, test } = this.#last ?? {}
+    for (const warning of describeUndecoded(test?.table, pool?.testReport)) {
+      if (!this.#warned.has(warning)) this.#options.onWarning?.(warning)
+      this.#warned.add(warning)
+    }
   }
 
   async close(): Promise<void> {

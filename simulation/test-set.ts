@@ -1,23 +1,27 @@
 // Reads a folder's test set with the settings of the devices' data set. No device trains on it.
-import { relative } from 'node:path'
+import { existsSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { toDataReport } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
 import { selectSamples } from '#datasets/windows/select.ts'
-import { describeData } from '#federation/wire/reports/data-report.ts'
+import { type DataReport, describeData, formatCounts } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { resolveDatasetPath } from '#local/device-data.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { findTestSet, getStandardTestName } from '#local/folder/test-set.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
-import { readSharedTable } from './fleet/tables.ts'
+import { listFolders } from './fleet/listed-files.ts'
+import { hasFiles, readSharedTable, type SharedData, toConfiguration } from './fleet/tables.ts'
 
 /** The test set is evaluated after every round, so its size is capped. More rows would add little precision. */
 const MAX_TEST_ROWS = 5000
 const MARK_COLUMN = 'label'
+const TEST_DIR = 'test'
 
 export interface TestSet {
   /** Undefined if the folder has no test set. */
-  readonly table: Table | undefined
+  readonly table: SharedData | undefined
   /** For an autoencoder whose test set marks its samples: 1 for each anomaly, 0 for each normal sample. */
   readonly anomalies?: Float32Array | undefined
   /** The test set's name, unless it is the standard one. Such a file may be unrelated, so it need not fit the model. */
@@ -26,12 +30,13 @@ export interface TestSet {
   readonly warnings: readonly string[]
 }
 
-/** Throws InvalidFolderError if test.csv is unreadable. Other files may be unrelated, so they only cause a warning. */
+/** Throws InvalidFolderError if test.csv or test/ of files is unreadable. Other files may be unrelated, so they only cause a warning. */
 export async function readTestSet(
   folder: string,
   dataset: NodeDataset,
   model: EdgeModelSpec,
 ): Promise<TestSet> {
+  if (hasFiles(dataset)) return await listTestFiles(folder, dataset).catch(rethrowAsInvalidFolder)
   const { path, warnings } = findTestSet(folder, dataset)
   if (path === undefined) return { table: undefined, warnings }
   const name = relative(folder, path)
@@ -46,6 +51,47 @@ export async function readTestSet(
       warnings: [...warnings, `${name}: not used as the test set: ${error.message}`],
     }
   }
+}
+
+async function listTestFiles(folder: string, dataset: NodeDataset): Promise<TestSet> {
+  const dir = join(folder, TEST_DIR)
+  if (!existsSync(dir)) {
+    const unused = findTestSet(folder, { hostPath: 'test.csv' }).path
+    const remedy = `the test set of images or audio is a directory ${TEST_DIR}/`
+    return { table: undefined, warnings: unused ? [`${relative(folder, unused)}: not used; ${remedy}`] : [] }
+  }
+  const settings = dataset.frames ? toClassFolders(dataset) : dataset
+  const { labels, ...configuration } = toConfiguration(resolveDatasetPath(dir, settings), settings)
+  // An autoencoder's test files may be in the directories normal and anomaly, whatever the devices have.
+  const own = { ...configuration, labels: dataset.unlabeled ? { type: 'None' as const } : labels }
+  const table = await listFolders([own], MAX_TEST_ROWS)
+  const lines = describeData(table.report)
+  if (table.selection)
+    lines.push(`only ${table.rows} of ${table.report.rows} files are used, at even intervals`)
+  return { table, warnings: lines.map((line) => `${TEST_DIR}/: ${line}`) }
+}
+
+/** A camera's test set has a directory of images for each class. */
+function toClassFolders({ image, labelClasses, unlabeled, cacheBytes }: NodeDataset): NodeDataset {
+  return {
+    ...{ hostPath: '/', files: '**/*', labels: { type: 'Folder' }, labelColumns: [], image },
+    ...(labelClasses && { labelClasses }),
+    ...(unlabeled && { unlabeled }),
+    ...(cacheBytes !== undefined && { cacheBytes }),
+  }
+}
+
+/** Warns about the test files that were listed, but skipped when they were decoded. */
+export function describeUndecoded(data: SharedData | undefined, decoded: DataReport | undefined): string[] {
+  if (!data || !decoded || !('folders' in data)) return []
+  const listed = data.selection ? {} : data.report.skipped
+  const counts = Object.entries(decoded.skipped)
+    .map(([reason, count]) => [reason, count - (listed[reason] ?? 0)] as const)
+    .filter(([, count]) => count > 0)
+  if (counts.length === 0) return []
+  return [
+    `${TEST_DIR}/: ${decoded.samples} samples; skipped when decoded: ${formatCounts(Object.fromEntries(counts))}`,
+  ]
 }
 
 async function readTestSamples(

@@ -29,9 +29,7 @@ export async function printAgentResults(
   const agents = getServingAgents(campaign, folder, model)
   if (agents.length === 0) return true
   const latest = campaign.caches.models.get(model.metadata)?.status?.latestVersion
-  const subject = test
-    ? `on ${test.table.rows} test rows that no device trained on`
-    : `for ${model.metadata.name}`
+  const subject = test ? `on ${test.title} that no device trained on` : `for ${model.metadata.name}`
   print(`\nAgent results ${subject}${publisher === undefined ? '' : `, with the version from ${publisher}`}:`)
   let allServeLatest = true
   const evaluations = new Map<string, EvaluationStatus>()

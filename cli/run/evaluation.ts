@@ -1,17 +1,16 @@
 // Scores an agent's predictions on the folder's test set.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
-import { toTableSource } from '#datasets/dataset.ts'
-import type { Table } from '#datasets/read.ts'
 import { MEAN_METRICS, type EvaluationSettings } from '#federation/metrics/settings.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { toEvaluationStatus } from '#operator/federated-round/status/evaluation.ts'
 import { rateAnomalyScores } from '#simulation/anomalies.ts'
+import type { TestSamples } from '#simulation/test-samples.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
-import type { SampleSource } from '#training/runtime/sample-source.ts'
-import { newBatch } from '#training/runtime/samples.ts'
+import type { Labels, SampleSource } from '#training/runtime/sample-source.ts'
+import { newBatch, sequentialIndices } from '#training/runtime/samples.ts'
 import { formatAnomalyRates, formatScores } from '../output/scores.ts'
-import { countInputs, predictOutput, type ServedPrediction } from './inference.ts'
+import { countInputs, predictFile, predictOutput, type ServedPrediction } from './inference.ts'
 import { scoreOutput } from './score.ts'
 
 /** Limits on one request. */
@@ -23,8 +22,10 @@ export interface AgentTest {
   readonly model: string
   readonly spec: FederatedRoundSpec
   readonly manifest: TrainingManifest
-  readonly table: Table
-  readonly anomalies: Float32Array | undefined
+  /** The samples, or why they do not fit the model. */
+  readonly samples: TestSamples | string
+  /** Describes the test set, such as `297 test files`. */
+  readonly title: string
   readonly anomalyThreshold: number | undefined
   readonly classNames: readonly string[] | undefined
 }
@@ -36,17 +37,19 @@ export interface AgentScore {
 
 /** Never rejects: the campaign has completed, so a test set that cannot be scored only changes the text. */
 export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentScore> {
-  const { model, spec, manifest, table, classNames } = test
+  const { model, spec, manifest, samples, classNames } = test
   try {
     if ((await countInputs(agent, model)) > 1)
       return { text: 'ready; not scored: the model has several inputs' }
-    const samples = toTableSource(table, manifest)
+    if (typeof samples === 'string') throw new Error(samples)
+    const { source, anomalies } = samples
     const parts = await predictAll(agent, test, samples)
     if (parts[0]?.scores)
       return {
         text: formatAnomalyScores(
           parts.flatMap(({ scores = [] }) => scores),
-          test,
+          test.anomalyThreshold,
+          anomalies,
         ),
       }
     const output = {
@@ -56,7 +59,13 @@ export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentS
         toNumber,
       ),
     }
-    const summary = scoreOutput(output, { ...samples, y: samples.labels }, manifest, toSettings(spec))
+    const { count, lastKnown } = source
+    const summary = scoreOutput(
+      output,
+      { count, lastKnown, y: await readLabels(source, manifest) },
+      manifest,
+      toSettings(spec),
+    )
     const evaluation = toEvaluationStatus({ ...summary, round: 0, evaluations: 1 }, classNames)
     return { text: formatScores(summary.metrics), evaluation }
   } catch (error) {
@@ -76,7 +85,30 @@ function toSettings({ evaluation, until }: FederatedRoundSpec): EvaluationSettin
 /** JSON has no NaN, so an agent sends null or a string. */
 const toNumber = (value: unknown): number => (typeof value === 'number' ? value : NaN)
 
+async function readLabels(source: SampleSource, manifest: TrainingManifest): Promise<Labels> {
+  if (source.labels) return source.labels
+  const { y: row } = newBatch(manifest, 1)
+  const labels = new (row instanceof Int32Array ? Int32Array : Float32Array)(source.count * row.length)
+  await source.content?.fillLabels?.(sequentialIndices(source.count), labels)
+  return labels
+}
+
 async function predictAll(
+  agent: string,
+  test: AgentTest,
+  { source, readFile }: TestSamples,
+): Promise<ServedPrediction[]> {
+  if (!readFile) return await predictRows(agent, test, source)
+  const parts: ServedPrediction[] = []
+  for (let sample = 0; sample < source.count; sample++) {
+    const part = await predictFile(agent, test.model, await readFile(sample), test.spec.training?.output)
+    // An autoencoder is rated by its scores, so its reconstructions need not be kept.
+    parts.push(part.scores ? { ...part, rows: [] } : part)
+  }
+  return parts
+}
+
+async function predictRows(
   agent: string,
   { model, spec, manifest }: AgentTest,
   source: SampleSource,
@@ -96,8 +128,12 @@ async function predictAll(
 }
 
 /** An anomaly score is the mean squared error of one sample. */
-function formatAnomalyScores(scores: readonly number[], { anomalyThreshold, anomalies }: AgentTest): string {
+function formatAnomalyScores(
+  scores: readonly number[],
+  threshold: number | undefined,
+  anomalies: Float32Array | undefined,
+): string {
   const meanSquaredError = scores.reduce((sum, score) => sum + score, 0) / scores.length
-  const rates = rateAnomalyScores(scores, anomalyThreshold, anomalies)
+  const rates = rateAnomalyScores(scores, threshold, anomalies)
   return [formatScores({ meanSquaredError }), ...formatAnomalyRates(rates)].join(', ')
 }

@@ -1,4 +1,6 @@
 // Requests predictions from an agent over the Open Inference Protocol.
+import { sniffFormat } from '#datasets/media/sniff.ts'
+
 interface TensorMetadata {
   name: string
   datatype: string
@@ -80,15 +82,40 @@ async function predictBatch(
 ): Promise<ServedPrediction> {
   const [size = 0] = shape
   const data = Array.from({ length: size }, (_, row) => samples[row % samples.length] ?? []).flat()
-  const { model_version: modelVersion, outputs } = (await requestJson(`${url}/infer`, {
-    inputs: [{ name, datatype, shape, data }],
-  })) as { model_version: string; outputs: (TensorMetadata & { data: number[] })[] }
+  const response = await requestJson(`${url}/infer`, { inputs: [{ name, datatype, shape, data }] })
+  return toPrediction(url, response, { size, used: samples.length }, outputName)
+}
+
+/** Returns the first `used` rows of a response to a batch of `size`. */
+function toPrediction(
+  url: string,
+  response: unknown,
+  { size, used }: { size: number; used: number },
+  outputName: string | undefined,
+): ServedPrediction {
+  const { model_version: modelVersion, outputs } = response as {
+    model_version: string
+    outputs: (TensorMetadata & { data: number[] })[]
+  }
   const output = outputs.find((other) => other.name === outputName) ?? outputs[0]
   if (!output) throw new Error(`${url} returned no outputs`)
   const width = output.data.length / size
-  const rows = samples.map((_, index) => output.data.slice(index * width, (index + 1) * width))
-  const scores = outputs.find((other) => other.name === 'anomaly_score')?.data.slice(0, samples.length)
+  const rows = Array.from({ length: used }, (_, index) =>
+    output.data.slice(index * width, (index + 1) * width),
+  )
+  const scores = outputs.find((other) => other.name === 'anomaly_score')?.data.slice(0, used)
   return { modelVersion, shape: output.shape.slice(1), rows, ...(scores && { scores }) }
+}
+
+/** Sends an image or a recording as it is stored, as a client would. The agent decodes it. */
+export async function predictFile(
+  agent: string,
+  model: string,
+  file: Uint8Array,
+  output?: string,
+): Promise<ServedPrediction> {
+  const url = `${agent}/v2/models/${model}`
+  return toPrediction(url, await requestJson(`${url}/infer`, file), { size: 1, used: 1 }, output)
 }
 
 export function argmax(values: readonly number[]): number {
@@ -98,13 +125,17 @@ export function argmax(values: readonly number[]): number {
 async function requestJson(url: string, body?: object): Promise<unknown> {
   const response = await fetch(url, {
     signal: AbortSignal.timeout(TIMEOUT_MS),
-    ...(body && {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(body),
-    }),
+    ...(body && { method: 'POST', ...encodeBody(body) }),
   })
   const text = await response.text()
   if (!response.ok) throw new Error(`${url}: ${response.status} ${text.slice(0, 500)}`)
   return JSON.parse(text)
+}
+
+function encodeBody(body: object): Pick<RequestInit, 'headers' | 'body'> {
+  if (!(body instanceof Uint8Array))
+    return { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  const format = sniffFormat(body)
+  const type = format ? `${format.kind}/${format.name.toLowerCase()}` : 'application/octet-stream'
+  return { headers: { 'content-type': type }, body: Buffer.from(body) }
 }

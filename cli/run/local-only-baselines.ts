@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import type { Table } from '#datasets/read.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
@@ -10,13 +9,13 @@ import { getDiskDir } from '#local/pods/nodes.ts'
 import { simulateBaselines } from '#simulation/baselines.ts'
 import { getCandidates } from '#simulation/candidates.ts'
 import { compileCampaign } from '#simulation/compile.ts'
-import { readColumns } from '#simulation/fleet/tables.ts'
+import { hasFiles, readColumns, readSharedData, type SharedData } from '#simulation/fleet/tables.ts'
 import { formatScores } from '../output/scores.ts'
 
 export interface BaselineOptions {
   /** The model that the campaign started from. It has the scales of all devices, so that baselines are comparable. */
   readonly model: Uint8Array
-  readonly test: Table
+  readonly test: SharedData
   /** Directory that contains each device's simulated disk. */
   readonly devices: string
   readonly entry: URL
@@ -35,7 +34,8 @@ export async function printLocalBaselines(
   const report = (device: string, text: string): void =>
     print(`  ${device}: ${text.replaceAll(getDiskDir(devices, device), '')}`)
   const subject = folder.rounds.length > 1 ? `Baseline of ${round.metadata.name}` : 'Baseline'
-  print(`\n${subject}, each device training only on its own rows, scored on the same test rows:`)
+  const unit = 'folders' in test ? 'files' : 'rows'
+  print(`\n${subject}, each device training only on its own ${unit}, scored on the same test ${unit}:`)
   try {
     const tables = await raceAbort(readDeviceTables(folder, round, devices, report), signal)
     if (tables.size === 0) return
@@ -54,13 +54,14 @@ async function readDeviceTables(
   round: Manifest<FederatedRoundSpec>,
   devices: string,
   report: (device: string, text: string) => void,
-): Promise<Map<string, Table>> {
-  const tables = new Map<string, Table>()
+): Promise<Map<string, SharedData>> {
+  const tables = new Map<string, SharedData>()
   for (const [device, { dataset }] of getCandidates(folder, round)) {
     const path = join(getDiskDir(devices, device), dataset.hostPath)
-    const table = existsSync(path)
-      ? await readColumns(join(path, dataset.files ?? ''), dataset).catch(getErrorMessage)
-      : 'no data file'
+    const pattern = join(path, dataset.files ?? '')
+    const read = () =>
+      hasFiles(dataset) ? readSharedData([pattern], dataset) : readColumns(pattern, dataset)
+    const table = existsSync(path) ? await read().catch(getErrorMessage) : 'no data file'
     if (typeof table === 'string') report(device, `skipped: ${table}`)
     else if (table.rows === 0) report(device, 'skipped: no samples')
     else tables.set(device, table)

@@ -2,12 +2,17 @@
 import { join } from 'node:path'
 import { getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { qualifiedName } from '#federation/model-name.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { readCampaignStart } from '#local/campaign-start.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel, getCampaignModel, getClassNames } from '#local/folder/campaign-model.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
-import { readTestSet, type TestSet } from '#simulation/test-set.ts'
+import { spreadIndices } from '#simulation/fleet/listed-files.ts'
+import { openTestSamples, type TestSamples } from '#simulation/test-samples.ts'
+import { describeUndecoded, readTestSet, type TestSet } from '#simulation/test-set.ts'
+import { elementCount, type TrainingManifest } from '#training/manifest.ts'
+import { selectSource } from '#training/runtime/sample-source.ts'
 import { printAgentResults } from './agent-results.ts'
 import type { AgentTest } from './evaluation.ts'
 import type { LocalCampaign } from './local-campaign.ts'
@@ -15,6 +20,9 @@ import { printLocalBaselines } from './local-only-baselines.ts'
 
 type Round = CampaignFolder['rounds'][number]
 export type TestSets = ReadonlyMap<Round, TestSet>
+
+/** Limits the predicted values that are held for scoring. A mask has one for each pixel and class. */
+const MAX_MASK_VALUES = 2 ** 23
 
 export interface TestContext {
   readonly folder: CampaignFolder
@@ -79,17 +87,37 @@ function chooseServedRound(
 async function prepareAgentTest(
   round: Round,
   resource: FederatedRoundResource | undefined,
-  { folder, tests, root }: TestContext,
+  { folder, tests, root, print }: TestContext,
 ): Promise<AgentTest | undefined> {
   const { table, anomalies } = tests.get(round) ?? {}
   if (!table || !resource) return undefined
   const { metadata, spec } = getCampaignModel(folder, round)
   const { manifest } = await readCampaignStart(join(root, 'hub'), resource.metadata.uid ?? '')
   const { modelVersion, evaluation } = resource.status ?? {}
+  const samples = await openTestSamples(table, manifest, anomalies).then((all) => {
+    for (const line of describeUndecoded(table, all.report)) print(`warning: ${line}`)
+    return limitMasks(all, manifest)
+  }, getErrorMessage)
   return {
-    ...{ model: qualifiedName(metadata), spec: round.spec, manifest, table, anomalies },
+    ...{ model: qualifiedName(metadata), spec: round.spec, manifest, samples },
+    title: 'folders' in table ? describeFiles(samples) : `${table.rows} test rows`,
     // Only a published version has the threshold.
     anomalyThreshold: modelVersion === undefined ? undefined : evaluation?.anomalyThreshold,
     classNames: getClassNames(spec),
   }
+}
+
+function limitMasks(all: TestSamples, { label }: TrainingManifest): TestSamples {
+  const { source, readFile } = all
+  if (source.labels || !readFile) return all
+  const values = elementCount(label.shape.slice(1)) * (label.classes ?? 1)
+  const kept = spreadIndices(source.count, Math.ceil(MAX_MASK_VALUES / values))
+  return { ...all, source: selectSource(source, kept), readFile: (sample) => readFile(kept[sample] ?? 0) }
+}
+
+function describeFiles(samples: TestSamples | string): string {
+  if (typeof samples === 'string') return 'test files'
+  const { count } = samples.source
+  const all = samples.report?.samples ?? count
+  return `${count < all ? `${count} of the ` : ''}${all} test files`
 }

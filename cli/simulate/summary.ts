@@ -1,5 +1,6 @@
 // Formats the results of a simulation: the comparison, then each campaign's details and the devices that had problems.
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
+import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import type { DeviceWarning } from '#simulation/engine/device-reports.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import { formatResultsTable } from '#simulation/report/report.ts'
@@ -18,11 +19,13 @@ function formatRun(run: RunResult): string[] {
   const { name, round, final } = run
   const results = formatResults(round, final?.testStatus)
   const rates = formatAnomalyRates(final?.anomalies ?? {})
+  const skipped = formatCounts(run.skipped ?? {})
   // A condition may already quote a device's note.
   const notes = run.notes.filter(({ message }) => !results.some((line) => line.includes(message)))
   const warnings = [
     ...describeDivergence(run),
     ...groupWarnings(listDeviceProblems(run)),
+    ...(skipped ? [`the devices skipped files: ${skipped}`] : []),
     ...groupWarnings(notes),
   ]
   return [

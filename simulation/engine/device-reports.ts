@@ -1,5 +1,6 @@
 // Collects what virtual devices report about themselves. A campaign's status forgets it once the campaign completes.
 import type { ParticipantMessage } from '#federation/wire/generated/tributary.ts'
+import { type DataReport, type SkipCounts, sumCounts } from '#federation/wire/reports/data-report.ts'
 
 export interface DeviceWarning {
   readonly device: string
@@ -9,10 +10,10 @@ export interface DeviceWarning {
 export class DeviceReports {
   /** By device and reason. Only the first message is kept, because later ones differ only in details. */
   readonly #failures = new Map<string, DeviceWarning>()
-  readonly #notes = new Map<string, readonly string[]>()
+  readonly #data = new Map<string, DataReport>()
 
   add(device: string, { kind }: ParticipantMessage): void {
-    if (kind?.$case === 'evaluation' && kind.value.data) this.#notes.set(device, kind.value.data.notes)
+    if (kind?.$case === 'evaluation' && kind.value.data) this.#data.set(device, kind.value.data)
     if (kind?.$case !== 'failure') return
     const { reason, message } = kind.value
     const key = `${device} ${reason}`
@@ -24,9 +25,13 @@ export class DeviceReports {
     return sortByDevice([...this.#failures.values()])
   }
 
+  sumSkipped(): SkipCounts {
+    return sumCounts([...this.#data.values()].map(({ skipped }) => skipped))
+  }
+
   listNotes(): DeviceWarning[] {
     return sortByDevice(
-      [...this.#notes].flatMap(([device, notes]) => notes.map((message) => ({ device, message }))),
+      [...this.#data].flatMap(([device, { notes }]) => notes.map((message) => ({ device, message }))),
     )
   }
 }

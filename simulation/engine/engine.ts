@@ -8,6 +8,7 @@ import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import type { SkipCounts } from '#federation/wire/reports/data-report.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { getClassNames } from '#local/folder/campaign-model.ts'
@@ -65,6 +66,8 @@ export interface RunResult {
   readonly failures: readonly DeviceWarning[]
   /** The devices' warnings about their data. */
   readonly notes: readonly DeviceWarning[]
+  /** What the devices skipped, summed. */
+  readonly skipped?: SkipCounts | undefined
   /** Absent unless the campaign completed. */
   readonly final?: FinalResult | undefined
 }
@@ -160,7 +163,11 @@ async function runToCompletion(
     signal,
   })
   const ended = await run.run()
-  const warnings = { failures: reports.listFailures(), notes: reports.listNotes() }
+  const warnings = {
+    failures: reports.listFailures(),
+    notes: reports.listNotes(),
+    skipped: reports.sumSkipped(),
+  }
   return { name, round: ended, endedMs: eventQueue.now(), rounds, events: events.all(), ...warnings }
 }
 

@@ -1,7 +1,5 @@
 // Evaluates a simulated campaign's merged parameters on the test set, and builds the model that the hub would publish.
 import { readFile } from 'node:fs/promises'
-import { toTableSource } from '#datasets/dataset.ts'
-import type { Table } from '#datasets/read.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
@@ -13,6 +11,8 @@ import { InvalidFolderError } from '#local/folder/errors.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { readManifest } from '#training/manifest.ts'
 import { computeAnomalyScores, rateAnomalyScores, type AnomalyRates } from '../anomalies.ts'
+import type { SharedData } from '../fleet/tables.ts'
+import { openTestSamples } from '../test-samples.ts'
 import { getGraphFiles } from './device-jobs.ts'
 import type { SimulatedHub } from './hub.ts'
 import type { TrainerPool } from './trainer-pool.ts'
@@ -89,11 +89,12 @@ export async function buildModel(
 export async function rateModel(
   hub: SimulatedHub,
   model: Uint8Array,
-  table: Table,
+  table: SharedData,
   anomalies: Float32Array | undefined,
 ): Promise<AnomalyRates> {
   const path = hub.blobs.path(hub.campaign()?.start?.graphs.manifest.digest ?? '')
   const manifest = readManifest(JSON.parse(await readFile(path, 'utf8')))
-  const scores = await computeAnomalyScores(model, manifest, toTableSource(table, manifest))
-  return rateAnomalyScores(scores, descriptionIn(model)?.anomaly?.threshold, anomalies)
+  const test = await openTestSamples(table, manifest, anomalies)
+  const scores = await computeAnomalyScores(model, manifest, test.source)
+  return rateAnomalyScores(scores, descriptionIn(model)?.anomaly?.threshold, test.anomalies)
 }

@@ -1,25 +1,30 @@
 // A worker thread that uses the training pod's code to run jobs for any device, one job at a time. Importing this file
 // has no effect unless the thread has the `devices` role.
+import { join } from 'node:path'
 import { parentPort, workerData } from 'node:worker_threads'
 import { serveJobs } from '#edge-agent/trainer/thread/worker.ts'
 import { OnnxTrainer } from '#edge-agent/trainer/onnx/onnx-trainer.ts'
-import { toDeviceTable, type DeviceData } from '../fleet/tables.ts'
+import { RecordCache } from '#lib/cache/record-cache.ts'
+import type { DeviceData } from '../fleet/tables.ts'
+import { DeviceReader } from './device-reader.ts'
 
 export interface DevicesThreadSettings {
   readonly role: 'devices'
   readonly data: ReadonlyMap<string, DeviceData>
   /** URL of the entry module for data-parallel shard threads. */
   readonly shardEntry?: string | undefined
+  /** For images and audio: the directory that all threads share, and how much this one may add to each cache. */
+  readonly caches?: { readonly dir: string; readonly maximumBytes: number } | undefined
 }
 
 const settings = workerData as Partial<DevicesThreadSettings> | null
 if (parentPort && settings?.role === 'devices') {
-  const { data, shardEntry } = settings as DevicesThreadSettings
-  const readData = (device = ''): Promise<ReturnType<typeof toDeviceTable>> =>
-    new Promise((resolve) => {
-      const deviceData = data.get(device)
-      if (!deviceData) throw new Error(`unknown device ${device}`)
-      resolve(toDeviceTable(deviceData))
-    })
-  serveJobs(parentPort, new OnnxTrainer({ shardEntry, readData }))
+  const { data, shardEntry, caches } = settings as DevicesThreadSettings
+  const samples = caches?.maximumBytes ? new RecordCache(join(caches.dir, 'samples'), caches) : undefined
+  const featureCache = caches && { ...caches, dir: join(caches.dir, 'features'), keepsOthers: true }
+  const reader = new DeviceReader(data, samples)
+  serveJobs(
+    parentPort,
+    new OnnxTrainer({ shardEntry, featureCache, readData: (device = '') => reader.read(device) }),
+  )
 }

@@ -1,4 +1,8 @@
 // A pool of training threads that all devices share. Jobs are deterministic, so their order does not matter.
+import { mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import type {
   EvaluateJobResult,
   EvaluateJob,
@@ -7,11 +11,12 @@ import type {
   TrainJobResult,
   TrainJob,
 } from '#edge-agent/trainer/jobs.ts'
-import type { Table } from '#datasets/read.ts'
+import { DEFAULT_CACHE_BYTES } from '#datasets/configuration.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { TrainerThread } from '#edge-agent/trainer/thread/trainer-thread.ts'
-import type { DeviceData } from '../fleet/tables.ts'
+import type { DeviceData, SharedData } from '../fleet/tables.ts'
 import type { DevicesThreadSettings } from './thread.ts'
 
 export interface TrainerPoolOptions {
@@ -35,16 +40,21 @@ const TEST_SET = 'test set'
 
 export class TrainerPool {
   readonly threads: number
+  /** The report of the last evaluation on the test set. */
+  testReport: DataReport | undefined
   readonly #hasTestSet: boolean
+  readonly #cacheDir: string | undefined
   readonly #workers: readonly PoolWorker[]
 
   constructor(
     { entry, shardEntry, threads }: TrainerPoolOptions,
     devices: ReadonlyMap<string, DeviceData>,
-    test?: Table,
+    test?: SharedData,
   ) {
     const data = new Map(test ? [...devices, [TEST_SET, { table: test }]] : devices)
-    const settings: DevicesThreadSettings = { role: 'devices', data, shardEntry: shardEntry?.href }
+    const caches = createCaches([...data.values()], threads)
+    const settings: DevicesThreadSettings = { role: 'devices', data, caches, shardEntry: shardEntry?.href }
+    this.#cacheDir = caches?.dir
     this.threads = threads
     this.#hasTestSet = test !== undefined
     this.#workers = Array.from({ length: threads }, () => ({
@@ -75,11 +85,14 @@ export class TrainerPool {
     if (!this.#hasTestSet) return undefined
     const all = { holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, state: {} }
     const job: EvaluateJob = { kind: 'evaluate', device: TEST_SET, ...model, ...all }
-    return await this.evaluate(job, new AbortController().signal)
+    const result = await this.evaluate(job, new AbortController().signal)
+    this.testReport = result.data
+    return result
   }
 
   async close(): Promise<void> {
     await Promise.all(this.#workers.map(({ trainer }) => trainer.close()))
+    if (this.#cacheDir !== undefined) await rm(this.#cacheDir, { recursive: true, force: true })
   }
 
   async #dispatch<Answer>(work: (trainer: TrainerThread) => Promise<Answer>): Promise<Answer> {
@@ -90,5 +103,16 @@ export class TrainerPool {
     } finally {
       worker.jobs -= 1
     }
+  }
+}
+
+/** The data set's cacheSize limits the whole simulation, not each device. Tables need no cache. */
+function createCaches(data: readonly DeviceData[], threads: number): DevicesThreadSettings['caches'] {
+  const [folder] = data.flatMap((own) => ('table' in own && 'folders' in own.table ? own.table.folders : []))
+  if (!folder) return undefined
+  const { cacheBytes = DEFAULT_CACHE_BYTES } = folder
+  return {
+    dir: mkdtempSync(join(tmpdir(), 'tributary-cache-')),
+    maximumBytes: Math.ceil(cacheBytes / threads),
   }
 }

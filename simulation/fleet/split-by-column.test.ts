@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { FORMATS } from '#datasets/formats/testing/files.ts'
+import { selectSamples } from '#datasets/windows/select.ts'
 import { readByDevice } from './split-by-column.ts'
-import { toDeviceTable } from './tables.ts'
 
 let folder: string
 beforeEach(() => {
@@ -20,9 +20,7 @@ const file = (name: string, content: string | Buffer): string => {
 
 async function featuresByDevice(path: string): Promise<Record<string, number[]>> {
   const { table, rows } = await readByDevice(path, { hostPath: path, labelColumns: ['label'] }, 'writer')
-  return Object.fromEntries(
-    [...rows].map(([name, own]) => [name, [...toDeviceTable({ table, rows: own }).features]]),
-  )
+  return Object.fromEntries([...rows].map(([name, own]) => [name, [...selectSamples(table, own).features]]))
 }
 
 const WANT = { 'f-01': [1, 4], 'f-02': [3] }

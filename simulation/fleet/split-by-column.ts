@@ -8,7 +8,7 @@ import type { Candidate } from '#operator/federated-round/participants/participa
 import { FleetError, MAX_DEVICES } from './fleet.ts'
 import { readSharedTable } from './tables.ts'
 
-export interface PartitionedTable {
+interface PartitionedTable {
   readonly table: Table
   /** Row indices by device. */
   readonly rows: ReadonlyMap<string, Uint32Array>

@@ -1,19 +1,23 @@
-// Reads all samples into memory that the threads share. Each device owns a whole table or some of its rows.
+// Reads tables into memory that the threads share, and lists folders. Each device owns all the samples or some.
 import { resolve } from 'node:path'
 import type { z } from 'zod'
+import { toDataReport } from '#datasets/dataset.ts'
 import { readTable, type Table, type TableOptions } from '#datasets/read.ts'
 import { concatenateStarts } from '#datasets/windows/inputs.ts'
-import { selectSamples } from '#datasets/windows/select.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { TrainingFailure, type FailureReason } from '#federation/wire/training-failures.ts'
 import { toNotesField } from '#datasets/table/notes.ts'
 import type { KeyColumn } from '#datasets/table/key-column.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
+import { type ListedFiles, listFolders } from './listed-files.ts'
+
+export type SharedData = Table | ListedFiles
 
 export interface DeviceRows {
-  readonly table: Table
+  readonly table: SharedData
   /** Row indices; absent means all rows. */
   readonly rows?: Uint32Array
 }
@@ -31,18 +35,11 @@ export async function readColumns(
 /** `key` names an extra column to read. That column is a feature only if the model lists it. */
 export async function readSharedTable(
   path: string,
-  {
-    hostPath: _place,
-    files: _files,
-    unusedColumns,
-    ...columns
-  }: Candidate['dataset'] & Pick<TableOptions, 'unusedColumns'>,
+  { unusedColumns, ...dataset }: Candidate['dataset'] & Pick<TableOptions, 'unusedColumns'>,
   key?: KeyColumn,
 ): Promise<Table> {
-  const parsed = DatasetConfiguration.safeParse({ path: resolve(path), ...columns })
-  if (!parsed.success) throw new TrainingFailure('DatasetUnreadable', formatIssues(parsed.error))
-  const configuration = parsed.data
-  const table = await readTable(path, columns.labelColumns, {
+  const configuration = toConfiguration(path, dataset)
+  const table = await readTable(path, dataset.labelColumns, {
     ...configuration,
     grows: configuration.reread === 'EachRound',
     extraKeys: key && [key],
@@ -58,29 +55,56 @@ export async function readSharedTable(
 }
 
 /** Returns why no node could read a data set with these settings, or undefined. */
-export function validateDataset({
-  hostPath: _place,
-  files: _files,
-  ...columns
-}: Candidate['dataset']): string | undefined {
-  const { error } = DatasetConfiguration.safeParse({ path: '/data', ...columns })
+export function validateDataset(dataset: Candidate['dataset']): string | undefined {
+  const { error } = parseConfiguration('/data', dataset)
   return error && formatIssues(error)
+}
+
+/** Returns the settings that a pod would get if the data set were at `path`. Throws a TrainingFailure. */
+export function toConfiguration(path: string, dataset: Candidate['dataset']): DatasetConfiguration {
+  const parsed = parseConfiguration(path, dataset)
+  if (!parsed.success) throw new TrainingFailure('DatasetUnreadable', formatIssues(parsed.error))
+  return parsed.data
+}
+
+function parseConfiguration(path: string, { hostPath: _place, files, ...settings }: Candidate['dataset']) {
+  return DatasetConfiguration.safeParse({
+    path: resolve(path),
+    ...settings,
+    ...(settings.labels && { files }),
+  })
+}
+
+/** Whether the samples are images or recordings. */
+export function hasFiles({ labels, frames }: Pick<Candidate['dataset'], 'labels' | 'frames'>): boolean {
+  return labels !== undefined || frames === true
+}
+
+/** Reads the data sets at `paths` as one. */
+export async function readSharedData(
+  paths: readonly string[],
+  dataset: Candidate['dataset'],
+): Promise<SharedData> {
+  const [first, ...others] = paths
+  if (first === undefined)
+    throw new TrainingFailure('DatasetUnreadable', 'no data found; expected a directory under data/')
+  const configure = (path: string): DatasetConfiguration => toConfiguration(path, dataset)
+  if (hasFiles(dataset)) return await listFolders([configure(first), ...others.map(configure)])
+  const tables = [await readSharedTable(first, dataset)] as [Table, ...Table[]]
+  for (const path of others) tables.push(await readSharedTable(path, dataset))
+  return others.length === 0 ? tables[0] : combineTables(tables)
+}
+
+export function getReport(data: SharedData): DataReport {
+  return 'folders' in data ? data.report : toDataReport(data)
 }
 
 function formatIssues({ issues }: z.ZodError): string {
   return issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ')
 }
 
-export async function readCombinedTable(
-  folders: readonly string[],
-  dataset: Candidate['dataset'],
-): Promise<Table> {
-  const tables: Table[] = []
-  for (const folder of folders)
-    tables.push(await readSharedTable(resolveDatasetPath(folder, dataset), dataset))
+function combineTables(tables: readonly [Table, ...Table[]]): Table {
   const [first] = tables
-  if (!first)
-    throw new TrainingFailure('DatasetUnreadable', 'no data found; expected a directory under data/')
   const other = tables.find(({ featureColumns }) => featureColumns.join() !== first.featureColumns.join())
   if (other)
     throw new TrainingFailure('DatasetMismatch', `${other.path} and ${first.path} have different columns`)
@@ -107,7 +131,7 @@ export async function readCombinedTable(
 /** Reads one device's data. A read error fails only that device, as on a cluster. */
 export async function readDeviceData(folder: string, dataset: Candidate['dataset']): Promise<DeviceData> {
   try {
-    return { table: await readSharedTable(resolveDatasetPath(folder, dataset), dataset) }
+    return { table: await readSharedData([resolveDatasetPath(folder, dataset)], dataset) }
   } catch (error) {
     if (error instanceof TrainingFailure) return { reason: error.reason, message: error.message }
     throw error
@@ -128,10 +152,4 @@ function toSharedArray(...parts: readonly Float32Array[]): Float32Array {
 export function countRows(data: DeviceData): number {
   if ('reason' in data) return 0
   return data.rows?.length ?? data.table.rows
-}
-
-export function toDeviceTable(data: DeviceData): Table {
-  if ('reason' in data) throw new TrainingFailure(data.reason, data.message)
-  const { table, rows } = data
-  return rows ? selectSamples(table, rows) : table
 }

@@ -1,0 +1,44 @@
+// Opens the data of any virtual device in one thread. All devices share one disk cache of decoded files, so memory holds
+// only an index of each device's files.
+import { type EncodedFiles, selectFiles } from '#datasets/folders/encoded-files.ts'
+import { FileSet } from '#datasets/folders/file-set.ts'
+import { FileStore } from '#datasets/folders/file-store.ts'
+import type { Table } from '#datasets/read.ts'
+import type { SampleSet } from '#datasets/sample-set.ts'
+import { selectSamples } from '#datasets/windows/select.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { RecordCache } from '#lib/cache/record-cache.ts'
+import { type ListedFiles, reopenFolders } from '../fleet/listed-files.ts'
+import type { DeviceData } from '../fleet/tables.ts'
+
+/** Forgets which files were trained on. Otherwise a campaign's split would depend on the campaigns before it. */
+class SimulatedStore extends FileStore {
+  override saveTrained(): Promise<void> {
+    return Promise.resolve()
+  }
+}
+
+export class DeviceReader {
+  readonly #data: ReadonlyMap<string, DeviceData>
+  readonly #cache: RecordCache | undefined
+  readonly #files = new Map<ListedFiles, EncodedFiles>()
+  readonly #stores = new Map<string, FileStore>()
+
+  constructor(data: ReadonlyMap<string, DeviceData>, cache: RecordCache | undefined) {
+    this.#data = data
+    this.#cache = cache
+  }
+
+  async read(device: string): Promise<Table | SampleSet> {
+    const data = this.#data.get(device)
+    if (!data) throw new Error(`unknown device ${device}`)
+    if ('reason' in data) throw new TrainingFailure(data.reason, data.message)
+    const { table, rows } = data
+    if (!('folders' in table)) return rows ? selectSamples(table, rows) : table
+    const files = this.#files.get(table) ?? (await reopenFolders(table))
+    this.#files.set(table, files)
+    const store = this.#stores.get(device) ?? new SimulatedStore({ cache: this.#cache, sharesCache: true })
+    this.#stores.set(device, store)
+    return new FileSet(rows ? selectFiles(files, rows) : files, table.folders[0], { store })
+  }
+}
