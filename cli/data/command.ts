@@ -13,10 +13,11 @@ export function createDataCommand(): Command {
     )
     .argument(
       '<folder>',
-      'folder with manifests and data/<device>/; the model and a FederatedRound are optional',
+      'folder with manifests and data/<device>/; the model and a FederatedRound are optional, and so are manifests for images or audio',
     )
     .option('--device <name>', 'inspect only this device')
     .option('--samples <count>', 'number of samples to show', parseCount, DEFAULT_SAMPLES)
+    .option('--sheet <file>', 'for images and audio: write a PNG contact sheet of what the model sees')
     .option('--json', 'print JSON')
     .action(async (folder: string, flags: InspectFlags) => {
       const { inspectFolder } = await import('./inspect-folder.ts')

@@ -11,9 +11,9 @@ const MAX_VALUES = 24
 const TITLE_WIDTH = 10
 
 export function formatInspection(inspection: Inspection): string {
-  const { name, dataset, model, columns, notes, error, errorAt, examples } = inspection
+  const { columns, notes, error, errorAt, examples } = inspection
   const loss = describeLoss({ ...inspection, notes: [] })
-  const sections = {
+  return formatSections(inspection, {
     format: truncateList(formatFiles(inspection.files), MAX_LINES),
     time: formatTimes(inspection),
     columns: formatColumns(columns),
@@ -24,15 +24,23 @@ export function formatInspection(inspection: Inspection): string {
     notes,
     examples: examples.map(formatExample),
     REJECTED: error === null ? [] : [error, ...errorAt],
-  }
+  })
+}
+
+/** Omits the sections that have no lines. */
+export function formatSections(
+  { name, dataset, model }: Pick<Inspection, 'name' | 'dataset' | 'model'>,
+  sections: Readonly<Record<string, readonly string[]>>,
+): string {
   const lines = Object.entries(sections).flatMap(([title, texts]) =>
     texts.map(
       (text, index) => `  ${(index === 0 ? title : '').padEnd(TITLE_WIDTH)}${escapeControlChars(text)}`,
     ),
   )
-  return [`${name}: data set ${dataset}${model === null ? '' : ` for EdgeModel ${model}`}`, ...lines].join(
-    '\n',
-  )
+  return [
+    `${escapeControlChars(name)}: data set ${dataset}${model === null ? '' : ` for EdgeModel ${model}`}`,
+    ...lines,
+  ].join('\n')
 }
 
 /** Groups files with the same detected format on one line. */
@@ -106,7 +114,11 @@ function formatSamples({ rows, samples, heldOut, classes, error }: Inspection): 
   ]
 }
 
-function formatSkipped({ skipped, skippedAt, error }: Inspection): string[] {
+export function formatSkipped({
+  skipped,
+  skippedAt,
+  error,
+}: Pick<Inspection, 'skipped' | 'skippedAt' | 'error'>): string[] {
   const lines = Object.entries(skipped).map(
     ([reason, count]) => `${count} ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`,
   )
@@ -126,6 +138,6 @@ function formatExample({ inputs, labels, times }: Example): string {
   return `${format(inputs, 'missing')}${label}${span}`
 }
 
-function truncateList(texts: readonly string[], limit: number): readonly string[] {
+export function truncateList(texts: readonly string[], limit: number): readonly string[] {
   return texts.length > limit ? [...texts.slice(0, limit), `… ${texts.length - limit} more`] : texts
 }

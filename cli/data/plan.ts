@@ -22,7 +22,8 @@ import {
 import type { Node } from '#operator/kube/resources.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
-import { getCandidates } from '#simulation/candidates.ts'
+import { findMismatches, getCandidates } from '#simulation/candidates.ts'
+import { hasFiles } from '#simulation/fleet/tables.ts'
 import type { Training } from './model-manifest.ts'
 
 export interface Target {
@@ -36,10 +37,12 @@ export interface Target {
   readonly training?: Training
 }
 
-interface Plan {
+export interface Plan {
   readonly targets: readonly Target[]
   /** Explains which checks were skipped and why. */
   readonly notes: readonly string[]
+  /** Manifests in YAML, for a folder that has none. */
+  readonly suggestion?: string
 }
 
 interface Folder extends FolderManifests {
@@ -56,6 +59,7 @@ export async function planInspection(path: string, device?: string): Promise<Pla
   const errors = [...duplicates, ...validateCampaignRefs(path, found)]
   if (!found.profiles.some(({ spec }) => spec.datasets.length > 0))
     errors.push(`${path}: no DeviceProfile has a data set; add one to spec.datasets`)
+  if (errors.length === 0) errors.push(...found.rounds.flatMap((round) => findMismatches(found, round)))
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const folder = { ...manifests, path, nodes: findNodes(path, manifests, device) }
   const { targets, notes } = found.rounds.length > 0 ? await planRounds(folder) : planProfiles(folder)
@@ -75,7 +79,9 @@ export async function planInspection(path: string, device?: string): Promise<Pla
 }
 
 function lacksLabelColumn({ dataset }: Target): boolean {
-  return dataset.labelColumns.length === 0 && !dataset.unlabeled && !dataset.optionalLabels
+  return (
+    !hasFiles(dataset) && dataset.labelColumns.length === 0 && !dataset.unlabeled && !dataset.optionalLabels
+  )
 }
 
 function findNodes(path: string, { found, others }: FolderManifests, device?: string): Node[] {
