@@ -1,19 +1,24 @@
 """Queries an agent with the Triton and KServe clients, using their defaults, and prints the decoded responses.
 
 usage: predictions.py <host:port> <model that doubles x of shape [n, 3]> <model of the columns wind and speed, and of classes>
+    <folder with red.png and green.jpg for the model colors, and half.wav for the model level>
 """
 
 import asyncio
+import base64
 import importlib.util
 import json
 import sys
 import types
+from pathlib import Path
 from unittest.mock import MagicMock
 
 import numpy as np
 import tritonclient.http as triton
 
-ADDRESS, MODEL, TABLE = sys.argv[1:]
+ADDRESS, MODEL, TABLE, FOLDER = sys.argv[1:]
+IMAGES = [Path(FOLDER, name).read_bytes() for name in ["red.png", "green.jpg"]]
+BASE64 = [base64.b64encode(image).decode() for image in IMAGES]
 X = np.arange(6, dtype=np.float32).reshape(2, 3)
 
 
@@ -55,6 +60,27 @@ def ask_with_columns():
     return {"y": answer.as_numpy("y").tolist(), "names": names}
 
 
+def send_files_with_triton():
+    client = triton.InferenceServerClient(ADDRESS)
+
+    def infer(model, files, output, binary=True):
+        x = triton.InferInput("x", [len(files)], "BYTES")
+        x.set_data_from_numpy(np.array(files, dtype=object), binary_data=binary)
+        return client.infer(model, [x], outputs=[triton.InferRequestedOutput(output)]).as_numpy(output).flatten()
+
+    try:
+        infer("colors", [b"\x00", IMAGES[0]], "predict")
+        refusal = None
+    except triton.InferenceServerException as error:
+        refusal = error.message()
+    return {
+        "binary": [name.decode() for name in infer("colors", IMAGES, "predict")],
+        "base64": [name.decode() for name in infer("colors", BASE64, "predict", binary=False)],
+        "level": infer("level", [Path(FOLDER, "half.wav").read_bytes()], "y").item(),
+        "refusal": refusal,
+    }
+
+
 def import_kserve():
     """Stubs the dependencies of KServe's server (300 MB), which the package imports but the client does not need."""
     for unused in ["pandas", "psutil", "cloudevents", "cloudevents.conversion", "cloudevents.http", "fastapi"]:
@@ -79,5 +105,21 @@ async def ask_kserve():
     return {"ready": ready, "plain": answer.outputs[0].as_numpy().tolist()}
 
 
+async def send_files_with_kserve():
+    from kserve.inference_client import InferenceRESTClient, RESTConfig
+    from kserve.protocol.infer_type import InferInput, InferRequest, RequestedOutput
+
+    binary = InferInput("x", [len(IMAGES)], "BYTES")
+    binary.set_data_from_numpy(np.array(IMAGES, dtype=object))
+    names = {}
+    async with InferenceRESTClient(RESTConfig(protocol="v2")) as client:
+        for form, x in {"binary": binary, "base64": InferInput("x", [len(BASE64)], "BYTES", data=BASE64)}.items():
+            request = InferRequest("colors", [x], request_outputs=[RequestedOutput("predict")])
+            answer = await client.infer(f"http://{ADDRESS}", request, model_name="colors")
+            names[form] = answer.outputs[0].data
+    return names
+
+
 answers = {"triton": ask_triton(), "columns": ask_with_columns(), "kserve": asyncio.run(ask_kserve())}
+answers["files"] = {"triton": send_files_with_triton(), "kserve": asyncio.run(send_files_with_kserve())}
 print(json.dumps(answers))

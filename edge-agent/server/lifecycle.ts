@@ -22,6 +22,7 @@ import { PersonalModels } from './personal/personal-models.ts'
 import { PersonalStore } from './personal/personal-store.ts'
 import { getDownloadDir } from './sync-protocol.ts'
 import { IsolatedLoader } from './runtime/loader.ts'
+import { MediaDecoder } from './media/decoder.ts'
 import { AgentMetrics } from './monitoring/metrics.ts'
 import { ModelStore } from './store/store.ts'
 import { createInferenceApi } from './http/api.ts'
@@ -68,6 +69,7 @@ const SAVE_DRIFT_INTERVAL_MS = 3_600_000
 interface ProcessContext extends ServerContext {
   readonly drift: PredictionDrift
   readonly budget: RequestBudget
+  readonly decoder: MediaDecoder
   readonly personal: PersonalModels
 }
 
@@ -117,6 +119,7 @@ export async function withServer<Outcome>(
       log.warn({ error: String(error) }, 'failed to persist drift counts'),
     )
     await context.shadow.close()
+    await context.decoder.close()
     await Promise.all(catalog.all().map(async ({ thread }) => await thread.terminate()))
   }
 }
@@ -171,6 +174,7 @@ function createContext(
       : log.warn({ reason }, 'model is running on the CPU')
   const gpu = options.gpu ? { onLoaded } : undefined
   const budget = new RequestBudget(memoryBytes)
+  const decoder = new MediaDecoder(entry)
   const profileFolder = getProfileDir(options)
   const loader = new IsolatedLoader({
     entry,
@@ -185,11 +189,12 @@ function createContext(
   return {
     drift,
     budget,
+    decoder,
     passes: new SerialQueue(),
     store,
     catalog,
     silence: new HubSilence(),
-    shadow: new ShadowRunner({ counts: catalog.counts, budget, log }),
+    shadow: new ShadowRunner({ counts: catalog.counts, budget, decoder, log }),
     keys,
     downloadFolder: getDownloadDir(stateFolder),
     loader,
@@ -210,7 +215,7 @@ async function listen(
   started: () => boolean,
 ): Promise<Pick<Port, 'close'>> {
   const { softwareVersion, tokensFolder, log } = options
-  const { catalog, shadow, silence, drift, budget } = context
+  const { catalog, shadow, silence, drift, budget, decoder } = context
   const tokens = tokensFolder === undefined ? undefined : await BearerTokens.open(tokensFolder, log)
   const metrics = new AgentMetrics(catalog, silence)
   const app = new Hono()
@@ -227,6 +232,7 @@ async function listen(
     softwareVersion,
     started,
     budget,
+    decoder,
     tokens,
   }
   app.route('/', createInferenceApi({ ...inference, maximumBodyBytes: MAX_BODY_BYTES }))

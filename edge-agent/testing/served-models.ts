@@ -2,6 +2,7 @@
 import type { Hono } from 'hono'
 
 import { Catalog } from '../server/install/catalog.ts'
+import { MediaDecoder } from '../server/media/decoder.ts'
 import { AgentMetrics } from '../server/monitoring/metrics.ts'
 import { ModelThread } from '../server/runtime/model-thread.ts'
 import { createInferenceApi } from '../server/http/api.ts'
@@ -12,11 +13,15 @@ export interface JsonResponse {
   readonly body: unknown
 }
 
+const ENTRY = new URL('../server/runtime/worker.ts', import.meta.url)
+
 export class ServedModels {
   readonly #catalog = new Catalog()
+  readonly #decoder = new MediaDecoder(ENTRY)
   readonly app: Hono = createInferenceApi({
     catalog: this.#catalog,
     metrics: new AgentMetrics(this.#catalog),
+    decoder: this.#decoder,
     softwareVersion: '',
     started: () => true,
     maximumBodyBytes: 1e6,
@@ -24,7 +29,7 @@ export class ServedModels {
 
   async add(name: string, file: Uint8Array): Promise<void> {
     const { manifest, model } = publish({ name, model: file })
-    const thread = await ModelThread.load(new URL('../server/runtime/worker.ts', import.meta.url), model)
+    const thread = await ModelThread.load(ENTRY, model)
     this.#catalog.activate({ manifest, manifestDigest: '', thread })
   }
 
@@ -36,5 +41,6 @@ export class ServedModels {
 
   async close(): Promise<void> {
     for (const { thread } of this.#catalog.all()) await thread.terminate()
+    await this.#decoder.close()
   }
 }

@@ -9,6 +9,8 @@ import { getClassNames } from './class-names.ts'
 import { Feedback, scoreFeedback } from './feedback.ts'
 import { HttpError } from './errors.ts'
 import { infer } from './inference.ts'
+import type { MediaDecoder } from '../media/decoder.ts'
+import { describeMediaInput, findMediaInput } from '../media/media-input.ts'
 import type { AgentMetrics } from '../monitoring/metrics.ts'
 import type { TensorDescription } from '../runtime/messages.ts'
 import { InferenceError } from '../runtime/model-thread.ts'
@@ -31,6 +33,8 @@ export interface OpenInferenceOptions {
   readonly started: () => boolean
   readonly maximumBodyBytes: number
   readonly budget?: RequestBudget
+  /** If absent, models take no files. */
+  readonly decoder?: MediaDecoder
   /** If unset, authentication is disabled. */
   readonly tokens?: BearerTokens | undefined
   /** Called for each successful inference, before the response is sent. */
@@ -128,6 +132,7 @@ function resolveModel(c: Context, { catalog, started }: OpenInferenceOptions): A
 
 function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
   const { inputs, outputs, data = {} } = thread.description
+  const media = findMediaInput(thread.description)
   const parameters = {
     classes: getClassNames(data),
     anomaly: data.anomaly && true,
@@ -139,7 +144,10 @@ function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
     name: manifest.name,
     versions: [String(manifest.version)],
     platform: 'onnxruntime_onnx',
-    inputs: inputs.map(tensorMetadata),
+    inputs: inputs.map((input) => ({
+      ...tensorMetadata(input),
+      ...(media && { parameters: describeMediaInput(media) }),
+    })),
     outputs: outputs.map(tensorMetadata),
     ...(Object.values(parameters).some((value) => value !== undefined) && { parameters }),
   }
@@ -151,11 +159,11 @@ function tensorMetadata({ name, type, shape, columns, window }: TensorDescriptio
 }
 
 async function handleInference(c: Context, context: ApiContext): Promise<Response> {
-  const { catalog, metrics, budget, cache, onInference, maximumBodyBytes: maximumBytes } = context
+  const { catalog, metrics, budget, cache, decoder, onInference, maximumBodyBytes: maximumBytes } = context
   const serving = resolveModel(c, context)
   const finish = metrics.startInference(serving.manifest)
   const handle = async (memory: Reservation) =>
-    await infer(c, { serving, counts: catalog.counts, cache, onInference, maximumBytes, memory })
+    await infer(c, { serving, counts: catalog.counts, cache, decoder, onInference, maximumBytes, memory })
   try {
     const response = await serving.thread.inUse(async () => await withReservation(c, budget, handle))
     finish(200)

@@ -46,20 +46,29 @@ function writeString(text: string): Buffer[] {
   return [length, Buffer.from(text)]
 }
 
-function readStrings(bytes: Uint8Array, count: number, name: string): string[] {
-  const strings: string[] = []
+/** Yields views of the length-prefixed elements of a BYTES tensor. `content` names them in the error. */
+export function* splitElements(bytes: Uint8Array, name: string, content = 'bytes'): Generator<Buffer> {
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  let offset = 0
-  while (offset < view.byteLength) {
+  for (let offset = 0, index = 0; offset < view.byteLength; index++) {
     const start = offset + 4
-    const end = start <= view.byteLength ? start + view.readUInt32LE(offset) : Infinity
-    const text = view.subarray(start, end)
-    if (end > view.byteLength || !isUtf8(text))
-      throw new InvalidTensorError(
-        `input ${name}: element ${strings.length} is not a 4-byte length followed by that many bytes of UTF-8`,
-      )
+    offset = start <= view.byteLength ? start + view.readUInt32LE(offset) : Infinity
+    if (offset > view.byteLength) throw malformedElement(name, index, content)
+    yield view.subarray(start, offset)
+  }
+}
+
+function malformedElement(name: string, index: number, content: string): InvalidTensorError {
+  return new InvalidTensorError(
+    `input ${name}: element ${index} is not a 4-byte length followed by that many ${content}`,
+  )
+}
+
+function readStrings(bytes: Uint8Array, count: number, name: string): string[] {
+  const content = 'bytes of UTF-8'
+  const strings: string[] = []
+  for (const text of splitElements(bytes, name, content)) {
+    if (!isUtf8(text)) throw malformedElement(name, strings.length, content)
     strings.push(text.toString('utf8'))
-    offset = end
   }
   if (strings.length === count) return strings
   throw new InvalidTensorError(`input ${name}: ${strings.length} strings given, ${count} expected`)

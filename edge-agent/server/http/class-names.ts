@@ -1,6 +1,8 @@
-// Provides the virtual output `predict`. As in scikit-learn, it gives the name of each sample's top class.
+// Provides the virtual output `predict`. As in scikit-learn, it gives the name of each sample's top class. For a
+// segmentation model it gives each pixel's class index, because a name for every pixel would take megabytes.
 import { ANOMALY_SCORE, type DataDescription } from '#training/data/data-description.ts'
 
+import { findMaskLayout, type MaskLayout, NO_CLASS, toMask } from '../monitoring/masks.ts'
 import { splitSteps } from '../monitoring/predictions.ts'
 import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
 import { InvalidOutputError, InvalidTensorError } from './json-tensors.ts'
@@ -30,7 +32,9 @@ export function selectOutputs(
   if (names.length === 0) return outputs
   const { data = {} } = description
   const predicts = names.includes(PREDICT) && hasClassNames(description)
-  const all = predicts ? [...outputs, predictClassNames(outputs, data)] : outputs
+  const all = predicts
+    ? [...outputs, predictMask(outputs, data) ?? predictClassNames(outputs, data)]
+    : outputs
   const selected = predicts && data.anomaly ? new Set([...names, ANOMALY_SCORE]) : names
   return [...selected].flatMap((name) => all.filter((output) => output.name === name))
 }
@@ -53,6 +57,47 @@ export function findClassOutput(
         return type.startsWith('float') && others.length === 0 && (width === classes.length || isProbability)
       })
   )
+}
+
+/** An output with one class per sample takes precedence. */
+export function findMaskOutput(
+  outputs: readonly TensorValue[],
+  data: DataDescription,
+): { output: TensorValue; layout: MaskLayout } | undefined {
+  if (!data.image || findClassOutput(outputs, data)) return undefined
+  for (const output of outputs) {
+    const layout = findMaskLayout(output, data)
+    if (layout) return { output, layout }
+  }
+  return undefined
+}
+
+/** The outputs for a body of files that names none: `predict` if it can be derived, then all but a mask's scores. */
+export function listDefaultOutputs(outputs: readonly TensorValue[], description: ModelDescription): string[] {
+  const { data = {} } = description
+  if (!hasClassNames(description) || (data.anomaly && data.anomaly.threshold === undefined)) return []
+  const mask = findMaskOutput(outputs, data)?.output
+  if (!mask && !findClassOutput(outputs, data)) return []
+  return [PREDICT, ...outputs.filter((output) => output !== mask).map(({ name }) => name)]
+}
+
+function predictMask(outputs: readonly TensorValue[], data: DataDescription): TensorValue | undefined {
+  const found = findMaskOutput(outputs, data)
+  if (!found) return undefined
+  const { output, layout } = found
+  const { height, width } = layout
+  const mask = toMask(output, layout, data.threshold)
+  const invalidAt = mask.indexOf(NO_CLASS)
+  if (invalidAt >= 0)
+    throw new InvalidOutputError(
+      `output ${output.name} is NaN for sample ${Math.floor(invalidAt / (height * width))}`,
+    )
+  return {
+    name: PREDICT,
+    type: 'int32',
+    shape: [output.shape[0] ?? 1, height, width],
+    data: new Int32Array(mask),
+  }
 }
 
 function predictClassNames(outputs: readonly TensorValue[], data: DataDescription): TensorValue {

@@ -3,6 +3,7 @@ import { z } from 'zod'
 
 import { NO_THRESHOLD, PREDICT } from './class-names.ts'
 import { HttpError } from './errors.ts'
+import { IGNORED } from '../monitoring/masks.ts'
 import { type Prediction, type BadRatio, countDifferences, toPrediction } from '../monitoring/predictions.ts'
 import type { CachedPrediction } from './prediction-cache.ts'
 import { AnyArray, boundedArray } from './request-body.ts'
@@ -30,6 +31,9 @@ export function scoreFeedback(cached: CachedPrediction, { outputs }: Feedback): 
   const labels = outputs.map((label, index) => {
     const field = `outputs.${index}`
     const data = flattenLabel(label, field)
+    const name = label.name === PREDICT ? (cached.classOutput ?? PREDICT) : label.name
+    const mask = cached.predictions.find((each) => each.kind === 'mask' && each.name === name)
+    if (mask) return maskToTruth(data, mask, cached, field)
     if (label.name === PREDICT && cached.classes) return classNamesToTruth(data, cached, field)
     const prediction = cached.predictions.find(({ name }) => name === label.name)
     if (prediction) return valuesToTruth(data, prediction, field)
@@ -65,6 +69,35 @@ function flattenLabel({ shape, datatype, data }: Label, field: string): Element[
       `${field}.data: element ${wrong} is not a ${expectedType}, which ${datatype} requires`,
     )
   return elements.map((element) => (typeof element === 'string' ? element : Number(element)))
+}
+
+/** The label has a class index for each pixel of the model's input, which is the image after resizing and cropping. */
+function maskToTruth(
+  pixels: readonly Element[],
+  prediction: Prediction,
+  { classes = [], ignore = [] }: CachedPrediction,
+  field: string,
+): Prediction {
+  const { length } = prediction.values
+  if (pixels.length !== length)
+    throw new HttpError(
+      400,
+      `${field}.data has ${pixels.length} elements; expected ${length}, a class index for each pixel of ${PREDICT}`,
+    )
+  const ignored = new Set(
+    ignore.map((value) =>
+      typeof value === 'string' && classes.includes(value) ? classes.indexOf(value) : Number(value),
+    ),
+  )
+  const values = Int16Array.from(pixels, (pixel, at) => {
+    if (typeof pixel === 'number' && ignored.has(pixel)) return IGNORED
+    if (typeof pixel === 'number' && classes[pixel] !== undefined) return pixel
+    throw new HttpError(
+      400,
+      `${field}.data: element ${at} is not a class index from 0 to ${classes.length - 1}`,
+    )
+  })
+  return { ...prediction, values }
 }
 
 function classNamesToTruth(names: readonly Element[], cached: CachedPrediction, field: string): Prediction {

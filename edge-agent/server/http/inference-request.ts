@@ -14,8 +14,7 @@ import { DATATYPES } from './json-tensors.ts'
 /** Header with the JSON's length in bytes, when binary tensors follow it. */
 export const JSON_LENGTH = 'Inference-Header-Content-Length'
 
-/** The worst case is an empty string: it takes 4 bytes on the wire, but a whole slot of a growing array. */
-const MEMORY_PER_STRING_BYTE = 8
+export const MAX_ID_LENGTH = 1024
 
 const parameters = z.record(z.string(), z.unknown()).nullish()
 type Parameters = z.infer<typeof parameters>
@@ -30,7 +29,7 @@ const Input = z.object({
 type Input = z.infer<typeof Input>
 
 const InferRequest = z.object({
-  id: z.string().max(1024).nullish(),
+  id: z.string().max(MAX_ID_LENGTH).nullish(),
   parameters,
   /** A table request has one input per column. */
   inputs: boundedArray(Input, 4096),
@@ -75,9 +74,6 @@ export function parseInferenceRequest(
     return [name, readFlag(c, parameters, 'binary_data') ?? binary] as const
   })
   const inputs = withBinaryData(c, withLongIntegers(request.inputs, json, memory), body.subarray(length))
-  for (const { datatype, data } of inputs)
-    if (datatype === DATATYPES.string && data instanceof Uint8Array)
-      memory.add(data.length * MEMORY_PER_STRING_BYTE, data.length * MEMORY_PER_STRING_BYTE)
   return { id: request.id ?? randomUUID(), inputs, outputs: new Map(outputs), binary }
 }
 

@@ -1,7 +1,8 @@
 // Caches predictions by request ID for up to a day, in bounded memory. Request data is never cached.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import type { DataDescription } from '#training/data/data-description.ts'
 
-import { findClassOutput, getClassNames } from './class-names.ts'
+import { findClassOutput, findMaskOutput, getClassNames } from './class-names.ts'
 import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
 import { type Prediction, toPredictions } from '../monitoring/predictions.ts'
 import { type ModelName, modelKey } from '../store/verify.ts'
@@ -13,6 +14,8 @@ export interface CachedPrediction {
   /** The output from which `predict` is derived. */
   readonly classOutput: string | undefined
   readonly predictions: readonly Prediction[]
+  /** Label values of a mask that do not count. */
+  readonly ignore?: DataDescription['ignore']
 }
 
 /** `outputs` must be all outputs that the model computed. */
@@ -22,8 +25,9 @@ export function toCachedPrediction(
   { data = {} }: ModelDescription,
 ): CachedPrediction {
   const classes = getClassNames(data)
-  const classOutput = classes && findClassOutput(outputs, data)?.name
-  return { manifest, classes, classOutput, predictions: toPredictions(outputs, data) }
+  const classOutput =
+    classes && (findClassOutput(outputs, data) ?? findMaskOutput(outputs, data)?.output)?.name
+  return { manifest, classes, classOutput, predictions: toPredictions(outputs, data), ignore: data.ignore }
 }
 
 interface Entry extends CachedPrediction {
@@ -85,6 +89,7 @@ export class PredictionCache {
 }
 
 function estimateSize({ kind, values }: Prediction): number {
+  if (kind === 'mask') return values.length / 4
   if (kind !== 'text') return values.length
   return (values as readonly string[]).reduce((sum, text) => sum + 1 + text.length / 4, 0)
 }

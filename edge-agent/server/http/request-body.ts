@@ -6,6 +6,8 @@ import type { HttpBindings } from '@hono/node-server'
 import type { Context } from 'hono'
 import { z } from 'zod'
 
+import { sniffFormat } from '#datasets/media/sniff.ts'
+
 import { HttpError, warn } from './errors.ts'
 import { measureJson } from './json-size.ts'
 import type { Reservation } from './request-budget.ts'
@@ -166,9 +168,17 @@ function decodeJson(c: Context, json: Uint8Array): unknown {
     return JSON.parse(UTF8.decode(json))
   } catch {
     const type = c.req.header('Content-Type')?.toLowerCase()
-    if (type === undefined || MAY_BE_JSON.test(type)) throw new HttpError(400, 'the request body is not JSON')
-    throw new HttpError(415, `Content-Type ${type} is not supported; send application/json`)
+    const hint = explainFile(json)
+    if (type === undefined || MAY_BE_JSON.test(type))
+      throw new HttpError(400, `the request body is not JSON${hint}`)
+    throw new HttpError(415, `Content-Type ${type} is not supported; send application/json${hint}`)
   }
+}
+
+function explainFile(body: Uint8Array): string {
+  const format = sniffFormat(body)
+  if (!format) return ''
+  return `; a ${format.name} file can be sent only to infer, for an EdgeModel with spec.inputs[0].${format.kind}`
 }
 
 /** Accepts any array without copying it, unlike z.array(). */

@@ -79,7 +79,8 @@ export class PredictionDrift {
     const state = this.#getOrCreateState(answer)
     const prediction = answer.predictions.find(({ name }) => name === state?.output)
     if (!state || !prediction) return
-    for (const value of prediction.values) this.#count(state, toPredictedValue(value, state.isOrdered))
+    for (const value of this.#listValues(prediction))
+      this.#count(state, toPredictedValue(value, state.isOrdered))
     const nowMs = this.#options.now()
     // A clock correction can jump in either direction.
     if (state.total >= MIN_PREDICTIONS && Math.abs(nowMs - state.sinceMs) >= DAY_MS) endDay(state, nowMs)
@@ -92,6 +93,14 @@ export class PredictionDrift {
   }: Pick<ModelVersionManifest, 'namespace' | 'name' | 'model'>): number | undefined {
     const state = this.#states.get(modelKey(name))
     return state?.digest === model.digest ? state.index : undefined
+  }
+
+  /** A mask contributes one random pixel. Its pixels are not independent, so more would understate the noise. */
+  #listValues({ kind, values, width }: Prediction): Iterable<number | string> {
+    if (kind !== 'mask') return values
+    const pick = (_: unknown, sample: number) =>
+      values[sample * width + Math.floor(this.#options.random() * width)] ?? NaN
+    return Array.from({ length: values.length / width }, pick)
   }
 
   #getOrCreateState({

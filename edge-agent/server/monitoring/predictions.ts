@@ -1,16 +1,17 @@
-// Reduces model outputs to one comparable value per sample: a class, a number or a string.
+// Reduces model outputs to one comparable value per sample: a class, a number, a string or a mask.
 import { ANOMALY_SCORE, type DataDescription } from '#training/data/data-description.ts'
 
 import type { TensorValue } from '../runtime/messages.ts'
+import { findMaskLayout, masksMatch, toMask } from './masks.ts'
 
 export interface Prediction {
   /** The output's name. */
   readonly name: string
-  readonly kind: 'class' | 'number' | 'text'
-  /** Number of output elements per sample. */
+  readonly kind: 'class' | 'number' | 'text' | 'mask'
+  /** Number of output elements per sample. For a mask, its pixels. */
   readonly width: number
-  /** One value per sample. */
-  readonly values: Float64Array | readonly string[]
+  /** One value per sample. A mask has one class per pixel. */
+  readonly values: Float64Array | Int16Array | readonly string[]
 }
 
 export interface BadRatio {
@@ -47,15 +48,28 @@ export function countDifferences(
   predictions: readonly Prediction[],
   others: readonly Prediction[],
 ): BadRatio {
-  const pairs = predictions.map((prediction) => ({
-    ...prediction,
-    other: others.find(({ name }) => name === prediction.name)?.values ?? [],
-  }))
-  const total = Math.max(0, ...pairs.flatMap(({ values, other }) => [values.length, other.length]))
+  const pairs = predictions.map((one) => ({ one, other: others.find(({ name }) => name === one.name) }))
+  const total = Math.max(
+    0,
+    ...pairs.flatMap(({ one, other }) => [countSamples(one), other ? countSamples(other) : 0]),
+  )
   const isMatch = (sample: number) =>
-    pairs.every(({ kind, values, other }) => valuesMatch(kind, values[sample], other[sample]))
+    pairs.every(({ one, other }) => other && samplesMatch(one, other, sample))
   const bad = Array.from({ length: total }, (_, sample) => isMatch(sample)).filter((same) => !same).length
   return { bad, total }
+}
+
+/** A mask is one sample, however many pixels it has. Rollout gates assume that samples are independent. */
+function countSamples({ kind, values, width }: Prediction): number {
+  return kind === 'mask' ? values.length / width : values.length
+}
+
+function samplesMatch(one: Prediction, other: Prediction, sample: number): boolean {
+  if (one.kind !== 'mask' && other.kind !== 'mask')
+    return valuesMatch(one.kind, one.values[sample], other.values[sample])
+  const getMask = ({ values, width }: Prediction) =>
+    (values as Int16Array).subarray(sample * width, (sample + 1) * width)
+  return one.kind === other.kind && masksMatch(getMask(one), getMask(other))
 }
 
 function valuesMatch(kind: Prediction['kind'], a?: number | string, b?: number | string): boolean {
@@ -82,10 +96,17 @@ function joinRows(texts: readonly string[], width: number): readonly string[] {
 
 /** An anomaly detector predicts only its class, or nothing if it has no threshold. A forecast predicts every step. */
 export function toPredictions(outputs: readonly TensorValue[], data: DataDescription = {}): Prediction[] {
-  if (!data.anomaly) return outputs.map((output) => toPrediction(splitSteps(output, data), data.threshold))
+  if (!data.anomaly) return outputs.map((output) => toDescribedPrediction(output, data))
   const { threshold } = data.anomaly
   const scores = threshold === undefined ? [] : outputs.filter(({ name }) => name === ANOMALY_SCORE)
   return scores.map((output) => toPrediction(output, threshold))
+}
+
+function toDescribedPrediction(output: TensorValue, data: DataDescription): Prediction {
+  const layout = findMaskLayout(output, data)
+  if (!layout) return toPrediction(splitSteps(output, data), data.threshold)
+  const values = toMask(output, layout, data.threshold)
+  return { name: output.name, kind: 'mask', width: layout.height * layout.width, values }
 }
 
 /** Gives each step of a forecast its own row: one number, or one score per class. Other outputs stay as they are. */

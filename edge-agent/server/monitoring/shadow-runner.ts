@@ -1,5 +1,7 @@
 // Mirrors a sample of requests to a shadow model (the previous or next version) to measure agreement. The comparison
 // runs after the response, and is skipped if either version is busy or memory is low.
+import { isDeepStrictEqual } from 'node:util'
+
 import type { Logger } from 'pino'
 
 import { memoryLimit } from '#lib/process/memory.ts'
@@ -8,17 +10,21 @@ import { getErrorMessage } from '#lib/errors.ts'
 import type { InferenceStats } from './inference-stats.ts'
 import type { ActiveModel } from '../install/catalog.ts'
 import { estimateWorkingBytes } from '../runtime/input-checks.ts'
-import type { TensorValue } from '../runtime/messages.ts'
+import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
 import { LOAD_MEMORY_FACTOR } from '../runtime/loader.ts'
 import { InferenceError } from '../runtime/model-thread.ts'
 import { countDifferences, toPredictions } from './predictions.ts'
 import type { CachedPrediction } from '../http/prediction-cache.ts'
-import type { RequestBudget } from '../http/request-budget.ts'
+import type { MediaDecoder } from '../media/decoder.ts'
+import { findMediaInput } from '../media/media-input.ts'
+import type { RequestBudget, Reservation } from '../http/request-budget.ts'
 import { type ModelName, modelKey } from '../store/verify.ts'
 
 export interface CompletedInference extends CachedPrediction {
   readonly thread: ActiveModel['thread']
   readonly inputs: readonly TensorValue[]
+  /** The files that `inputs` were made from, if any. */
+  readonly files?: readonly Uint8Array[] | undefined
   /** Requested output names; empty means all. */
   readonly names: readonly string[]
 }
@@ -47,6 +53,7 @@ export interface ShadowOptions {
   readonly log: Logger
   /** A comparison needs as much memory as the original request. */
   readonly budget?: RequestBudget | undefined
+  readonly decoder?: MediaDecoder | undefined
   /** Uniform in [0, 1). */
   readonly random?: () => number
   /** Returns the bytes still available to this process. */
@@ -122,18 +129,33 @@ export class ShadowRunner {
   }
 
   async #compare({ manifest, isNext, thread }: RunningShadow, completed: CompletedInference): Promise<void> {
-    const { inputs, names, predictions } = completed
+    const { names, predictions } = completed
     const memory = this.#options.budget?.open()
-    memory?.add(estimateWorkingBytes(inputs, thread.description))
-    const infer = async () => await thread.run(inputs, names)
-    const outputs = await (isNext ? this.#runAndCount(manifest, infer) : infer()).finally(() =>
-      memory?.shrinkTo(0),
-    )
+    const run = async () => {
+      const inputs = await this.#prepareInputs(completed, thread.description, memory)
+      memory?.add(estimateWorkingBytes(inputs, thread.description))
+      const infer = async () => await thread.run(inputs, names)
+      return await (isNext ? this.#runAndCount(manifest, infer) : infer())
+    }
+    const outputs = await run().finally(() => memory?.shrinkTo(0))
     const others = toPredictions(outputs, thread.description.data)
     // An anomaly detector without a threshold has no class to compare.
     if (predictions.length === 0 || others.length === 0) return
     const evaluated = isNext ? manifest : completed.manifest
     this.#options.counts.add(evaluated, 'agreement', countDifferences(predictions, others))
+  }
+
+  /** A recreated EdgeModel may preprocess files differently. Each version must see them as it would when serving. */
+  async #prepareInputs(
+    { inputs, files, thread }: CompletedInference,
+    shadow: ModelDescription,
+    memory: Reservation | undefined,
+  ): Promise<readonly TensorValue[]> {
+    const { decoder } = this.#options
+    const input = files && findMediaInput(shadow)
+    if (!files || isDeepStrictEqual(input, findMediaInput(thread.description))) return inputs
+    if (!input || !decoder || !memory) throw new Error('the shadow model takes no files')
+    return [(await decoder.decode(files, input, { memory })).tensor]
   }
 
   /** Shadow inferences of the next version count toward its error rate and latency like real ones. */

@@ -1,8 +1,9 @@
-// Entry point of a model's worker thread and of the smoke-test process. Elsewhere, importing it does nothing.
+// Entry point of a model's worker thread, the decoder thread and the smoke-test process. Elsewhere, it does nothing.
 import { type MessagePort, isMainThread, parentPort, workerData } from 'node:worker_threads'
 
 import { getErrorMessage } from '#lib/errors.ts'
 import { collectGarbage } from '#lib/process/memory.ts'
+import { ownRole } from '#lib/process/role.ts'
 import { serveRequests } from '#lib/worker-requests.ts'
 
 import { withGpuLock } from './gpu-lock.ts'
@@ -42,4 +43,5 @@ function serveModel(port: MessagePort, settings: SessionSettings): void {
 
 const settings = workerData as Partial<ModelThreadSettings> | null
 if (parentPort && settings?.role === 'model') serveModel(parentPort, settings)
+else if (ownRole() === 'decoder') await import('../media/decoder-thread.ts')
 else if (isMainThread) await import('./smoke-test-process.ts')

@@ -1,0 +1,164 @@
+// Turns a request's body into the model's input tensors, whether it holds tensors, table columns or files.
+import { randomUUID } from 'node:crypto'
+
+import type { Context } from 'hono'
+
+import { ANOMALY_SCORE } from '#training/data/data-description.ts'
+
+import type { ActiveModel } from '../install/catalog.ts'
+import type { MediaDecoder } from '../media/decoder.ts'
+import { findMediaInput, type MediaInput } from '../media/media-input.ts'
+import { findBodyFiles, findTensorFiles } from '../media/request-files.ts'
+import type { ModelDescription, TensorDescription, TensorValue } from '../runtime/messages.ts'
+import { fromBinary } from './binary-tensors.ts'
+import { hasClassNames, NO_THRESHOLD, PREDICT } from './class-names.ts'
+import { HttpError, warn } from './errors.ts'
+import {
+  type InferenceRequest,
+  MAX_ID_LENGTH,
+  parseInferenceRequest,
+  type RequestTensor,
+} from './inference-request.ts'
+import { DATATYPES, fromJson, InvalidTensorError } from './json-tensors.ts'
+import { type BodyLimits, readBody } from './request-body.ts'
+import type { Reservation } from './request-budget.ts'
+import { checkCategories, detectTableInputs, fromTable } from './table-request.ts'
+
+/** Heap needed to convert a table, in addition to the parsed JSON. */
+const BYTES_PER_CELL = 48
+const BYTES_PER_ROW = 64
+/** The worst case is an empty string: it takes 4 bytes on the wire, but a whole slot of a growing array. */
+const MEMORY_PER_STRING_BYTE = 8
+
+export interface DecodeContext extends BodyLimits {
+  readonly serving: ActiveModel
+  readonly decoder: MediaDecoder | undefined
+}
+
+/** Only `files` references the body, so the body of any other request can be freed. */
+export interface DecodedRequest extends Omit<InferenceRequest, 'inputs'> {
+  readonly inputs: readonly TensorValue[]
+  /** Requested output names; empty means all. */
+  readonly names: readonly string[]
+  /** The files that `inputs` were made from. */
+  readonly files?: readonly Uint8Array[]
+  /** Set if the body is only files. Without requested outputs, the response then starts with `predict`. */
+  readonly isBare?: boolean
+}
+
+interface FileRequest extends Omit<DecodedRequest, 'inputs'> {
+  readonly files: readonly Uint8Array[]
+  readonly media: MediaInput
+}
+
+export async function decodeRequest(c: Context, context: DecodeContext): Promise<DecodedRequest> {
+  const request = parseBody(c, await readBody(c, context), context)
+  if ('inputs' in request) return request
+  const { tensor, isCut } = await decodeFiles(c, request, context)
+  if (isCut) warn(c, "a recording is longer than the model's input; only its start was used")
+  return { ...request, inputs: [tensor] }
+}
+
+/** Synchronous, so that only one request at a time holds parsed JSON. */
+function parseBody(c: Context, body: Buffer, context: DecodeContext): DecodedRequest | FileRequest {
+  const { description } = context.serving.thread
+  const { memory } = context
+  const media = findMediaInput(description)
+  const bare = media && findBodyFiles(c, body, media)
+  if (bare) {
+    const { id, outputs } = parseQuery(c)
+    const names = resolveOutputNames(outputs, description)
+    return { id, outputs, binary: false, names, media, files: bare, isBare: true }
+  }
+  const { id, outputs, binary, inputs: given } = parseInferenceRequest(c, body, description.inputs, memory)
+  const files = media && findTensorFiles(given, media)
+  if (files) return { id, outputs, binary, names: resolveOutputNames(outputs, description), media, files }
+  const inputs = toInputTensors(given, description.inputs, memory)
+  return { id, outputs, binary, inputs, names: resolveOutputNames(outputs, description) }
+}
+
+/** A body of files has no room for the request's ID and outputs. */
+function parseQuery(c: Context): Pick<InferenceRequest, 'id' | 'outputs'> {
+  const { id = [], outputs = [], ...others } = c.req.queries()
+  if (Object.keys(others).length > 0) warn(c, 'query parameters other than id and outputs were ignored')
+  const [given = randomUUID()] = id
+  if (given.length > MAX_ID_LENGTH)
+    throw new HttpError(400, `id: expected at most ${MAX_ID_LENGTH} characters`)
+  const names = outputs.flatMap((list) => list.split(',')).filter((name) => name !== '')
+  return { id: given, outputs: new Map(names.map((name) => [name, false])) }
+}
+
+async function decodeFiles(
+  c: Context,
+  { files, media, isBare }: FileRequest,
+  { decoder, memory }: DecodeContext,
+) {
+  if (!decoder) throw new HttpError(415, 'this server decodes no files; send a tensor')
+  try {
+    return await decoder.decode(files, media, { memory, signal: c.req.raw.signal })
+  } catch (error) {
+    const mayBeMangled = isBare && c.req.header('Content-Type')?.includes('x-www-form-urlencoded')
+    if (!mayBeMangled || !(error instanceof HttpError) || error.status !== 400) throw error
+    throw new HttpError(400, `${error.message} (with curl, use --data-binary @FILE: -d drops bytes)`)
+  }
+}
+
+function toInputTensors(
+  inputs: readonly RequestTensor[],
+  expected: readonly TensorDescription[],
+  memory: Reservation,
+): TensorValue[] {
+  for (const { datatype, data } of inputs)
+    if (datatype === DATATYPES.string && data instanceof Uint8Array)
+      memory.add(data.length * MEMORY_PER_STRING_BYTE, data.length * MEMORY_PER_STRING_BYTE)
+  const table = detectTableInputs(inputs, expected)
+  if (table) {
+    const cells = inputs.map(countElements)
+    const bytes = cells.reduce(
+      (sum, count) => sum + count * BYTES_PER_CELL,
+      Math.max(...cells) * BYTES_PER_ROW,
+    )
+    memory.add(bytes, bytes)
+    return fromTable(inputs, table)
+  }
+  const known = expected.map(({ name }) => name).join(', ')
+  for (const [index, { name }] of inputs.entries()) {
+    if (!expected.some((input) => input.name === name)) {
+      throw new InvalidTensorError(`input ${name} is not one of the model's: ${known}`)
+    }
+    if (inputs.findIndex((input) => input.name === name) !== index)
+      throw new InvalidTensorError(`input ${name} is given twice`)
+  }
+  return expected.map((description) => {
+    const given = inputs.find(({ name }) => name === description.name)
+    if (!given) throw new InvalidTensorError(`input ${description.name} is missing; the model needs ${known}`)
+    const { data } = given
+    const tensor =
+      data instanceof Uint8Array
+        ? fromBinary({ ...given, data }, description)
+        : fromJson({ ...given, data }, description)
+    checkCategories(tensor, description)
+    return tensor
+  })
+}
+
+/** Caps the count at the data length, so that an oversized shape causes a shape error, not a memory error. */
+function countElements({ shape, data }: RequestTensor): number {
+  const claimed = shape.reduce((product, size) => product * size, 1) || 0
+  const [first] = data
+  return Array.isArray(first) ? claimed : Math.min(claimed, data.length)
+}
+
+function resolveOutputNames(outputs: InferenceRequest['outputs'], description: ModelDescription): string[] {
+  const names = [...outputs.keys()]
+  const known = description.outputs.map(({ name }) => name)
+  if (hasClassNames(description)) known.push(PREDICT)
+  const { anomaly } = description.data ?? {}
+  if (anomaly && anomaly.threshold === undefined && names.includes(PREDICT) && hasClassNames(description))
+    throw new InvalidTensorError(
+      `output ${PREDICT}: ${NO_THRESHOLD}; request ${ANOMALY_SCORE}, or train the model`,
+    )
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown === undefined) return names
+  throw new InvalidTensorError(`output ${unknown} is not one of the model's: ${known.join(', ')}`)
+}

@@ -1,0 +1,100 @@
+// Finds the files in a request to a model that takes images or recordings: the whole body, the parts of a form, or the
+// elements of a BYTES tensor. A file's own bytes decide its format, because clients send arbitrary content types.
+import type { Context } from 'hono'
+
+import { sniffFormat } from '#datasets/media/sniff.ts'
+
+import { splitElements } from '../http/binary-tensors.ts'
+import { HttpError } from '../http/errors.ts'
+import { JSON_LENGTH, type RequestTensor } from '../http/inference-request.ts'
+import { DATATYPES, flatten, InvalidTensorError } from '../http/json-tensors.ts'
+import { ELEMENT_ARRAYS } from '../runtime/messages.ts'
+import type { MediaInput } from './media-input.ts'
+import { splitMultipart } from './multipart.ts'
+
+const MAX_FILES = 256
+const JSON_START = /^\uFEFF?\s*([{[]|$)/
+const DATA_URI = /^data:[^,]{0,200};base64,/
+const NOT_BASE64 = /[^\w+/=\s-]/
+
+/** Returns undefined if the body is a request of the Open Inference Protocol. */
+export function findBodyFiles(c: Context, body: Buffer, input: MediaInput): Uint8Array[] | undefined {
+  const type = c.req.header('Content-Type') ?? ''
+  const jsonLength = c.req.header(JSON_LENGTH)
+  if (jsonLength !== undefined)
+    return jsonLength === '0' && isRawFile(body, type, input) ? checkCount([body], input) : undefined
+  if (JSON_START.test(body.toString('utf8', 0, 64))) return undefined
+  return checkCount(
+    /^multipart\/form-data/i.test(type) ? splitMultipart(body, type, MAX_FILES) : [body],
+    input,
+  )
+}
+
+/** A body without JSON may also be a tensor whose first values happen to look like a file's signature. */
+function isRawFile(body: Buffer, contentType: string, { type, sampleShape }: MediaInput): boolean {
+  if (/^(image|audio)\//i.test(contentType)) return true
+  const sampleBytes = sampleShape.reduce(
+    (bytes, size) => bytes * size,
+    ELEMENT_ARRAYS[type].BYTES_PER_ELEMENT,
+  )
+  return body.byteLength % sampleBytes !== 0 && sniffFormat(body) !== undefined
+}
+
+/** Returns undefined unless the request has one BYTES tensor, for the model's input. */
+export function findTensorFiles(
+  tensors: readonly RequestTensor[],
+  input: MediaInput,
+): Uint8Array[] | undefined {
+  const [tensor, other] = tensors
+  if (other || tensor?.name !== input.name || tensor.datatype !== DATATYPES.string) return undefined
+  const { name, shape, data } = tensor
+  const [count = 1, ...rest] = shape
+  if (rest.some((size) => size !== 1))
+    throw new InvalidTensorError(
+      `input ${name}: shape [${shape.join(', ')}] given, [files] expected for BYTES`,
+    )
+  assertCount(count, input)
+  if (!(data instanceof Uint8Array))
+    return flatten({ ...tensor, data }, name).map((element, index) => fromJsonElement(element, index, name))
+  const files: Buffer[] = []
+  for (const element of splitElements(data, name)) if (files.push(element) > count) break
+  if (files.length === count) return files.map(fromBinaryElement)
+  const given = files.length > count ? 'more' : files.length
+  throw new InvalidTensorError(
+    `input ${name}: ${given} files given, ${count} expected for shape [${shape.join(', ')}]`,
+  )
+}
+
+function fromJsonElement(element: unknown, index: number, name: string): Buffer {
+  const file = typeof element === 'string' ? fromBase64(element) : undefined
+  if (file) return file
+  throw new InvalidTensorError(
+    `input ${name}: element ${index} is not base64; expected a file's bytes in base64`,
+  )
+}
+
+/** Clients send strings in binary by default, also if the strings are already base64. */
+function fromBinaryElement(element: Buffer): Buffer {
+  return sniffFormat(element) ? element : (fromBase64(element.toString('latin1')) ?? element)
+}
+
+/** Accepts both alphabets, line breaks and a data URI. Node.js would skip all other characters silently. */
+function fromBase64(text: string): Buffer | undefined {
+  const encoded = text.replace(DATA_URI, '')
+  return NOT_BASE64.test(encoded) ? undefined : Buffer.from(encoded, 'base64')
+}
+
+function checkCount(files: Uint8Array[], input: MediaInput): Uint8Array[] {
+  assertCount(files.length, input)
+  return files
+}
+
+function assertCount(count: number, { name, batchSize }: MediaInput): void {
+  if (count > MAX_FILES)
+    throw new HttpError(413, `input ${name}: more than ${MAX_FILES} files given; send fewer`)
+  if (count === 0 || (batchSize >= 0 && count !== batchSize))
+    throw new HttpError(
+      400,
+      `input ${name}: ${count} files given, ${batchSize < 0 ? 'at least 1' : batchSize} expected`,
+    )
+}
