@@ -10,6 +10,7 @@ import { PredictionDrift } from './monitoring/prediction-drift.ts'
 import { CrashLoopGuard } from './install/crash-loop-guard.ts'
 import { ModelStore } from './store/store.ts'
 import { applyOverride, readOverride } from './store/local-override.ts'
+import { readThreads } from './store/serving-settings.ts'
 import { readRolloutState } from './store/rollout-record.ts'
 
 const { manifest } = publish()
@@ -62,6 +63,7 @@ it.each<{ file: string; content: string; read: (store: ModelStore) => Promise<un
     read: ({ log }) => new PredictionDrift({ file: join(folder, 'answer-drift.json') }).load(log),
   },
   { file: 'city/traffic/rollout.json', content: NEWER, read: (store) => readRolloutState(store, manifest) },
+  { file: 'city/traffic/serving.json', content: NEWER, read: (store) => readThreads(store, manifest) },
   {
     file: 'city/traffic/first-minutes.json',
     content: NEWER,

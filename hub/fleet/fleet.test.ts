@@ -61,6 +61,22 @@ describe('Fleet', () => {
     await fleet.stop()
   })
 
+  it("passes the plan's threads to the agents, and reports a change of the threads that they use", async () => {
+    let changes = 0
+    const fleet = createFleet({ onAgentChange: () => (changes += 1) })
+    const model = await createModel('a')
+    await model.savePlan(validateModelPlan(modelPlan({ servingNodes: ['a'], threads: 4 })))
+    fleet.setServingNodes(model, [], ['a'])
+    expect(fleet.getDesired('a')[0]?.threads).toBe(4)
+    const details = { counts: [], heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
+    const states = [undefined, 2, 2, undefined].map((threads) => {
+      fleet.report('a', [{ ...report, details: { ...details, threads } }])
+      return model.agents.all()[0]?.threads
+    })
+    expect([states, changes]).toEqual([[undefined, 2, 2, undefined], 3])
+    await fleet.stop()
+  })
+
   it('notifies once per agent change, and ignores models that the node should not serve', async () => {
     let changes = 0
     const fleet = createFleet({ onAgentChange: () => (changes += 1) })

@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest'
+import { ModelState } from '#federation/wire/generated/tributary.ts'
+import { aNode } from '#operator/testing/builders.ts'
+import { buildThreadsConditions } from './serving-threads.ts'
+import type { Observation } from './types.ts'
+
+const A = { node: 'a', version: 1, threads: 2 }
+
+it.each([
+  { name: 'is absent if the field is unset', agents: [A] },
+  {
+    name: 'ignores nodes that have loaded nothing or do not serve',
+    threads: 2,
+    agents: [A, { node: 'b', version: 0 }, { node: 'z', version: 1 }],
+    want: { status: 'True', message: '1 of 1 agents with a loaded version have threads: 2' },
+  },
+  {
+    name: 'names an older agent, which reports no threads',
+    threads: 2,
+    agents: [A, { node: 'b', version: 1 }],
+    want: { status: 'False', reason: 'ThreadsDiffer', message: expect.stringContaining('b has 1') as string },
+  },
+  {
+    name: 'names an older hub',
+    threads: 2,
+    supportsThreads: false,
+    want: { status: 'False', reason: 'HubOutdated' },
+  },
+  { name: 'needs no newer hub for one thread', threads: 1, supportsThreads: false, want: { status: 'True' } },
+])('ThreadsApplied $name', ({ threads, agents = [], supportsThreads = true, want }) => {
+  const model = { spec: { serving: { nodeSelector: {}, threads } } } as Observation['model']
+  const hub = { kind: 'known', state: ModelState.fromPartial({ agents, supportsThreads }) } as const
+  expect(buildThreadsConditions({ model, hub }, [aNode('a'), aNode('b')])).toMatchObject(want ? [want] : [])
+})
