@@ -2,12 +2,15 @@
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 
 import { specializeForCpu } from '../compiler/blocked/index.ts'
+import { readLockstep } from '../compiler/lockstep/format.ts'
+import type { TrainingManifest } from '../manifest.ts'
 import { baseTensors, prepareBaseWeights } from './base-weights.ts'
 import { ShardPool } from './data-parallel/shard-pool.ts'
 import { DataParallelRun } from './data-parallel/run.ts'
 import type { Engine, TrainingArtifacts } from './engine.ts'
 import type { BackboneOptions } from './features/feature-source.ts'
-import { fetchAllBut, loadOnCpu } from './loaded-graph.ts'
+import { MIN_RELOADED_BYTES, type Reloading, withoutGarbage } from './features/graph-slot.ts'
+import { fetchAllBut, type LoadedGraph, loadOnCpu } from './loaded-graph.ts'
 import { TrainingRun } from './cpu-run.ts'
 import type { Host } from './training-state.ts'
 
@@ -19,8 +22,10 @@ export interface TrainerOptions extends BackboneOptions {
 }
 
 export async function loadCpuEngine(artifacts: TrainingArtifacts, options: TrainerOptions): Promise<Engine> {
-  const { manifest } = artifacts
+  const { manifest, reloading } = artifacts
   const base = prepareBaseWeights(manifest, artifacts.base)
+  if (reloading && isWorthReloading(artifacts))
+    return createReloadingEngine(manifest, base, reloading, options)
   const file = await specializeForCpu(artifacts.evaluation)
   const evaluation = await loadOnCpu(file, manifest.threads, baseTensors(manifest, base))
   // Load the training graph last, so that a later failure cannot leak its worker threads.
@@ -37,20 +42,54 @@ export async function loadCpuEngine(artifacts: TrainingArtifacts, options: Train
   }
 }
 
+/** The threads of a sharded model stay loaded. */
+function isWorthReloading({ manifest, trainingStep, evaluation }: TrainingArtifacts): boolean {
+  const isLarge = Math.min(trainingStep.length, evaluation.length) >= MIN_RELOADED_BYTES
+  return isLarge && manifest.shards === 1 && !readLockstep(trainingStep)
+}
+
+function createReloadingEngine(
+  manifest: TrainingManifest,
+  base: Uint8Array,
+  { slot, ...files }: Reloading,
+  { kernels = referenceKernels }: TrainerOptions,
+): Engine {
+  const { threads } = manifest
+  const toLoader = (read: () => Promise<Uint8Array>) => async () =>
+    await loadOnCpu(await withoutGarbage(read().then(specializeForCpu)), threads, baseTensors(manifest, base))
+  const [loadStep, loadEvaluation] = [toLoader(files.trainingStep), toLoader(files.evaluation)]
+  const step: LoadedGraph = {
+    run: async (feeds, fetches) => await (await slot.take(loadStep)).run(feeds, fetches),
+    release: async () => await slot.release(),
+  }
+  return {
+    manifest,
+    begin: (request) => new TrainingRun(manifest, step, request, { kernels, threads }),
+    evaluate: async (feeds, skipped) => {
+      const graph = await slot.take(loadEvaluation)
+      return await graph.run(feeds, fetchAllBut(graph.outputNames, skipped))
+    },
+    close: step.release,
+  }
+}
+
 async function loadTraining(
   { manifest, trainingStep }: TrainingArtifacts,
   base: Uint8Array,
   { kernels = referenceKernels, threadEntry }: TrainerOptions,
 ): Promise<Pick<Engine, 'begin' | 'close'>> {
-  const graph = await specializeForCpu(trainingStep)
   const host = { kernels, threads: manifest.threads }
-  if (manifest.shards > 1) {
-    const pool = await ShardPool.start(graph, manifest, base, threadEntry)
+  const lockstep = readLockstep(trainingStep)
+  if (lockstep || manifest.shards > 1) {
+    const pool = await (lockstep
+      ? ShardPool.startInLockstep(lockstep, manifest, base, threadEntry)
+      : ShardPool.start(await specializeForCpu(trainingStep), manifest, base, threadEntry))
     return {
-      begin: (request) => new DataParallelRun(manifest, pool, request, host),
+      begin: (request) => new DataParallelRun(pool, request, host),
       close: async () => await pool.close(),
     }
   }
+  const graph = await specializeForCpu(trainingStep)
   const session = await loadOnCpu(graph, manifest.threads, baseTensors(manifest, base))
   return {
     begin: (request) => new TrainingRun(manifest, session, request, host),

@@ -2,6 +2,7 @@ import type { InferenceSession } from '../onnx/onnx-runtime.ts'
 
 import type { TrainingManifest } from '../manifest.ts'
 import type { Tensors } from './feeds.ts'
+import type { Reloading } from './features/graph-slot.ts'
 import type { GraphFile } from './graph-file.ts'
 import type { TrainRequest } from './requests.ts'
 import type { Run } from './run.ts'
@@ -16,6 +17,8 @@ export interface TrainingArtifacts {
   /** Required if `manifest.gpu` is set. */
   gpuStep?: Uint8Array | undefined
   manifest: TrainingManifest
+  /** If set, large graphs are loaded on the CPU only while they are in use. */
+  reloading?: Reloading | undefined
 }
 
 export interface Engine {

@@ -6,6 +6,7 @@ import { LocalTrainer, readManifest, type TrainingArtifacts, type TrainingManife
 import type { FeatureCache } from '#training/runtime/features/feature-cache.ts'
 import type { BackboneOptions } from '#training/runtime/features/feature-source.ts'
 import { openFrozenFile } from '#training/runtime/features/frozen-file.ts'
+import { GraphSlot, type Reloading } from '#training/runtime/features/graph-slot.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
 import { describeDataFreeError } from '#lib/redact-errors.ts'
@@ -17,6 +18,8 @@ import type { Trainers } from './local-training.ts'
 export interface LoadSettings extends Pick<ThreadSettings, 'shardEntry'> {
   /** Directory for temporary GPU files. Absent in simulations: their threads cannot share a GPU. */
   readonly gpuFolder?: string
+  /** Unloads a large graph while another runs. Not for simulations, whose nodes would alternate between graphs. */
+  readonly holdsOneGraph?: boolean
 }
 
 export interface LoadedTrainers extends Trainers {
@@ -53,18 +56,20 @@ export async function loadTrainers(
 async function createLoaders(
   graphs: GraphFiles,
   described: TrainingManifest,
-  { shardEntry, gpuFolder }: LoadSettings,
+  { shardEntry, gpuFolder, holdsOneGraph }: LoadSettings,
 ): Promise<{ onCpu: Load; onGpu?: Load }> {
   const { kernels } = loadKernels()
   const options = { kernels, ...(shardEntry !== undefined && { threadEntry: new URL(shardEntry) }) }
   const evaluation = await readFile(graphs.evaluation)
   const frozen = graphs.base === undefined ? {} : await openFrozenFile(graphs.base, described)
+  const slot = holdsOneGraph ? new GraphSlot() : undefined
   const read = async ({ manifest, trainingStep, gpuStep }: StepFiles): Promise<TrainingArtifacts> => ({
     manifest: await readManifestFile(manifest),
     trainingStep: await readFile(trainingStep),
     gpuStep: gpuStep === undefined ? undefined : await readFile(gpuStep),
     evaluation,
     ...frozen,
+    reloading: slot && toReloading(slot, trainingStep, graphs.evaluation),
   })
   const toLoader =
     (load: (artifacts: TrainingArtifacts, own: BackboneOptions) => Promise<LocalTrainer>): Load =>
@@ -77,6 +82,15 @@ async function createLoaders(
     ...(gpuFolder !== undefined && {
       onGpu: toLoader(async (artifacts, own) => await LocalTrainer.loadOnGpu(artifacts, gpuFolder, own)),
     }),
+  }
+}
+
+/** A separate function, so that the readers do not keep the bytes of the first load alive. */
+function toReloading(slot: GraphSlot, trainingStep: string, evaluation: string): Reloading {
+  return {
+    slot,
+    trainingStep: async () => await readFile(trainingStep),
+    evaluation: async () => await readFile(evaluation),
   }
 }
 
