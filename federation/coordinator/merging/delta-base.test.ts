@@ -7,12 +7,19 @@ const blob = (digest: string) => ({ digest, size: 1 })
 
 it.each([
   { learns: 'the model', graphs: {}, against: 'version' },
-  { learns: 'adapters', graphs: { base: blob('weights') }, against: 'previous round' },
+  { learns: 'a head', graphs: { base: blob('backbone') }, against: 'version' },
+  {
+    learns: 'adapters',
+    graphs: { base: blob('weights') },
+    adapters: { type: 'LoRA' },
+    against: 'previous round',
+  },
 ])(
   'chooses the base of the final quantized delta (trained: $learns, base: $against)',
-  ({ graphs, against }) => {
+  ({ graphs, adapters, against }) => {
+    const training = { loss: { type: 'Huber' }, optimizer: { type: 'SGD' }, batchSize: 1, adapters }
     const campaign = {
-      plan: { round: { round: 3, rounds: 3 } },
+      plan: { round: { round: 3, rounds: 3 }, training: JSON.stringify(training) },
       download: 'Int8',
       rounds: new Map(),
       start: { baseDigest: 'file', parameters: blob('version'), graphs },
