@@ -44,6 +44,7 @@ function getOutputFiles(compiled: CompiledModel): Record<string, Uint8Array | st
     'training-step.onnx': compiled.trainingStep,
     'evaluation.onnx': compiled.evaluation,
     ...(compiled.base && { 'base.bin': compiled.base }),
+    ...(compiled.backbone && { 'backbone.onnx': compiled.backbone }),
     ...(compiled.gpuStep && { 'gpu-step.onnx': compiled.gpuStep }),
     'manifest.json': formatJson(compiled.manifest),
     'parameters.bin': compiled.initialParameters,

@@ -1,9 +1,10 @@
+import { getStoredBytes } from '#lib/cache/record-cache.ts'
 import type { Fusion } from '#training/graph/builder.ts'
 import { quote, type ValueInfo } from '#training/graph/graph.ts'
 import type { FrozenSummary } from '#training/compiler/hints.ts'
 import { elementCount } from '#training/manifest.ts'
 import { formatMemoryPlan } from '#training/compiler/memory/plan.ts'
-import type { CompileReport, ReportedParameter } from '#training/compiler/report.ts'
+import type { BackboneReport, CompileReport, ReportedParameter } from '#training/compiler/report.ts'
 import { formatMediaInput } from '../output/media.ts'
 import type { Inspection } from './inspect.ts'
 
@@ -33,6 +34,7 @@ export function formatInspection(inspection: Inspection): string {
     '',
     `elements: ${elements.learns} trainable, ${elements.state} running state, ${elements.constant} constant`,
     ...formatFrozen(inspection.frozen),
+    ...formatBackbone('backbone, with an image or audio input: ', inspection.backbone),
     ...formatHints(inspection.hints),
     ...inspection.notes.map((note) => `note: ${note}`),
     ...(problems.length === 0
@@ -72,6 +74,7 @@ export function formatReport(report: CompileReport): string {
     `plan         ${formatPlan(report)}`,
     `arithmetic   ${report.multiplyAddsPerSample} multiply-adds per sample in the forward pass`,
     `files        training step ${formatBytes(files.trainingStep)}, evaluation ${formatBytes(files.evaluation)}`,
+    ...formatBackbone('backbone     ', report.backbone),
     ...formatFrozen(report.frozen),
     ...formatHints(report.hints),
   ])
@@ -82,6 +85,16 @@ function formatFrozen(frozen: readonly FrozenSummary[]): string[] {
     ({ pattern, tensors, elements }) =>
       `${escapeName(pattern)} freezes ${elements} elements in ${tensors} ${tensors === 1 ? 'tensor' : 'tensors'}`,
   )
+}
+
+function formatBackbone(title: string, backbone: BackboneReport | undefined): string[] {
+  if (!backbone) return []
+  const { nodes, fileBytes, featuresPerSample, multiplyAddsPerSample } = backbone
+  const disk = formatBytes(getStoredBytes(Float32Array.BYTES_PER_ELEMENT * featuresPerSample))
+  return [
+    `${title}${nodes} nodes, ${formatBytes(fileBytes)}, ${multiplyAddsPerSample} multiply-adds per sample; ` +
+      `its ${featuresPerSample} features take ${disk} per sample in the cache`,
+  ]
 }
 
 function formatHints(hints: readonly string[]): string[] {

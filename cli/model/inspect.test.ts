@@ -5,6 +5,10 @@ import { fileURLToPath } from 'node:url'
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 
+import { CLASSIFIER } from '#training/compiler/backbone/testing/models.ts'
+import { readModel } from '#training/index.ts'
+import { modelBytes } from '#training/testdata/models.ts'
+
 import { compileInto } from './compile.ts'
 import { formatInspection } from './format.ts'
 import { inspectModel } from './inspect.ts'
@@ -20,6 +24,19 @@ async function createDirectory(): Promise<string> {
   onTestFinished(() => rm(directory, { recursive: true }))
   return directory
 }
+
+describe('a model with frozen layers', () => {
+  it.each([
+    [['backbone.*'], /backbone, with an image or audio input: .* its 16 features take 4.0 KiB per sample/],
+    [
+      ['backbone.*.weight', 'backbone.*.bias'],
+      /its running statistics are not; add them to frozenParameters/,
+    ],
+  ])('says whether nodes cache the features with %j', async (frozen, expected) => {
+    const inspection = await inspectModel(readModel(modelBytes(CLASSIFIER)), { frozen })
+    expect(formatInspection(inspection)).toMatch(expected)
+  })
+})
 
 describe('a model with its own loss', () => {
   it.each([

@@ -20,7 +20,7 @@ import {
   type ModelParameter,
 } from '#training/compiler/frontend/parameters.ts'
 import { listParameters, selectOutput } from '#training/compiler/frontend/prepare.ts'
-import { countOperators } from '#training/compiler/report.ts'
+import { type BackboneReport, countOperators } from '#training/compiler/report.ts'
 
 /** Whether an operator has a gradient. 'constants' and 'no' are usable only where no gradient passes through. */
 export type Gradient = 'yes' | 'constants' | 'no'
@@ -44,6 +44,8 @@ export interface Inspection extends MediaDescription {
   elements: Record<ParameterRole, number>
   /** The parameters that each `frozen` pattern matched. */
   frozen: FrozenSummary[]
+  /** The frozen layers whose features nodes cache, if the EdgeModel declares the input as an image or audio. */
+  backbone?: BackboneReport
   /** Suggestions for re-exporting the model, one sentence each. */
   hints: string[]
   /** Limits of the exporter that the file gives no evidence for or against. */
@@ -110,7 +112,7 @@ function withoutUndefined({ output, labels }: OwnLoss): { output?: string; label
 
 export async function inspectModel(given: Model, options: InspectOptions): Promise<Inspection> {
   const { frozen = [] } = options
-  const { model, trained, problems, warnings, loss } = await runTrial(given, options)
+  const { model, trained, problems, warnings, loss, backbone } = await runTrial(given, options)
   const found = listParameters(trained, frozen)
   const parameters = describeParameters(trained, found)
   const { image, audio } = parseDescription(given.dataDescription) ?? {}
@@ -134,6 +136,7 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
     parameters,
     elements: { learns: total('learns'), state: total('state'), constant: total('constant') },
     frozen: problems.length === 0 ? summarizeFrozen(frozen, found.frozen) : [],
+    ...(backbone && { backbone }),
     hints: [...new Set([...warnings, ...collectHints(trained, found)])],
     notes: model.metadata.isFromPyTorch && frozen.length === 0 ? [REQUIRES_GRAD] : [],
   }

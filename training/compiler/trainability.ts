@@ -1,6 +1,8 @@
 /* Checks a model's trainability without campaign settings. Runs static checks, then a trial compilation. */
 import { BatchSizeError } from './batch-size.ts'
+import { hasMediaInput } from './backbone/split.ts'
 import { compileTraining } from './compile.ts'
+import type { BackboneReport } from './report.ts'
 import type { Loss, TrainingConfigurationInput } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
@@ -14,11 +16,13 @@ export interface TrainabilityResult {
   readonly warnings: string[]
   /** Set if the model trains with loss Model. Its output and labels are filled in. */
   readonly ownLoss?: OwnLoss
+  /** The frozen layers whose features nodes would cache. */
+  readonly backbone?: BackboneReport
 }
 
 export type OwnLoss = Extract<Loss, { type: 'Model' }>
 
-type TrialSettings = Pick<TrainingConfigurationInput, 'loss' | 'frozen' | 'output'>
+type TrialSettings = Pick<TrainingConfigurationInput, 'loss' | 'frozen' | 'output' | 'cutBackbone'>
 
 export async function checkTrainability(
   model: Model,
@@ -29,7 +33,11 @@ export async function checkTrainability(
   // The data description may require another loss. This one accepts an output of any shape.
   // It is not the user's choice, so it must not cause a warning about an unused stored loss.
   const { dataDescription: _, storedLoss: _stored, ...plain } = model
-  return await tryCompiling(plain, { loss: { type: 'MeanSquaredError' }, frozen: [...frozen] })
+  return await tryCompiling(plain, {
+    loss: { type: 'MeanSquaredError' },
+    frozen: [...frozen],
+    cutBackbone: mayTakeMedia(model, frozen),
+  })
 }
 
 /** Whether the model has a loss that a campaign finds without being told its name. */
@@ -42,7 +50,17 @@ export async function checkOwnLoss(
   model: Model,
   settings: TrialSettings & { loss: OwnLoss },
 ): Promise<TrainabilityResult> {
-  return await tryCompiling(model, settings)
+  return await tryCompiling(model, { ...settings, cutBackbone: mayTakeMedia(model, settings.frozen) })
+}
+
+/** A waveform of a quarter of a second has more values, and few tables do. */
+const MIN_AUDIO_VALUES = 2000
+
+/** Only the EdgeModel says whether an input is an image or audio. For a bare file, its shape suggests it. */
+function mayTakeMedia(model: Model, frozen: readonly string[] = []): boolean {
+  if (model.dataDescription !== undefined) return hasMediaInput(model)
+  const shape = model.inputs[0]?.shape ?? []
+  return frozen.length > 0 && (shape.length === 4 || Number(shape.at(-1)) >= MIN_AUDIO_VALUES)
 }
 
 async function tryCompiling(model: Model, settings: TrialSettings): Promise<TrainabilityResult> {
@@ -56,7 +74,7 @@ async function tryCompiling(model: Model, settings: TrialSettings): Promise<Trai
 
 async function compileOnce(model: Model, settings: TrialSettings): Promise<TrainabilityResult> {
   const compile = async (batchSize: number, ...before: string[]): Promise<TrainabilityResult> => {
-    const { warnings, manifest } = await compileTraining(model, {
+    const { warnings, manifest, report } = await compileTraining(model, {
       ...settings,
       optimizer: { type: 'SGD' },
       batchSize,
@@ -66,6 +84,7 @@ async function compileOnce(model: Model, settings: TrialSettings): Promise<Train
       problems: [],
       warnings: [...before, ...warnings],
       ...(loss.type === 'Model' && { ownLoss: loss }),
+      ...(report.backbone && { backbone: report.backbone }),
     }
   }
   try {
