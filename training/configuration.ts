@@ -171,10 +171,7 @@ export type Device = z.infer<typeof Device>
 
 export const Threads = z.int().min(1).max(64)
 
-/**
- * Where the optimizer step runs. With Graph it runs in the training graph. With Host it runs in host-step.ts, which
- * passes over memory only once but needs one graph call per step.
- */
+/** Where the optimizer runs. Host (host-step.ts) passes over memory only once, but needs one graph call per step. */
 export const Update = z.enum(['Graph', 'Host'])
 
 /** The local objective: the plain loss, or the loss plus a term added by a federated strategy. */

@@ -16,6 +16,7 @@ import {
 import { FeatureCache, type FeatureCacheSettings } from '#training/runtime/features/feature-cache.ts'
 import { newBatch } from '#training/runtime/samples.ts'
 import { writeDurably } from '#lib/files/durable.ts'
+import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
 import { redactGraphError } from '#lib/redact-errors.ts'
@@ -199,7 +200,7 @@ async function writeUpdate(
   { outputFolder, outputName }: TrainJob,
   bytes: Uint8Array,
 ): Promise<{ digest: string; size: number }> {
-  const written = writeDurably(join(outputFolder, outputName), bytes)
+  const written = retryOnFullDisk(async () => await writeDurably(join(outputFolder, outputName), bytes))
   // Compute the digest while the write is in progress.
   const digest = computeDigest(bytes)
   await written
@@ -213,7 +214,7 @@ async function writeState({ stateFolder }: TrainJob, state: ClientVectors): Prom
     const bytes = toBytes(values)
     const digest = computeDigest(bytes)
     const file = `${name}.${digestHex(digest).slice(0, 16)}`
-    await writeDurably(join(stateFolder, file), bytes)
+    await retryOnFullDisk(async () => await writeDurably(join(stateFolder, file), bytes))
     written.push({ name, file, digest })
   }
   return written

@@ -27,7 +27,7 @@ export interface CompiledBackbone {
 }
 
 /** While a session loads, the file, its parsed form, and the fused and reordered weights all exist. */
-const WEIGHT_COPIES = 5
+const WEIGHT_COPIES = 6
 
 /** The backbone as a model of its own. Its output has one float32 row per sample, laid out as `emitInputs` reads it. */
 export function isolateBackbone(

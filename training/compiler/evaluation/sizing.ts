@@ -2,15 +2,13 @@
 import type { AnalyzedModel } from '../analyze.ts'
 import { discover } from '../frontend/discover.ts'
 import { estimateArenaBytes } from '../memory/estimate.ts'
+import { EVALUATION_SHARE } from '../memory/plan.ts'
 import { buildEvaluationGraph, type EvaluationGraph } from './graph.ts'
 
 export interface CompiledEvaluation extends EvaluationGraph {
   batchSize: number
   arenaBytes: number
 }
-
-/** Fraction of the memory limit that evaluation may use, unless evaluationBatchSize is set. */
-const EVALUATION_SHARE = 0.1
 
 /** Halves the evaluation batch until it fits its memory budget. The batch size does not affect the results. */
 export async function shrinkEvaluation(

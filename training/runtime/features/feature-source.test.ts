@@ -11,6 +11,7 @@ import { CLASSES, CLASSIFIER, smallWeight } from '../../compiler/backbone/testin
 import { type CompiledModel, compileTraining } from '../../compiler/compile.ts'
 import { readModel } from '../../onnx/read.ts'
 import { modelBytes, type ModelParts, someNumbers } from '../../testdata/models.ts'
+import { LACKS_GPU_PROVIDER } from '../../testing/gpu.ts'
 import { LocalTrainer } from '../local-trainer.ts'
 import { type SampleContent, type SampleSource, selectSource } from '../sample-source.ts'
 import { FeatureCache, type FeatureCacheSettings } from './feature-cache.ts'
@@ -192,6 +193,16 @@ describe('a trainer with a backbone', () => {
     }
     await expect(train(await load(), { ...source, fill }, controller.signal)).rejects.toThrow('canceled')
     expect(decoded.length).toBeLessThan(FILES.length)
+  })
+
+  it.skipIf(LACKS_GPU_PROVIDER)('runs it on the GPU too, and keeps those features apart', async () => {
+    const [model, { cache }] = [await compile(CLASSIFIER, 'Auto'), createCache()]
+    const expected = await train(await load(cache, model), createSource().source)
+    const gpu = await LocalTrainer.loadOnGpu(model, createDir(), { featureCache: cache })
+    onTestFinished(async () => await gpu.close())
+    const { source, decoded } = createSource()
+    expect((await train(gpu, source)).trained.loss).toBeCloseTo(expected.trained.loss, 4)
+    expect(decoded).toHaveLength(FILES.length)
   })
 
   it('is rejected without the file of the backbone', async () => {

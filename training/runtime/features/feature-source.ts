@@ -58,7 +58,7 @@ export class FeatureSource implements SampleSource {
     const missing = new Map<string, number[]>()
     for (const [row, index] of indices.entries()) {
       if (this.#cached?.get(index, draws?.[row], this.#getFeatures(into.x, row))) {
-        if (!this.labels) await this.#fillLabels(request, row)
+        await this.#fillLabels(request, row)
         continue
       }
       const key = `${index} ${draws?.[row]}`
@@ -69,6 +69,7 @@ export class FeatureSource implements SampleSource {
       await this.#compute(request, groups.slice(first, first + this.#samplesPerRead))
   }
 
+  /** Takes precedence over `labels`, which do not follow a sample whose vanished file was replaced. */
   async #fillLabels({ indices, into, draws }: Request, row: number): Promise<void> {
     const labels = this.#getLabels(into.y, row)
     await this.#source.content?.fillLabels?.(
