@@ -26,6 +26,17 @@ const [BUSY, CANNOT_OPEN] = [5, 14]
 const MAX_ATTEMPTS = 10
 
 export async function readSqlite(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
+  return await queryDatabase(
+    path,
+    async (database, location) => await readRows(database, location, settings, limits),
+  )
+}
+
+/** Calls `read` inside a read transaction, and again if a writer opened or closed the database meanwhile. */
+export async function queryDatabase<Result>(
+  path: string,
+  read: (database: DatabaseSync, location: URL) => Result | Promise<Result>,
+): Promise<Result> {
   // The WAL file is next to the real database file, not next to a symlink.
   const file = await realpath(path)
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
@@ -33,8 +44,8 @@ export async function readSqlite(path: string, settings: TableSettings, limits: 
     const isUnchanged = async (): Promise<boolean> =>
       (await readFileState(file)).changedNs === before.changedNs
     try {
-      const rows = await readDatabase(file, before.isClosed, settings, limits)
-      if (!before.isClosed || (await isUnchanged())) return rows
+      const result = await readDatabase(file, before.isClosed, read)
+      if (!before.isClosed || (await isUnchanged())) return result
     } catch (error) {
       const mayBeRace = before.isClosed || getErrorCode(error) !== undefined
       if (!mayBeRace || (await isUnchanged())) throw sanitizeError(error)
@@ -62,17 +73,25 @@ async function isWalMode(path: string): Promise<boolean> {
   return buffer[0] === WAL_VERSION
 }
 
-async function readDatabase(
+async function readDatabase<Result>(
   file: string,
   isClosed: boolean,
-  settings: TableSettings,
-  limits: Limits,
-): Promise<Rows> {
+  read: (database: DatabaseSync, location: URL) => Result | Promise<Result>,
+): Promise<Result> {
   const location = pathToFileURL(file)
   // Reading in WAL mode creates files next to the database. If no WAL file exists, immutable mode avoids that.
   if (isClosed) location.search = 'immutable=1'
   using database = new DatabaseSync(location, { readOnly: true })
   await beginReading(database)
+  return await read(database, location)
+}
+
+async function readRows(
+  database: DatabaseSync,
+  location: URL,
+  settings: TableSettings,
+  limits: Limits,
+): Promise<Rows> {
   // A user's own database may use user_version for anything.
   if (settings.collected) checkReadingsFormat(database)
   const { name, type } = findTable(database, settings.sqlite?.table)
