@@ -1,4 +1,4 @@
-// Fields shared by the MQTT and OPC UA connections of a DeviceProfile.
+// Fields shared by the MQTT, OPC UA and camera connections of a DeviceProfile.
 import { z } from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
 import { rule } from '../common/rules.ts'
@@ -9,7 +9,7 @@ export const HOST = String.raw`([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-
 export const SecretRef = z
   .object({ name: ObjectName.describe('Name of the Secret.') })
   .describe(
-    "Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT, tls.crt and tls.key. Mounted only into collectors.",
+    "Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors.",
   )
   .optional()
 

@@ -33,7 +33,8 @@ export const DeviceProfileSpec = z
     datasets: z
       .array(Dataset)
       .max(32)
-      .default([])
+      // zod omits `default` from the CRD if the items have a transform, as quantities do.
+      .prefault([])
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
       .describe('Data sets on these nodes, by name.'),
     sensors: Sensors,

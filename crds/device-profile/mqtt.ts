@@ -41,7 +41,7 @@ export const MqttSource = z
   .object({
     address: MqttAddress,
     topic: Topic.describe(
-      'Topic filter; + and # are wildcards. {device} captures the device name, and {property} the property of a single-value message. {node} expands to the node name, so nodes that share a broker each get their own devices. A $share/GROUP/ prefix creates a shared subscription.',
+      'Topic filter; + and # are wildcards. {device} captures the device name, and {property} the property of a single-value message. With format JPEG, {label} captures the class of a frame. {node} expands to the node name, so nodes that share a broker each get their own devices. A $share/GROUP/ prefix creates a shared subscription.',
     ),
     clientId: ClientId,
     sessionExpirySeconds: seconds(0, 2_592_000)
@@ -67,7 +67,7 @@ export const MqttSource = z
     ),
   )
   .describe(
-    'Subscribes to an MQTT 5 or 3.1.1 broker. Supports JSON, single values, SenML, Influx line protocol and Sparkplug B.',
+    'Subscribes to an MQTT 5 or 3.1.1 broker. Supports JSON, single values, SenML, Influx line protocol, Sparkplug B and JPEG.',
   )
 
 export const MqttTarget = z

@@ -1,7 +1,9 @@
 // Where collectors store sensor rows on a node. Each sensor has an SQLite database, which training reads like any other
-// file. Its `readings` table has a time column, a device column and one column per property.
+// file. Its `readings` table has a time column, a device column and one column per property. A camera's
+// database has frames instead.
 import type { Dataset } from './dataset.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
+import { isCamera } from './sensors.ts'
 
 /** Default root directory for readings on a node; the Helm chart can override it. */
 export const READINGS_DIR = '/var/lib/tributary-readings'
@@ -17,6 +19,8 @@ export type FileDataset = Omit<Dataset, 'sensor' | 'hostPath'> & {
   hostPath: string
   /** Set if a collector wrote the rows. Such rows may have missing values. */
   collected?: true
+  /** Set if the file holds the frames of a camera. The table settings then apply to the file with their labels. */
+  frames?: true
   /** Interval between the rows of one device, if the sensor has a fixed step. */
   stepSeconds?: number
 }
@@ -26,6 +30,9 @@ export const getProfileDir = (root: string, { namespace, name }: ProfileName): s
   `${root}/${namespace}_${name}`
 
 export const getSensorFile = (sensor: string): string => `${sensor}.sqlite`
+
+/** Releases without cameras never open this file, even for a sensor of the same name. */
+const getFramesFile = (sensor: string): string => `${sensor}.frames-v1.sqlite`
 
 /** Returns the spec with its sensor data sets resolved to files. */
 export function withFiles(
@@ -43,15 +50,18 @@ function resolveDatasets(
 ): FileDataset[] {
   return profile.spec.datasets.map(({ sensor, hostPath = '', ...dataset }) => {
     if (sensor === undefined) return { ...dataset, hostPath }
-    const step = profile.spec.sensors?.find(({ name }) => name === sensor)?.stepSeconds
+    const source = profile.spec.sensors?.find(({ name }) => name === sensor)
+    const step = source?.stepSeconds
+    const hasFrames = source !== undefined && isCamera(source)
     return {
       ...dataset,
-      hostPath: `${getProfileDir(root, profile)}/${getSensorFile(sensor)}`,
+      hostPath: `${getProfileDir(root, profile)}/${hasFrames ? getFramesFile(sensor) : getSensorFile(sensor)}`,
       sqlite: { table: READINGS_TABLE },
       time: { column: 'time', format: 'Milliseconds', timeZone: 'UTC' },
       groupBy: ['device'],
       reread: 'EachRound',
       collected: true,
+      ...(hasFrames && { frames: true }),
       ...(step !== undefined && { stepSeconds: step }),
     }
   })

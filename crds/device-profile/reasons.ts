@@ -18,7 +18,7 @@ export const PROFILE_REASONS = {
   ModelMismatch: {
     conditions: ['Collecting'],
     meaning:
-      "An actuator's EdgeModel has no `inputs`, needs columns that the sensor lacks, lacks a class that the actuator names, has no anomaly threshold yet, or rejects the inference requests.",
+      "An actuator's EdgeModel has no `inputs`, needs columns or images that the sensor lacks, lacks a class that the actuator names, has no anomaly threshold yet, or rejects the inference requests.",
   },
   CollectorsFailing: {
     conditions: ['Collecting'],
@@ -32,7 +32,7 @@ export const PROFILE_REASONS = {
   },
   SourceUnreachable: {
     conditions: ['Collecting'],
-    meaning: 'A broker or PLC does not respond, or rejects the collector. The collector retries.',
+    meaning: 'A broker, PLC or camera does not respond, or rejects the collector. The collector retries.',
   },
   SecretNotFound: {
     conditions: ['Collecting'],
@@ -52,6 +52,11 @@ export const PROFILE_REASONS = {
     conditions: ['Collecting'],
     meaning:
       'An OPC UA server does not know a node ID, or returns only bad values for it. The other properties are collected.',
+  },
+  CameraFrozen: {
+    conditions: ['Collecting'],
+    meaning:
+      'A camera has repeated one image for `frames.frozenAfterSeconds`. Its frames drive no actuator until the image changes.',
   },
   PayloadMismatch: {
     conditions: ['Collecting'],

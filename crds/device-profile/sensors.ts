@@ -1,10 +1,10 @@
 // spec.sensors of a DeviceProfile: the messages that nodes collect, and how they become rows.
 import { z } from 'zod'
-import { oneConnection } from './connections.ts'
+import { CameraSource, Frames } from './camera.ts'
 import { TimeZone } from './data-time.ts'
 import { MqttSource } from './mqtt.ts'
 import { OpcUaSource } from './opcua.ts'
-import { patternString, rule, seconds, validations } from '../common/rules.ts'
+import { patternString, required, rule, seconds, validations } from '../common/rules.ts'
 
 /** Name of a sensor or actuator; also used in file, volume and metric names. */
 export const ShortName = patternString(
@@ -87,22 +87,57 @@ const Property = z
     ),
   )
 
+const IS_JPEG = "(has(self.format) && self.format == 'JPEG')"
+const HAS_FRAMES = `(has(self.camera) || ${IS_JPEG})`
+
+const frameRules = [
+  required('properties', HAS_FRAMES, 'list the columns of a row'),
+  ...['properties', 'timestamp', 'stepSeconds'].map((field) =>
+    rule(`!${HAS_FRAMES} || !has(self.${field})`, 'does not apply to the frames of a camera: remove it', {
+      fieldPath: `.${field}`,
+    }),
+  ),
+  rule(`${HAS_FRAMES} || !has(self.frames)`, 'requires camera, or mqtt with format JPEG', {
+    fieldPath: '.frames',
+  }),
+  rule(
+    `!has(self.camera) || !has(self.device) || self.device.matches(r'^[^/+# ]([^/+#]{0,126}[^/+# ])?$')`,
+    'must be a name of at most 128 characters without /, + and #',
+    { fieldPath: '.device', value: 'self.device' },
+  ),
+  rule(`!${IS_JPEG} || !has(self.device)`, 'a JPEG has no fields: put {device} in the topic', {
+    fieldPath: '.device',
+  }),
+  rule(
+    `!${IS_JPEG} || !has(self.mqtt) || !self.mqtt.topic.contains('{property}')`,
+    'a JPEG has no properties: use {label} or + in the topic',
+    { fieldPath: '.mqtt' },
+  ),
+  rule(
+    `!${IS_JPEG} || !has(self.mqtt) || !self.mqtt.topic.contains('{label}') || (('/' + self.mqtt.topic + '/').contains('/{label}/') && self.mqtt.topic.indexOf('{label}') == self.mqtt.topic.lastIndexOf('{label}'))`,
+    '{label} must be one whole level of the topic, such as frigate/{device}/{label}/snapshot',
+    { fieldPath: '.mqtt' },
+  ),
+]
+
 const Sensor = z
   .object({
     name: ShortName.describe('Name that data sets refer to.'),
     mqtt: MqttSource.optional(),
     opcua: OpcUaSource.optional(),
+    camera: CameraSource.optional(),
+    frames: Frames.optional(),
     device: FieldPath.optional().describe(
-      'Message field with the device name; for OPC UA, the name itself. Defaults to {device} in the topic, or else the node.',
+      'Message field with the device name; for OPC UA and cameras, the name itself. Defaults to {device} in the topic, or else the node.',
     ),
     timestamp: FieldPath.optional().describe(
       'Message field with the time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or nanoseconds. Defaults to the SenML, Influx or Sparkplug B time, or else the arrival time.',
     ),
     timeZone: TimeZone.optional().describe('Time zone of timestamps without an offset. Defaults to UTC.'),
     format: z
-      .enum(['JSON', 'SenML', 'Influx', 'SparkplugB'])
+      .enum(['JSON', 'SenML', 'Influx', 'SparkplugB', 'JPEG'])
       .optional()
-      .describe('Payload format; JSON includes single values. If unset, detected per message.'),
+      .describe('Payload format; JSON includes single values. If unset, detected per message, except JPEG.'),
     batch: FieldPath.optional().describe(
       "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting.",
     ),
@@ -121,18 +156,25 @@ const Sensor = z
       .array(Property)
       .min(1)
       .max(256)
+      .optional()
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-      .describe('Columns of a row: numbers or numeric strings; true and ON are 1.'),
+      .describe(
+        'Columns of a row: numbers or numeric strings; true and ON are 1. Required, except for the frames of a camera.',
+      ),
     retentionSeconds: seconds(60, 315_360_000)
       .default(2_592_000)
-      .describe('Older rows are deleted. Default: 30 days.'),
+      .describe('Older rows or frames are deleted. Default: 30 days.'),
     maximumSize: patternString(/^[1-9][0-9]{0,5}(Mi|Gi|Ti)$/, 8, 'a size such as 500Mi or 1Gi')
       .default('1Gi')
-      .describe('Disk space limit for the rows on each node. The oldest are deleted first.'),
+      .describe('Disk space limit for the rows or frames on each node. The oldest are deleted first.'),
   })
   .meta(
     validations(
-      oneConnection,
+      rule(
+        '(has(self.mqtt) ? 1 : 0) + (has(self.opcua) ? 1 : 0) + (has(self.camera) ? 1 : 0) == 1',
+        'must set exactly one of mqtt, opcua and camera',
+      ),
+      ...frameRules,
       rule(
         "!has(self.device) || !has(self.mqtt) || !self.mqtt.topic.contains('{device}')",
         'the topic already has {device}: remove one of the two',
@@ -155,7 +197,7 @@ const Sensor = z
         { fieldPath: '.batch' },
       ),
       rule(
-        "!has(self.timestamp) || !has(self.format) || self.format == 'JSON' || self.format == 'Influx'",
+        "!has(self.timestamp) || !has(self.format) || self.format == 'JSON' || self.format == 'Influx' || self.format == 'JPEG'",
         'SenML and Sparkplug B carry their own times: remove it',
         { fieldPath: '.timestamp' },
       ),
@@ -165,7 +207,7 @@ const Sensor = z
         { fieldPath: '.requestRebirth' },
       ),
       rule(
-        'has(self.opcua) || self.properties.all(p, !has(p.index))',
+        'has(self.opcua) || !has(self.properties) || self.properties.all(p, !has(p.index))',
         'index is for OPC UA arrays: select an element of a JSON list with a field such as values.0',
         { fieldPath: '.properties' },
       ),
@@ -179,3 +221,8 @@ export const Sensors = z
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
   .describe('Sources of device readings. Each node stores its rows, which data sets can use.')
 export type Sensor = z.output<typeof Sensor>
+
+/** Whether the sensor delivers JPEG frames instead of rows. */
+export function isCamera({ camera, format }: Pick<Sensor, 'camera' | 'format'>): boolean {
+  return camera !== undefined || format === 'JPEG'
+}

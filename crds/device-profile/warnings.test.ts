@@ -159,3 +159,20 @@ it.each([
     expect(profileWarnings(DeviceProfileSpec.parse(spec))).toEqual(want)
   },
 )
+
+const camera = (address: string) => ({ mqtt: undefined, properties: undefined, camera: { address } })
+
+it.each<[string, object, object, string[]]>([
+  ['a camera', camera('http://{node}:81/a.jpg'), failSafe(2), []],
+  ["a camera's port", camera('http://10.0.0.7:81000/a.jpg'), {}, ['spec.sensors[0].camera.address']],
+  [
+    'a fail-safe that is faster than the frames',
+    { ...camera('http://10.0.0.7'), frames: { perSecond: 0.1 } },
+    failSafe(10),
+    ['spec.actuators[0].failSafe.afterSeconds'],
+  ],
+  ['{label} with JPEG', { ...topic('a/{label}'), format: 'JPEG', properties: undefined }, {}, []],
+  ['{label} without JPEG', topic('a/{label}'), {}, ['spec.sensors[0].mqtt.topic']],
+])('checks %s', (_, sensor, actuator, want) => {
+  expect(getWarnedFields(sensor, actuator)).toEqual(want)
+})

@@ -2,14 +2,14 @@
 // settings, so they cause warnings rather than validation errors.
 import type { Actuator } from './actuators.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
-import type { Sensor } from './sensors.ts'
+import { type Sensor, isCamera } from './sensors.ts'
 
 type Spec = Pick<DeviceProfileSpec, 'sensors' | 'actuators' | 'datasets'>
 
 const NODE_ID = /^(ns=[0-9]{1,5};|nsu=[^;]+;)?[isgb]=./
 const ADDRESS = /^([a-z.]+):\/\/(\[[^\]]*\]|[^:/]*)(?::([0-9]+))?/
 const DEFAULT_PORTS: Partial<Record<string, number>> = { mqtt: 1883, mqtts: 8883, ws: 80, wss: 443 }
-const WILDCARDS = new Set(['+', '{device}', '{property}'])
+const WILDCARDS = new Set(['+', '{device}', '{property}', '{label}'])
 const UNKNOWN_PLACEHOLDER = /[{](?!(?:device|node|property)[}])[A-Za-z]+[}]/
 
 /** Each warning starts with the field path and ends with the remedy. */
@@ -30,6 +30,7 @@ export function profileWarnings({ sensors = [], actuators = [], datasets }: Spec
       ...portWarnings(actuator),
       ...feedbackWarnings(actuator, sensors),
       ...failSafeWarnings(actuator, sensor),
+      ...frameRateWarnings(actuator, sensor),
       ...jsonWarnings(actuator),
       ...placeholderWarnings(actuator),
       ...switchWarnings(actuator, sensor),
@@ -40,13 +41,14 @@ export function profileWarnings({ sensors = [], actuators = [], datasets }: Spec
 }
 
 function portWarnings(part: Sensor | Actuator): string[] {
-  const field = part.mqtt ? 'mqtt' : 'opcua'
-  const [, , , port = '1'] = ADDRESS.exec(part[field]?.address ?? '') ?? []
+  const connections = { camera: undefined, ...part }
+  const field = (['mqtt', 'opcua'] as const).find((name) => part[name]) ?? 'camera'
+  const [, , , port = '1'] = ADDRESS.exec(connections[field]?.address ?? '') ?? []
   if (Number(port) >= 1 && Number(port) <= 65_535) return []
   return [`${field}.address: port ${port} is out of range: use 1 to 65535`]
 }
 
-function nodeIdWarnings({ opcua, properties }: Sensor): string[] {
+function nodeIdWarnings({ opcua, properties = [] }: Sensor): string[] {
   if (!opcua) return []
   return properties.flatMap(({ name, field = name }, index) =>
     NODE_ID.test(field)
@@ -79,6 +81,14 @@ function failSafeWarnings({ failSafe }: Actuator, sensor: Sensor | undefined): s
   ]
 }
 
+function frameRateWarnings({ failSafe }: Actuator, sensor: Sensor | undefined): string[] {
+  const perSecond = sensor?.frames?.perSecond ?? (sensor?.camera ? 1 : Infinity)
+  if (!sensor || !failSafe || failSafe.afterSeconds * perSecond > 1) return []
+  return [
+    `failSafe.afterSeconds: ${failSafe.afterSeconds} is not longer than the time between two frames of sensor ${sensor.name} (${perSecond} per second), so it triggers between frames: allow several frames`,
+  ]
+}
+
 function jsonWarnings({ opcua, switchOn, setPoint }: Actuator): string[] {
   if (!opcua || switchOn || setPoint) return []
   return [
@@ -86,8 +96,10 @@ function jsonWarnings({ opcua, switchOn, setPoint }: Actuator): string[] {
   ]
 }
 
-function placeholderWarnings({ mqtt }: Sensor | Actuator): string[] {
-  const [unknown] = UNKNOWN_PLACEHOLDER.exec(mqtt?.topic ?? '') ?? []
+function placeholderWarnings(part: Sensor | Actuator): string[] {
+  const { topic = '' } = part.mqtt ?? {}
+  const hasLabels = 'format' in part && isCamera(part)
+  const [unknown] = UNKNOWN_PLACEHOLDER.exec(hasLabels ? topic.replace('{label}', '') : topic) ?? []
   if (unknown === undefined) return []
   return [`mqtt.topic: ${unknown} is not replaced: use {device}, {node} or, in a sensor, {property}`]
 }
@@ -102,7 +114,7 @@ function timeZoneWarnings({ timeZone }: Sensor): string[] {
   }
 }
 
-function propertyWarnings({ mqtt, stepSeconds, properties }: Sensor): string[] {
+function propertyWarnings({ mqtt, stepSeconds, properties = [] }: Sensor): string[] {
   return properties.flatMap(({ field = '', values = [], aggregate, carryForwardSeconds }, index) => {
     const hasSteps = stepSeconds !== undefined
     // With only two states, the mean is the share of time spent in one state, which the user may want.

@@ -1,4 +1,5 @@
 // Manifests with invalid sensors, actuators or delayed labels.
+import { invalidCameras } from './invalid-cameras.ts'
 import { minimalModel, minimalProfile, type Manifest, type InvalidManifest } from './manifests.ts'
 
 const mqtt = { address: 'mqtts://10.0.0.5:8883', topic: 'press/{device}' }
@@ -19,12 +20,12 @@ const sensors: InvalidManifest[] = [
   {
     name: 'a sensor without a connection',
     manifest: withSensor({ mqtt: undefined }),
-    says: ['spec.sensors[0]', 'must set exactly one of mqtt and opcua'],
+    says: ['spec.sensors[0]', 'must set exactly one of mqtt, opcua and camera'],
   },
   {
     name: 'a sensor with both mqtt and opcua',
     manifest: withSensor({ opcua }),
-    says: ['spec.sensors[0]', 'must set exactly one of mqtt and opcua'],
+    says: ['spec.sensors[0]', 'must set exactly one of mqtt, opcua and camera'],
   },
   {
     name: 'a broker address with an unsupported scheme',
@@ -300,4 +301,4 @@ const labels: InvalidManifest[] = [
   },
 ]
 
-export const sensorsAndActuators: InvalidManifest[] = [...sensors, ...actuators, ...labels]
+export const sensorsAndActuators: InvalidManifest[] = [...sensors, ...invalidCameras, ...actuators, ...labels]

@@ -124,6 +124,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                   description: Data sets on these nodes, by name.
+                  default: []
                   maxItems: 32
                   type: array
                   items:
@@ -763,7 +764,8 @@ spec:
                             description: "Frames to take per second from each camera, such as 0.1 for one in ten seconds. Default: 1; over
                               MQTT, every frame."
                             type: number
-                            minimum: 0.0001
+                            minimum: 0
+                            exclusiveMinimum: true
                             maximum: 30
                           storeEverySeconds:
                             description: Stores one frame per camera in this time. Actuators still get every frame. If unset, all frames
