@@ -9,7 +9,9 @@ import type { SensorReport } from '#federation/wire/generated/tributary.ts'
 import { readLegacySteps, removeLegacySteps } from './intake/legacy-steps.ts'
 import type { Sensor } from './configuration.ts'
 import { findEdits } from './intake/sensor-edits.ts'
-import { Intake } from './intake/intake.ts'
+import { FrameIntake } from './frames/frame-intake.ts'
+import { getFrameLimit } from './frames/settings.ts'
+import { Intake, type SensorIntake } from './intake/intake.ts'
 import type { Problem } from './problems.ts'
 import type { Row, RowListener } from './row.ts'
 import type { SensorSink, Source } from './sources/source.ts'
@@ -36,7 +38,7 @@ const REPLACED_MS = 3_600_000
 export class Collector {
   readonly #dir: string
   readonly #sensors: readonly Sensor[]
-  readonly #intakes: readonly Intake[]
+  readonly #intakes: readonly SensorIntake[]
   readonly #store: Store
   readonly #log: Logger
   readonly #failures = new Map<number, Problem>()
@@ -53,6 +55,12 @@ export class Collector {
       sensors.map((sensor) => toDatabaseSettings(sensor, dir)),
     )
     this.#intakes = sensors.map((sensor, index) => {
+      if (sensor.frames) {
+        const store = (row: Row) => {
+          this.#store.add(index, row)
+        }
+        return new FrameIntake(sensor, node, { store, act: (row) => onRow?.(row) })
+      }
       const storeRow: RowListener = (row, origin) => {
         this.#store.add(index, origin ? { ...row, ...origin } : row)
         if (!origin?.replaces) onRow?.(row)
@@ -66,7 +74,7 @@ export class Collector {
     const intake = this.#intakes[sensor]
     return {
       take: (message) => intake?.take(message),
-      takeReading: (reading, arrivedMs) => intake?.takeReading(reading, arrivedMs),
+      takeReading: (reading, arrivedMs) => intake?.takeReading?.(reading, arrivedMs),
       skip: (reason, detail) => intake?.skip(reason, detail),
     }
   }
@@ -115,7 +123,7 @@ export class Collector {
           'sensor definition changed, but stored rows are not converted; to start empty, give the sensor a new name',
         )
       }
-      this.#intakes[index]?.resume(nowMs, steps[sensor.name], edits.properties)
+      this.#intakes[index]?.resume?.(nowMs, steps[sensor.name], edits.properties)
     }
   }
 
@@ -156,7 +164,7 @@ export class Collector {
     sensor: string,
     { late, isReplaced, failure, nowMs }: WriteResult & { nowMs: number },
   ): void {
-    if (late > 0) this.#intakes[index]?.skipLate(late)
+    if (late > 0) this.#intakes[index]?.skipLate?.(late)
     if (isReplaced) {
       this.#log.error({ sensor }, 'database is corrupt; renamed it to .broken and created a new one')
       this.#replacedMs.set(index, nowMs)
@@ -182,8 +190,8 @@ export class Collector {
   }
 }
 
-export function getDatabasePath({ name }: Sensor, dir: string): string {
-  return join(dir, `${name}.sqlite`)
+export function getDatabasePath({ name, frames }: Sensor, dir: string): string {
+  return join(dir, frames ? `${name}.frames-v1.sqlite` : `${name}.sqlite`)
 }
 
 function toDatabaseSettings(sensor: Sensor, dir: string): DatabaseSettings {
@@ -193,5 +201,6 @@ function toDatabaseSettings(sensor: Sensor, dir: string): DatabaseSettings {
     isStepped: sensor.stepSeconds !== undefined,
     retentionMs: sensor.retentionSeconds * 1000,
     maximumBytes: sensor.maximumBytes,
+    ...(sensor.frames && { maxFrameBytes: getFrameLimit(sensor.maximumBytes) }),
   }
 }

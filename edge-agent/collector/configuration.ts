@@ -2,6 +2,8 @@
 import { z } from 'zod'
 
 import { Actuator } from './actuators/settings.ts'
+import { FrameSettings } from './frames/settings.ts'
+import { CameraSettings } from './sources/camera/settings.ts'
 import { MqttSettings } from './sources/mqtt/settings.ts'
 import { OpcUaSettings } from './sources/opcua/settings.ts'
 import { SettingsError } from '../settings-error.ts'
@@ -29,25 +31,34 @@ function hasUniqueNames(properties: readonly Property[]): boolean {
   return new Set(properties.map(({ name }) => name.toLowerCase())).size === properties.length
 }
 
-const Sensor = z.strictObject({
-  name: z.string().min(1).max(63),
-  mqtt: MqttSettings.optional(),
-  opcua: OpcUaSettings.optional(),
-  device: z.string().min(1).max(256).optional(),
-  timestamp: z.string().min(1).max(256).optional(),
-  timeZone: z.string().min(1).max(64).optional(),
-  format: z.enum(['JSON', 'SenML', 'Influx', 'SparkplugB']).optional(),
-  batch: z.string().min(1).max(256).optional(),
-  requestRebirth: z.boolean().optional(),
-  stepSeconds: z.int().min(1).optional(),
-  properties: z
-    .array(Property)
-    .min(1)
-    .max(256)
-    .refine(hasUniqueNames, 'two names differ only in case, which SQLite column names cannot'),
-  retentionSeconds: z.int().min(1),
-  maximumBytes: z.int().min(1),
-})
+const Sensor = z
+  .strictObject({
+    name: z.string().min(1).max(63),
+    mqtt: MqttSettings.optional(),
+    opcua: OpcUaSettings.optional(),
+    camera: CameraSettings.optional(),
+    /** Set if the sensor delivers JPEG frames, from `camera` or `mqtt`. It then has no properties. */
+    frames: FrameSettings.optional(),
+    device: z.string().min(1).max(256).optional(),
+    timestamp: z.string().min(1).max(256).optional(),
+    timeZone: z.string().min(1).max(64).optional(),
+    format: z.enum(['JSON', 'SenML', 'Influx', 'SparkplugB']).optional(),
+    batch: z.string().min(1).max(256).optional(),
+    requestRebirth: z.boolean().optional(),
+    stepSeconds: z.int().min(1).optional(),
+    properties: z
+      .array(Property)
+      .min(1)
+      .max(256)
+      .refine(hasUniqueNames, 'two names differ only in case, which SQLite column names cannot')
+      .default([]),
+    retentionSeconds: z.int().min(1),
+    maximumBytes: z.int().min(1),
+  })
+  .refine(
+    ({ frames, properties }) => (frames === undefined) === properties.length > 0,
+    'expected either properties or frames',
+  )
 export type Sensor = z.infer<typeof Sensor>
 
 export const CollectionConfiguration = z.strictObject({

@@ -1,7 +1,7 @@
 // Lists the problem reasons of sensors and actuators. The Collecting condition shows them, and crds/ documents them. A
 // problem message leaves the node: it may name addresses, fields and manifest values, but never device data.
 export const PROBLEMS = [
-  // The broker or PLC does not respond, or rejects the collector.
+  // The broker, PLC or camera does not respond, or rejects the collector.
   'SourceUnreachable',
   // The Secret's directory has no files.
   'SecretNotFound',
@@ -11,6 +11,8 @@ export const PROBLEMS = [
   'ReadingsDropped',
   // A configured node is missing from the OPC UA server, or has only bad values.
   'ValuesUnavailable',
+  // A camera keeps repeating one image.
+  'CameraFrozen',
   // An actuator's payload does not fit the type of its OPC UA node.
   'PayloadMismatch',
   'DiskFull',

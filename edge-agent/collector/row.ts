@@ -12,6 +12,14 @@ export interface Row {
   readonly isQueued?: boolean
   /** Steps only: Unix time at which the newest reading arrived. Not stored with the row. */
   readonly heardMs?: number
+  /** Cameras only. The row then has no values. */
+  readonly frame?: Frame
+}
+
+export interface Frame {
+  readonly jpeg: Uint8Array
+  /** The class that the frame's topic names. */
+  readonly label?: string | undefined
 }
 
 /** Metadata that the store needs for a step's row. */

@@ -13,6 +13,7 @@ import { CommitScheduler } from './commit-scheduler.ts'
 import type { CollectionConfiguration, Sensor } from './configuration.ts'
 import { runReporter } from './reporter.ts'
 import type { Row } from './row.ts'
+import { watchCamera } from './sources/camera/camera.ts'
 import { MqttConnections, type Subscriber } from './sources/mqtt/mqtt.ts'
 import { createMqttTarget } from './sources/mqtt/target.ts'
 import { OpcUaConnections } from './sources/opcua/opcua.ts'
@@ -118,7 +119,8 @@ interface SensorContext extends Connections, CollectOptions, Pick<Subscriber, 'p
 }
 
 function openSource(sensor: Sensor, context: SensorContext): Source {
-  const { name, mqtt, opcua, maximumBytes } = sensor
+  const { name, mqtt, opcua, camera, maximumBytes } = sensor
+  if (camera) return watchCamera(sensor, camera, context)
   if (opcua) return watchSensor(sensor, opcua, context)
   if (!mqtt) throw new Error('sensor has no source')
   const { brokers, echoes, persist, state, now } = context
@@ -130,7 +132,8 @@ function openSource(sensor: Sensor, context: SensorContext): Source {
   }
   const sink = { take: takeUnlessOwn, skip }
   const wantsRetained = sensor.properties.some(({ carryForwardSeconds }) => carryForwardSeconds !== undefined)
-  return brokers.subscribe(mqtt, { name, maximumBytes, wantsRetained, sink, persist, state, now })
+  const hasLabel = sensor.frames !== undefined
+  return brokers.subscribe(mqtt, { name, maximumBytes, hasLabel, wantsRetained, sink, persist, state, now })
 }
 
 function createTarget(actuator: Actuator, node: string, { brokers, servers, echoes }: Connections): Target {

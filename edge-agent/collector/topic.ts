@@ -3,22 +3,26 @@
 export interface Topic {
   /** The subscription filter sent to the broker. */
   readonly filter: string
-  /** Zero-based indexes of the levels that name the device and the property. */
+  /** Zero-based indexes of the levels that name the device, the property and a frame's label. */
   readonly device: number | undefined
   readonly property: number | undefined
+  readonly label?: number | undefined
 }
 
-/** @param text topic template from a DeviceProfile, with {device}, {property} and {node} */
-export function parseTopicTemplate(text: string, node: string): Topic {
+/** `text` may have {device}, {property} and {node}. {label} is literal text unless `hasLabel` is set. */
+export function parseTopicTemplate(text: string, node: string, { hasLabel = false } = {}): Topic {
   const levels = text.split('/')
   const findLevel = (word: string) => {
     const index = stripShareGroup(levels).indexOf(word)
     return index < 0 ? undefined : index
   }
   return {
-    filter: levels.map((level) => toFilterLevel(level, node)).join('/'),
+    filter: levels
+      .map((level) => (hasLabel && level === '{label}' ? '+' : toFilterLevel(level, node)))
+      .join('/'),
     device: findLevel('{device}'),
     property: findLevel('{property}'),
+    ...(hasLabel && { label: findLevel('{label}') }),
   }
 }
 

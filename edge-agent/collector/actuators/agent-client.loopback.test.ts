@@ -125,3 +125,11 @@ it('retries until a restarting agent is back', async () => {
   server.listen(port, '127.0.0.1')
   expect(await asked).toEqual({ level: 5 })
 })
+
+it('sends no frame to an agent that does not announce images, as older agents do not', async () => {
+  const sample = [{ timeMs: 0, values: [], jpeg: Uint8Array.of(0xff, 0xd8) }]
+  expect(await agent.predict({ ...makeRequest('named'), columns: [], sample })).toEqual({
+    reason: 'ModelMismatch',
+    message: expect.stringContaining('takes no images for version') as string,
+  })
+})

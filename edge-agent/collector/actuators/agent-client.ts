@@ -34,6 +34,9 @@ class PredictionError extends Error {
 
 const ModelMetadata = z.object({
   versions: z.tuple([z.string()]),
+  inputs: z
+    .array(z.object({ parameters: z.object({ content_types: z.array(z.string()).optional() }).optional() }))
+    .default([]),
   parameters: z
     .object({
       classes: z.array(z.string()).optional(),
@@ -51,6 +54,8 @@ const InferenceResponse = z.object({
 /** Name of the output that contains the predicted class name. */
 const PREDICT = 'predict'
 const MAX_RESPONSE_BYTES = 1024 * 1024
+/** Statuses with which the agent rejects the sample itself. */
+const REJECTIONS = new Set<number | undefined>([400, 413, 415])
 /** Short, because a restarting agent is back within seconds. */
 const RETRY_MS = 250
 
@@ -58,6 +63,8 @@ interface Classes {
   readonly version: string
   /** Undefined if the model's classes have no names. */
   readonly names: readonly string[] | undefined
+  /** False also if the agent is too old to decode images. */
+  readonly takesJpeg: boolean
   readonly parameters: z.infer<typeof ModelMetadata>['parameters']
 }
 
@@ -94,20 +101,21 @@ export class AgentClient {
   }
 
   async #predictOnce(request: PredictionRequest, signal: AbortSignal): Promise<Prediction> {
-    const { model, columns, sample } = request
+    const { model } = request
     const path = `/v2/models/${encodeURIComponent(model)}`
     const classes = this.#classes.get(model) ?? (await this.#fetchClasses(request, path, signal))
     if (request.output === 'Anomaly') assertClassifies(model, classes)
-    const inputs = toInputTensors(columns, sample)
-    const body = JSON.stringify({ inputs, ...(classes.names && { outputs: [{ name: PREDICT }] }) })
-    const result = InferenceResponse.parse(await this.#send(`${path}/infer`, request, { body, signal }))
+    const { query, body } = buildInferRequest(request, classes)
+    const answer = await this.#send(`${path}/infer${query}`, request, { body, signal })
+    const result = InferenceResponse.parse(answer)
     if (result.model_version !== classes.version) this.#classes.delete(model)
     return toPrediction(result, classes.names, request.output)
   }
 
   async #fetchClasses(request: PredictionRequest, path: string, signal: AbortSignal): Promise<Classes> {
-    const { versions, parameters } = ModelMetadata.parse(await this.#send(path, request, { signal }))
-    const classes = { version: versions[0], names: parameters?.classes, parameters }
+    const { versions, inputs, parameters } = ModelMetadata.parse(await this.#send(path, request, { signal }))
+    const takesJpeg = inputs.some((input) => input.parameters?.content_types?.includes('image/jpeg'))
+    const classes = { version: versions[0], names: parameters?.classes, takesJpeg, parameters }
     this.#classes.set(request.model, classes)
     return classes
   }
@@ -115,13 +123,13 @@ export class AgentClient {
   async #send(
     path: string,
     request: PredictionRequest,
-    { body, signal }: { body?: string; signal: AbortSignal },
+    { body, signal }: { body?: string | Uint8Array; signal: AbortSignal },
   ) {
     const response = await this.#connection.send(path, body, signal)
     const text = await readStreamBounded(response, MAX_RESPONSE_BYTES)
     if (response.statusCode === 200) return JSON.parse(text.toString()) as unknown
     if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${request.model}`)
-    if (response.statusCode !== 400 && response.statusCode !== 413)
+    if (!REJECTIONS.has(response.statusCode))
       throw this.#unreachable(`responded with status ${response.statusCode}`)
     throw new PredictionError('ModelMismatch', describeRejection(request))
   }
@@ -136,6 +144,22 @@ export class AgentClient {
   }
 }
 
+function buildInferRequest(
+  { model, columns, sample }: PredictionRequest,
+  { version, names, takesJpeg }: Classes,
+): { query: string; body: string | Uint8Array } {
+  const jpeg = sample[0]?.jpeg
+  if (!jpeg) {
+    const inputs = toInputTensors(columns, sample)
+    return { query: '', body: JSON.stringify({ inputs, ...(names && { outputs: [{ name: PREDICT }] }) }) }
+  }
+  if (takesJpeg) return { query: names ? `?outputs=${PREDICT}` : '', body: jpeg }
+  throw new PredictionError(
+    'ModelMismatch',
+    `the node's agent takes no images for version ${version} of ${model}: upgrade the agent, and give the EdgeModel an image input`,
+  )
+}
+
 /** Builds one tensor per column from the stored values. The agent applies the model's preprocessing. */
 export function toInputTensors(columns: readonly string[], sample: readonly SampleRow[]): RequestTensor[] {
   return columns.map((name, column) => {
@@ -145,6 +169,7 @@ export function toInputTensors(columns: readonly string[], sample: readonly Samp
 }
 
 function describeRejection({ model, columns, sample }: PredictionRequest): string {
+  if (sample[0]?.jpeg) return `${model} rejects a frame: it is not a valid JPEG, or has too many pixels`
   const missing = columns.find((_, column) => sample.some(({ values }) => values[column] === null))
   if (missing === undefined)
     return `${model} does not accept the sensor's data: compare the sensor's properties with the inputs of the EdgeModel`

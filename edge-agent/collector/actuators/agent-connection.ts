@@ -47,12 +47,20 @@ export class AgentConnection {
     this.#protection = protection
   }
 
-  async send(path: string, body: string | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+  /** @param body JSON text, or the bytes of a JPEG */
+  async send(
+    path: string,
+    body: string | Uint8Array | undefined,
+    signal: AbortSignal,
+  ): Promise<IncomingMessage> {
     const files = await this.#read()
     const token = (this.#token = files.tokens.find((each) => each === this.#token) ?? files.tokens[0])
     const outgoing = request(`${this.address}${path}`, {
       method: body === undefined ? 'GET' : 'POST',
-      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+      headers: {
+        ...(token !== undefined && { authorization: `Bearer ${token}` }),
+        ...(body instanceof Uint8Array && { 'content-type': 'image/jpeg' }),
+      },
       agent: this.#getPool(files),
       signal,
     })

@@ -5,6 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { CollectionConfiguration } from '../configuration.ts'
 import type { Actuator } from './settings.ts'
 import type { Problem } from '../problems.ts'
+import { makeCamera } from '../testing/frames.ts'
 import { makeSensor } from '../testing/sensors.ts'
 import { ActuatorLoop, type LoopOptions } from './control-loop.ts'
 import type { PredictionRequest } from './agent-client.ts'
@@ -522,4 +523,31 @@ it('triggers the fail-safe when the target cannot represent the set point', asyn
   }
   expect(timeline).toEqual(['0 70', '60 safe'])
   expect(loop.report().problemReason).toBe('PayloadMismatch')
+})
+
+describe('an actuator on a camera', () => {
+  it("builds no backlog behind a slow model, and sends each camera's newest frame next", async () => {
+    const [asked, answers]: [unknown[], (() => void)[]] = [[], []]
+    const predict = async ({ sample }: PredictionRequest) => {
+      asked.push(sample[0]?.jpeg?.[0])
+      await new Promise<void>((resolve) => answers.push(resolve))
+      return { level: 60 }
+    }
+    const loop = createLoop(
+      { ...SWITCH, input: { columns: [] } },
+      { sensor: makeCamera(), agent: { predict } },
+    )
+    for (let number = 0; number < 30; number++) {
+      const frame = { jpeg: Uint8Array.of(number) }
+      loop.take({ ...makeRow(0, `camera-${number % 3}`), values: [], frame }, 0)
+    }
+    expect(asked).toEqual([0, 1])
+    while (answers.length > 0) {
+      answers.shift()?.()
+      await setImmediate()
+    }
+    expect(asked).toEqual([0, 1, 29, 27, 28])
+    expect(sent.toSorted()).toEqual(['camera-0 on', 'camera-1 on', 'camera-2 on'])
+    expect(loop.report().ignored).toEqual({ backlog: 25 })
+  })
 })

@@ -14,7 +14,7 @@ import { Backlog } from './backlog.ts'
 import { type Prediction, type DeviceState, applyPrediction, applyTimeout, initialState } from './decide.ts'
 import { DeliveryTracker, getExpirySeconds } from './delivery.ts'
 import { CoalescingQueue } from './coalescing-queue.ts'
-import { type SampleRow, SampleBuffer, type Sample } from './sample-buffer.ts'
+import { type Sample, type SampleBuilder, type SampleRow, createSampleBuilder } from './sample-buffer.ts'
 import type { Target } from './target.ts'
 
 export interface LoopOptions {
@@ -42,6 +42,8 @@ type IgnoreReason = 'queued' | 'outdated' | 'backlog'
 
 /** The agent queues at most 64 requests per model, and has other clients too. */
 const MAX_CONCURRENT_REQUESTS = 16
+/** Image models are slow. Frames wait here, where newer ones replace them, instead of in the agent's queue. */
+const MAX_CONCURRENT_FRAMES = 2
 const MAX_TIMEOUT_MS = 10_000
 /** Inference timeout as a fraction of failSafe.afterSeconds. */
 const TIMEOUT_SHARE = 0.25
@@ -62,7 +64,7 @@ const OUTDATED: Problem = {
 
 export class ActuatorLoop {
   readonly #options: LoopOptions
-  readonly #samples: SampleBuffer | undefined
+  readonly #samples: SampleBuilder | undefined
   readonly #queue: CoalescingQueue<Sample>
   readonly #devices = new LruMap<Device>(MAX_DEVICES)
   readonly #missingColumn: string | undefined
@@ -79,16 +81,12 @@ export class ActuatorLoop {
     this.#options = options
     const { actuator, sensor } = options
     this.#restartedMs = this.#disconnectedMs = options.isRestart ? options.clock() : -Infinity
-    const { input } = actuator
-    const names = sensor.properties.map(({ name }) => name)
-    const places = input?.columns.map((column) => names.indexOf(column)) ?? []
-    this.#missingColumn = input?.columns.find((_, column) => places[column] === -1)
-    const isStepped = sensor.stepSeconds !== undefined
-    if (input && this.#missingColumn === undefined)
-      this.#samples = new SampleBuffer({ ...input, places, isStepped })
+    const { samples, missingColumn } = createSampleBuilder(actuator, sensor)
+    this.#samples = samples
+    this.#missingColumn = missingColumn
     this.#queue = new CoalescingQueue(
       async (device, sample) => await this.#predict(device, sample),
-      MAX_CONCURRENT_REQUESTS,
+      sensor.frames ? MAX_CONCURRENT_FRAMES : MAX_CONCURRENT_REQUESTS,
     )
   }
 
@@ -124,7 +122,7 @@ export class ActuatorLoop {
     const isOutOfOrder = row.timeMs < (this.#samples?.getNewestTime(row.device) ?? -Infinity)
     const overMs = nowMs - Math.max(0, unixMs - getRowEndMs(row, sensor))
     if (isOutOfOrder) this.#ignore('backlog')
-    else device.rows = rows
+    else if (!row.frame) device.rows = rows
     if (isOutOfOrder || this.#rejectOutdated(overMs) || !rows) return
     const heardMs = nowMs - (unixMs - (row.heardMs ?? unixMs))
     this.#submit(row.device, device, { rows, overMs, heardMs })

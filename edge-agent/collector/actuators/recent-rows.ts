@@ -18,14 +18,20 @@ export interface ScanLimits {
 const MAX_ROWS = 1_000_000
 
 /** Returns rows oldest first. Returns none if the database is missing, corrupt or from a newer release. */
-export function readRecentRows(file: string, { name, properties }: Sensor, limits: ScanLimits): Row[] {
+export function readRecentRows(
+  file: string,
+  { name, properties, frames }: Sensor,
+  limits: ScanLimits,
+): Row[] {
   if (!existsSync(file)) return []
   const found: Row[] = []
   const counts = new Map<string, number>()
   try {
     using database = new DatabaseSync(file)
     checkReadingsFormat(database)
-    const newest = database.prepare('SELECT * FROM readings ORDER BY rowid DESC LIMIT ?').iterate(MAX_ROWS)
+    // Old frames are of no use. Their index has the devices and times, so the images are not read.
+    const from = frames ? 'time, device FROM readings INDEXED BY frames' : '* FROM readings'
+    const newest = database.prepare(`SELECT ${from} ORDER BY rowid DESC LIMIT ?`).iterate(MAX_ROWS)
     let [scanned, newestMs] = [0, -Infinity]
     for (const row of newest) {
       const [timeMs, device] = [Number(row['time']), String(row['device'])]

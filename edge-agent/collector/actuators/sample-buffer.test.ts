@@ -9,6 +9,7 @@ import { someNumbers } from '#training/testdata/models.ts'
 import { fromTable } from '../../server/http/table-request.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import { readDataset } from '#datasets/dataset.ts'
+import { gatherInputs } from '#datasets/windows/inputs.ts'
 import type { Row } from '../row.ts'
 import { SensorDatabase } from '../store/database.ts'
 import { makeSensor } from '../testing/sensors.ts'
@@ -134,8 +135,9 @@ describe('inference input', () => {
     }
     const table = await readDataset(DatasetConfiguration.parse(configuration))
     const width = columns.length * window.rows
+    const inputs = gatherInputs(table)
     const trained = Array.from({ length: table.rows }, (_, row) =>
-      Buffer.from(table.features.slice(row * width, (row + 1) * width).buffer).toString('hex'),
+      Buffer.from(inputs.slice(row * width, (row + 1) * width).buffer).toString('hex'),
     )
     expect(served.length).toBeGreaterThan(1000)
     expect(served.toSorted()).toEqual(trained.toSorted())

@@ -1,8 +1,10 @@
 // Buffers each device's newest rows and builds the same sample that training would build from stored rows.
 import { cutWindows } from '#datasets/windows/windows.ts'
 import { LruMap } from '#lib/lru-map.ts'
+import type { Sensor } from '../configuration.ts'
 import { MAX_CLOCK_SKEW_MS, MAX_DEVICES } from '../intake/row-builder.ts'
 import type { Row } from '../row.ts'
+import type { Actuator } from './settings.ts'
 
 export interface SampleShape {
   readonly rows: number
@@ -17,6 +19,8 @@ export interface SampleRow {
   readonly timeMs: number
   /** In the order of the model's columns. */
   readonly values: readonly (number | null)[]
+  /** Cameras only. */
+  readonly jpeg?: Uint8Array | undefined
 }
 
 export interface Sample {
@@ -35,6 +39,29 @@ const MAX_VALUES = 8_000_000
 const ROW_OVERHEAD = 10
 /** A device that is silent for this long can be evicted. */
 const SILENT_MS = 3_600_000
+
+export type SampleBuilder = Pick<SampleBuffer, 'add' | 'getNewestTime' | 'exceededLimit'>
+
+/** A frame is a sample by itself, so nothing is buffered. */
+const FRAME_SAMPLES: SampleBuilder = {
+  add: ({ timeMs, values, frame }) => frame && [{ timeMs, values, jpeg: frame.jpeg }],
+  getNewestTime: () => undefined,
+  exceededLimit: undefined,
+}
+
+/** Returns no builder if the model is unknown or needs a column that the sensor lacks. */
+export function createSampleBuilder(
+  { input }: Actuator,
+  sensor: Sensor,
+): { samples?: SampleBuilder; missingColumn?: string } {
+  if (!input) return {}
+  const names = sensor.properties.map(({ name }) => name)
+  const missingColumn = input.columns.find((column) => !names.includes(column))
+  if (missingColumn !== undefined) return { missingColumn }
+  if (sensor.frames) return { samples: FRAME_SAMPLES }
+  const places = input.columns.map((column) => names.indexOf(column))
+  return { samples: new SampleBuffer({ ...input, places, isStepped: sensor.stepSeconds !== undefined }) }
+}
 
 export class SampleBuffer {
   readonly #shape: SampleShape

@@ -19,7 +19,8 @@ export const Actuator = z.strictObject({
   /** Absent while the EdgeModel does not exist. No inference runs without it. */
   input: z
     .strictObject({
-      columns: z.array(z.string().min(1).max(256)).min(1).max(4096),
+      /** Empty if the model takes the sensor's frames. */
+      columns: z.array(z.string().min(1).max(256)).max(4096),
       /** Rows per sample. */
       rows: z.int().min(1).max(10_000).default(1),
       /** Largest allowed gap between consecutive rows of a sample. */

@@ -22,6 +22,22 @@ const DETAILS: Record<Exclude<Outcome, 'taken'>, string> = {
   unknownTime: 'message was queued at the broker and has no timestamp, so its step is unknown: set timestamp',
 }
 
+/** The part of an intake that rows and camera frames have in common. */
+export type SensorIntake = Pick<
+  Intake,
+  | 'take'
+  | 'skip'
+  | 'closeDueSteps'
+  | 'countDevices'
+  | 'getProblem'
+  | 'counts'
+  | 'skipped'
+  | 'guessed'
+  | 'lastReadingMs'
+  | 'breaks'
+> &
+  Partial<Pick<Intake, 'takeReading' | 'skipLate' | 'resume'>>
+
 export class Intake {
   readonly #sensor: Sensor
   readonly #reader: MessageReader

@@ -18,6 +18,9 @@ const COUNTER_BY_REASON = new Map<string, keyof SkipTotals | undefined>([
   ['duplicate', undefined],
   ['ownCommand', undefined],
   ['invalidValue', undefined],
+  ['frameRate', undefined],
+  ['storeRate', undefined],
+  ['repeatedFrame', undefined],
 ])
 /** Skip reasons that never indicate a problem. They occur on healthy sensors or after a restart. */
 const HARMLESS = new Set([
@@ -27,6 +30,9 @@ const HARMLESS = new Set([
   'oldSubscription',
   'stepChanged',
   'unknownTime',
+  'frameRate',
+  'storeRate',
+  'repeatedFrame',
 ])
 
 const HIGH_SHARE = 0.1

@@ -171,7 +171,7 @@ export class MessageReader {
     const device = field === undefined ? (named ?? this.#node) : getSharedField(entry, field)
     const text = typeof device === 'number' ? String(device) : device
     // Trim the name, because training ignores surrounding whitespace too.
-    if (typeof text === 'string' && DEVICE.test(text.trim())) return text.trim()
+    if (typeof text === 'string' && isDeviceName(text.trim())) return text.trim()
     const place = field === undefined ? '{device} in the topic' : `field ${field}`
     throw new PayloadError(`${place} is not a valid device name: use 1 to 128 characters without /, + and #`)
   }
@@ -191,11 +191,15 @@ export class MessageReader {
 }
 
 /** Returns the device name of a single-device sensor, or undefined if each message names its device. */
-export function getFixedDevice({ device, mqtt, opcua }: Sensor, node: string): string | undefined {
-  if (opcua) return device ?? node
+export function getFixedDevice({ device, mqtt, opcua, camera }: Sensor, node: string): string | undefined {
+  if (opcua ?? camera) return device ?? node
   return device === undefined && parseTopicTemplate(mqtt?.topic ?? '', node).device === undefined
     ? node
     : undefined
+}
+
+export function isDeviceName(text: string): boolean {
+  return DEVICE.test(text)
 }
 
 function isNamed({ name, field }: Property, wanted: string): boolean {

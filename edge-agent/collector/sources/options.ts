@@ -1,4 +1,4 @@
-// Options shared by MQTT and OPC UA connections.
+// Options shared by MQTT, OPC UA and camera connections.
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'

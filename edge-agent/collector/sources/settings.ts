@@ -1,4 +1,4 @@
-// Schema of the TRIBUTARY_COLLECTION fields shared by MQTT and OPC UA connections.
+// Schema of the TRIBUTARY_COLLECTION fields shared by MQTT, OPC UA and camera connections.
 import { z } from 'zod'
 
 export const Connection = z.strictObject({

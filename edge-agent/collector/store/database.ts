@@ -1,7 +1,8 @@
 // Stores one sensor's rows in SQLite, where training reads them concurrently. Only the retention and size limits delete
 // rows, oldest first. Each device has one row per step, regardless of restarts and clock changes.
+import { hash } from 'node:crypto'
 import { existsSync, renameSync, rmSync } from 'node:fs'
-import { DatabaseSync, type StatementSync } from 'node:sqlite'
+import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite'
 
 import { STATE_TABLE, checkReadingsFormat } from '#datasets/formats/sqlite/readings-version.ts'
 import type { Row, StepOrigin } from '../row.ts'
@@ -17,7 +18,12 @@ export interface DatabaseSettings {
   readonly isStepped: boolean
   readonly retentionMs: number
   readonly maximumBytes: number
+  /** Set if the rows are camera frames. `columns` is then empty. */
+  readonly maxFrameBytes?: number
 }
+
+/** `digest` is the SHA-256 of `jpeg`. datasets/frames/ reads these columns. */
+const FRAME_COLUMNS = { label: 'TEXT', digest: 'BLOB', jpeg: 'BLOB' }
 
 /** SQLite busy timeout: how long a checkpoint waits for a reader. */
 const BUSY_MS = 10_000
@@ -60,8 +66,8 @@ export class SensorDatabase {
 
   /** Maximum number of rows per `append` call. */
   get maxBatchRows(): number {
-    const { columns, isStepped, maximumBytes } = this.#settings
-    const rowBytes = 9 * columns.length + (isStepped ? 128 : 64)
+    const { columns, isStepped, maximumBytes, maxFrameBytes } = this.#settings
+    const rowBytes = maxFrameBytes ?? 9 * columns.length + (isStepped ? 128 : 64)
     return Math.max(1, Math.floor((MAX_BATCH_SHARE * maximumBytes) / rowBytes))
   }
 
@@ -99,7 +105,9 @@ export class SensorDatabase {
 
   #writeRows(rows: readonly StoredRow[]): { stored: number; late: number } {
     const counts = { stored: 0, late: 0 }
-    for (const { timeMs, device, values, readings = 1, replaces } of rows) {
+    for (const row of rows) {
+      const { timeMs, device, readings = 1, replaces } = row
+      const values = toCells(row)
       if (replaces && this.#revise.run(...values, timeMs, device, ...replaces).changes > 0) continue
       if (this.#insert.run(timeMs, device, ...values).changes > 0) counts.stored += 1
       else counts.late += readings
@@ -108,7 +116,7 @@ export class SensorDatabase {
   }
 
   #prepareTable(): void {
-    const { columns, isStepped } = this.#settings
+    const { isStepped, maxFrameBytes } = this.#settings
     this.#database.exec(`
       PRAGMA page_size = ${PAGE_BYTES};
       PRAGMA auto_vacuum = INCREMENTAL;
@@ -120,9 +128,9 @@ export class SensorDatabase {
       CREATE TABLE IF NOT EXISTS ${STATE_TABLE} (key TEXT PRIMARY KEY, value TEXT NOT NULL)`)
     const known = this.#database.prepare('SELECT name FROM pragma_table_info(?)').all('readings')
     const names = new Set(known.map(({ name }) => String(name).toLowerCase()))
-    for (const column of columns) {
+    for (const [column, type] of listColumns(this.#settings)) {
       if (!names.has(column.toLowerCase())) {
-        this.#database.exec(`ALTER TABLE readings ADD COLUMN "${column}" REAL`)
+        this.#database.exec(`ALTER TABLE readings ADD COLUMN "${column}" ${type}`)
       }
     }
     this.#database.exec(
@@ -130,12 +138,18 @@ export class SensorDatabase {
         ? 'CREATE INDEX IF NOT EXISTS steps ON readings (device, time)'
         : 'DROP INDEX IF EXISTS steps',
     )
+    // Training lists frames from this index alone, and then looks them up by digest.
+    if (maxFrameBytes !== undefined)
+      this.#database.exec('CREATE INDEX IF NOT EXISTS frames ON readings (digest, time, device, label)')
   }
 
   #enforceSizeLimit(): void {
-    const used = this.#usedPages()
     const maxPages = MAX_USED_SHARE * this.#pages
-    if (used > maxPages) this.#deleteOldest(Math.ceil((this.#count() * (used - maxPages)) / used))
+    for (let used = this.#usedPages(); used > maxPages; used = this.#usedPages()) {
+      this.#deleteOldest(Math.ceil((this.#count() * (used - maxPages)) / used))
+      // Frames differ in size: deleting a share of small night frames makes no room for day frames.
+      if (this.#settings.maxFrameBytes === undefined || this.#count() === 0) break
+    }
     const excessPages = (this.#queryNumber('PRAGMA page_count') ?? 0) - this.#pages
     if (excessPages > 0)
       this.#database.exec(`PRAGMA incremental_vacuum(${Math.min(excessPages, MAX_FREED_PAGES)})`)
@@ -167,15 +181,25 @@ export class SensorDatabase {
   }
 }
 
-function buildInsertSql({ columns, isStepped }: DatabaseSettings): string {
-  const names = ['time', 'device', ...columns.map((column) => `"${column}"`)]
+function listColumns({ columns, maxFrameBytes }: DatabaseSettings): [name: string, type: string][] {
+  return maxFrameBytes === undefined ? columns.map((name) => [name, 'REAL']) : Object.entries(FRAME_COLUMNS)
+}
+
+function toCells({ values, frame }: StoredRow): readonly SQLInputValue[] {
+  return frame ? [frame.label ?? null, hash('sha256', frame.jpeg, 'buffer'), frame.jpeg] : values
+}
+
+function buildInsertSql(settings: DatabaseSettings): string {
+  const { isStepped } = settings
+  const names = ['time', 'device', ...listColumns(settings).map(([column]) => `"${column}"`)]
   const values = names.map((_, index) => `?${index + 1}`).join(', ')
   const once = isStepped ? ' WHERE NOT EXISTS (SELECT 1 FROM readings WHERE device = ?2 AND time = ?1)' : ''
   return `INSERT INTO readings (${names.join(', ')}) SELECT ${values}${once}`
 }
 
 /** Updates a row only if it still has the expected values. Otherwise the update would lose stored readings. */
-function buildUpdateSql({ columns }: DatabaseSettings): string {
+function buildUpdateSql(settings: DatabaseSettings): string {
+  const columns = listColumns(settings).map(([column]) => column)
   const assignments = columns.map((column) => `"${column}" = ?`).join(', ')
   const unchanged = columns.map((column) => `"${column}" IS ?`).join(' AND ')
   return `UPDATE readings SET ${assignments} WHERE time = ? AND device = ? AND ${unchanged}`

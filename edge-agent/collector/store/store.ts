@@ -9,6 +9,8 @@ import { SensorState, readState } from './state.ts'
 const MAX_BUFFERED_VALUES = 2_000_000
 /** The memory overhead of a row object, expressed as an equivalent number of values. */
 const ROW_OVERHEAD = 10
+/** How many bytes of frames may be buffered for all sensors. Each sensor can buffer at least one frame. */
+const MAX_BUFFERED_FRAME_BYTES = 32 * 1024 * 1024
 /** A full buffer drops this fraction of its rows at once, to avoid shifting the array for every new row. */
 const DROPPED_SHARE = 0.1
 
@@ -21,35 +23,55 @@ export class RowBuffer {
   readonly counts: StoreCounts = { stored: 0, dropped: 0 }
   readonly #capacity: number
   #rows: StoredRow[] = []
+  #size = 0
 
+  /** @param capacity in rows; for frames, in bytes */
   constructor(capacity: number) {
     this.#capacity = Math.max(1, Math.floor(capacity))
   }
 
   add(row: StoredRow): void {
     this.#rows.push(row)
+    this.#size += getSize(row)
     this.#trim()
   }
 
   takeAll(): readonly StoredRow[] {
     const rows = this.#rows
     this.#rows = []
+    this.#size = 0
     return rows
   }
 
   /** Returns unwritten rows to the front of the buffer. */
   requeue(rows: readonly StoredRow[]): void {
     this.#rows = [...rows, ...this.#rows]
+    for (const row of rows) this.#size += getSize(row)
     this.#trim()
   }
 
   #trim(): void {
-    const excess = this.#rows.length - this.#capacity
+    const excess = this.#size - this.#capacity
     if (excess <= 0) return
-    const dropped = Math.max(excess, Math.floor(this.#capacity * DROPPED_SHARE))
+    const keptSize = this.#size - Math.max(excess, Math.floor(this.#capacity * DROPPED_SHARE))
+    let dropped = 0
+    for (const row of this.#rows) {
+      if (this.#size <= keptSize) break
+      this.#size -= getSize(row)
+      dropped += 1
+    }
     this.#rows.splice(0, dropped)
     this.counts.dropped += dropped
   }
+}
+
+function getSize({ frame }: StoredRow): number {
+  return frame ? frame.jpeg.length : 1
+}
+
+function getCapacity({ columns, maxFrameBytes }: DatabaseSettings, sensors: number): number {
+  if (maxFrameBytes !== undefined) return Math.max(maxFrameBytes, MAX_BUFFERED_FRAME_BYTES / sensors)
+  return MAX_BUFFERED_VALUES / sensors / (columns.length + ROW_OVERHEAD)
 }
 
 type Outcomes = BatchReply['results']
@@ -68,10 +90,7 @@ export class Store {
       toCrashError: (error) => new Error(`readings writer thread failed: ${redactError(error)}`),
       toExitError: () => new Error('readings writer thread failed: exited'),
     })
-    this.#buffers = databases.map(
-      ({ columns }) =>
-        new RowBuffer(MAX_BUFFERED_VALUES / databases.length / (columns.length + ROW_OVERHEAD)),
-    )
+    this.#buffers = databases.map((database) => new RowBuffer(getCapacity(database, databases.length)))
   }
 
   /** @param sensor index into `databases` */

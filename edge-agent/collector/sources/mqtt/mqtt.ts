@@ -22,6 +22,8 @@ export interface Subscriber extends Pick<Subscription, 'wantsRetained' | 'sink' 
   readonly state: SensorState
   /** Size limit of the sensor's database. */
   readonly maximumBytes: number
+  /** Whether {label} in the topic is a placeholder. */
+  readonly hasLabel?: boolean
 }
 
 type Broker = Omit<MqttSettings, 'topic'>
@@ -45,10 +47,10 @@ export class MqttConnections {
 
   subscribe(
     settings: MqttSettings,
-    { name, state, maximumBytes, ...subscriber }: Subscriber,
+    { name, state, maximumBytes, hasLabel = false, ...subscriber }: Subscriber,
   ): MqttConnection {
     const { address, topic, sessionExpirySeconds: expirySeconds = SESSION_EXPIRY_SECONDS } = settings
-    const { filter } = parseTopicTemplate(topic, this.#options.node)
+    const { filter } = parseTopicTemplate(topic, this.#options.node, { hasLabel })
     // A recreated DeviceProfile has a new UID but the same database. Keep the first UID to resume the session.
     const profile = state.restore<string>(FIRST_PROFILE)[0]?.[1] ?? this.#options.profile
     state.set(FIRST_PROFILE, () => profile)

@@ -1,0 +1,86 @@
+// Labels a camera's frames: with the readings of another sensor (outputs.later), or else from their MQTT topics.
+// Devices and topics are data, so no message quotes them.
+import type { Skipped } from '#federation/wire/reports/skipped.ts'
+
+import type { DatasetConfiguration } from '../configuration.ts'
+import { type LabelsFrom, readDelayedLabels } from '../read-delayed-labels.ts'
+import { Classes } from '../table/classes.ts'
+import { MismatchError } from '../table/errors.ts'
+import { parseNumber } from '../table/parse-cell.ts'
+import { GroupNumbers } from '../table/row-keys.ts'
+import { readReadings } from '../formats/sqlite/readings.ts'
+import type { StoredFrame } from './frame-store.ts'
+
+export interface FrameLabels {
+  readonly column: string
+  /** One per frame, before `encodeLabels`. NaN if the frame has none. */
+  readonly labels: Float32Array
+  /** Why frames have no label. */
+  readonly skipped: Skipped
+  readonly notes: readonly string[]
+  /** Last row of the other sensor that was read. */
+  readonly lastRow?: number | undefined
+}
+
+/** Throws a MismatchError if no frame has a label. `lastRow` ignores newer labels. */
+export async function labelFrames(
+  frames: readonly StoredFrame[],
+  configuration: DatasetConfiguration,
+  lastRow: number | undefined,
+): Promise<FrameLabels> {
+  const { labelsFrom } = configuration
+  if (!labelsFrom) return labelByTopic(frames, configuration)
+  return await labelByReadings(frames, { ...configuration, labelsFrom }, lastRow)
+}
+
+async function labelByReadings(
+  frames: readonly StoredFrame[],
+  configuration: DatasetConfiguration & { readonly labelsFrom: LabelsFrom },
+  lastRow: number | undefined,
+): Promise<FrameLabels> {
+  const { path, labelsFrom, labelColumns } = configuration
+  const groupNumbers = new GroupNumbers()
+  const delayed = await readDelayedLabels(
+    labelsFrom,
+    path,
+    { ...configuration, groupNumbers, lastRow, grows: true },
+    async (file, settings) => await readReadings(file, settings, configuration),
+  )
+  const labeledDevices = groupNumbers.listGroupCells(['device']).length
+  const groups = Uint32Array.from(frames, ({ device }) => groupNumbers.getOrAssign('device', device))
+  const times = Float64Array.from(frames, ({ time }) => time)
+  const labels = delayed.labels.match(groups, times, times.at(-1) ?? 0)
+  const noLabel = labels.filter(Number.isNaN).length
+  const hasOtherDevices = labeledDevices > 0 && groups.every((group) => group >= labeledDevices)
+  const hint = "all labels are for other devices: give the camera the same device name as the labels' sensor"
+  if (noLabel === frames.length)
+    throw new MismatchError(
+      `none of its ${noLabel} frames has a label yet${hasOtherDevices ? `; ${hint}` : ''}`,
+    )
+  const { skipped, notes = [] } = delayed.report
+  return {
+    ...{ column: labelColumns[0] ?? 'label', labels, lastRow: delayed.lastRow },
+    skipped: { ...skipped, noLabel },
+    notes: hasOtherDevices ? [...notes, hint] : notes,
+  }
+}
+
+function labelByTopic(
+  frames: readonly StoredFrame[],
+  { labelClasses, ignoredLabels }: DatasetConfiguration,
+): FrameLabels {
+  const classes = labelClasses && new Classes(labelClasses, ignoredLabels)
+  const parse = (text: string) => (classes ? classes.get(text) : parseNumber(text)?.value)
+  const labels = Float32Array.from(frames, ({ label }) => (label === null ? NaN : (parse(label) ?? NaN)))
+  const noLabel = frames.filter(({ label }) => label === null).length
+  const unknownLabel = labels.filter(Number.isNaN).length - noLabel
+  if (noLabel === frames.length)
+    throw new MismatchError(
+      `its ${noLabel} frames have no labels: set later in the EdgeModel's outputs, or put {label} in the sensor's topic`,
+    )
+  if (noLabel + unknownLabel === frames.length)
+    throw new MismatchError(
+      `{label} in the topic is no class for any of its ${frames.length} frames: list the labels as classes in the EdgeModel's outputs`,
+    )
+  return { column: 'label', labels, skipped: { noLabel, unknownLabel }, notes: [] }
+}
