@@ -6,7 +6,7 @@ import type { ConditionState } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
 import { tolerates } from '../pods/taints.ts'
 import { findSensor, findConfigError, buildCollectorConfig } from './collector-config.ts'
-import { findClassProblem } from './model-outputs.ts'
+import { findClassProblem, findInputKindProblem } from './model-outputs.ts'
 import type { Models } from './collector-config.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectionView } from './observe.ts'
@@ -18,6 +18,7 @@ const REPORTED_REASONS = [
   'MessagesRefused',
   'ReadingsDropped',
   'ValuesUnavailable',
+  'CameraFrozen',
   'PayloadMismatch',
   'DiskFull',
   'StoreFailed',
@@ -85,11 +86,11 @@ function checkActuators({ namespace, spec }: DeviceProfile, models: Models): Con
     }
     const [input] = found.inputs ?? []
     if (!input) return falseVerdict('ModelMismatch', `actuator ${name}: EdgeModel ${model} has no inputs`)
-    const problem = findClassProblem(actuator, found)
-    if (problem !== undefined) return falseVerdict('ModelMismatch', `actuator ${name}: ${problem}`)
     const sensor = findSensor(actuator, spec)
-    const known = new Set(sensor?.properties.map((property) => property.name))
-    const missing = input.columns.filter((column) => !known.has(column.name)).map((column) => column.name)
+    const problem = findInputKindProblem(actuator, found, sensor) ?? findClassProblem(actuator, found)
+    if (problem !== undefined) return falseVerdict('ModelMismatch', `actuator ${name}: ${problem}`)
+    const known = new Set(sensor?.properties?.map((property) => property.name))
+    const missing = (input.columns ?? []).map((column) => column.name).filter((column) => !known.has(column))
     if (missing.length > 0) {
       const message = `actuator ${name}: EdgeModel ${model} needs ${formatList(missing)}, which sensor ${sensor?.name ?? ''} does not provide`
       return falseVerdict('ModelMismatch', message)

@@ -1,9 +1,9 @@
 // Builds the sensor and actuator configuration that collectors read from TRIBUTARY_COLLECTION.
 import type { Actuator } from '#crds/device-profile/actuators.ts'
-import { findClassProblem, getOutputKind } from './model-outputs.ts'
+import { findClassProblem, findInputKindProblem, getOutputKind } from './model-outputs.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
-import type { Sensor } from '#crds/device-profile/sensors.ts'
+import { type Sensor, isCamera } from '#crds/device-profile/sensors.ts'
 import type { DeviceProfile } from '../runtime/types.ts'
 import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
@@ -23,7 +23,7 @@ export function findConfigError({ spec }: DeviceProfile, text: string): string |
 }
 
 /** SQLite column names ignore case. Check here, because a CEL rule over all pairs would exceed the cost limit. */
-function findColumnConflict({ name, properties }: Sensor): string | undefined {
+function findColumnConflict({ name, properties = [] }: Sensor): string | undefined {
   const columns = Map.groupBy(
     properties.map((property) => property.name),
     (column) => column.toLowerCase(),
@@ -60,8 +60,18 @@ export function findSensor(
   return sensors?.find(({ name }) => name === sensor)
 }
 
-function toSensorConfig({ mqtt, opcua, maximumSize, ...others }: Sensor): object {
-  return { ...others, ...toConnectionConfig({ mqtt, opcua }), maximumBytes: parseQuantity(maximumSize) }
+function toSensorConfig(sensor: Sensor): object {
+  const { mqtt, opcua, camera, maximumSize, ...others } = sensor
+  return {
+    ...others,
+    ...toConnectionConfig({ mqtt, opcua, camera }),
+    maximumBytes: parseQuantity(maximumSize),
+    // The collector recognizes a camera by `frames`.
+    ...(isCamera(sensor) && {
+      format: undefined,
+      frames: { ...(camera && { perSecond: 1 }), ...sensor.frames },
+    }),
+  }
 }
 
 interface ActuatorContext {
@@ -74,7 +84,8 @@ function toActuatorConfig(actuator: Actuator, { namespace, sensor, model }: Actu
   const { name, mqtt, opcua, switchOn, switchOff, setPoint, holdSeconds, repeatSeconds, failSafe } = actuator
   const [input] = model?.inputs ?? []
   // Without an input, the actuator makes no predictions and its fail-safe triggers.
-  const isUsable = input !== undefined && findClassProblem(actuator, model) === undefined
+  const problem = findClassProblem(actuator, model) ?? findInputKindProblem(actuator, model, sensor)
+  const isUsable = input !== undefined && problem === undefined
   return {
     name,
     ...toConnectionConfig({ mqtt, opcua }),
@@ -93,7 +104,7 @@ function toActuatorConfig(actuator: Actuator, { namespace, sensor, model }: Actu
 
 /** Must match how training pods build sample windows. */
 function toInputConfig(
-  { columns, window }: NonNullable<EdgeModelSpec['inputs']>[number],
+  { columns = [], window }: NonNullable<EdgeModelSpec['inputs']>[number],
   stepSeconds: number | undefined,
 ): object {
   return {
@@ -109,13 +120,11 @@ interface WithSecretRef {
 function toConnectionConfig({
   mqtt,
   opcua,
-}: {
-  mqtt?: WithSecretRef | undefined
-  opcua?: WithSecretRef | undefined
-}): object {
+  camera,
+}: Partial<Record<'mqtt' | 'opcua' | 'camera', WithSecretRef | undefined>>): object {
   const part = ({ secretRef, ...connection }: WithSecretRef): object => ({
     ...connection,
     secret: secretRef?.name,
   })
-  return { mqtt: mqtt && part(mqtt), opcua: opcua && part(opcua) }
+  return { mqtt: mqtt && part(mqtt), opcua: opcua && part(opcua), camera: camera && part(camera) }
 }

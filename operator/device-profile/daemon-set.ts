@@ -151,7 +151,10 @@ function buildContainer(
 
 /** The volumes are optional, so a missing Secret does not block the pod. The collector reports what is missing. */
 function buildSecretVolumes(profile: DeviceProfile, { agentProtection }: CollectorPodSettings): Volume[] {
-  const names = listEndpoints(profile).flatMap(({ mqtt, opcua }) => (mqtt ?? opcua)?.secretRef?.name ?? [])
+  const names = listEndpoints(profile).flatMap(
+    (part) =>
+      (part.mqtt ?? part.opcua ?? ('camera' in part ? part.camera : undefined))?.secretRef?.name ?? [],
+  )
   if (agentProtection && callsAgent(profile)) names.push(AGENT_ACCESS_SECRET)
   return [...new Set(names)].map((secretName, index) => ({
     ...{ name: `secret-${index}`, secret: { secretName, optional: true } },

@@ -1,5 +1,6 @@
-// Derives from an EdgeModel's outputs what its predictions mean to an actuator. Pure.
+// Derives from an EdgeModel whether an actuator can use it, and what its predictions mean. Pure.
 import type { Actuator } from '#crds/device-profile/actuators.ts'
+import { type Sensor, isCamera } from '#crds/device-profile/sensors.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 
 type Model = Pick<EdgeModelSpec, 'outputs'> | undefined
@@ -26,6 +27,20 @@ export function findClassProblem(actuator: Actuator, model: Model): string | und
     return `${field}.class is "${wanted}", but EdgeModel ${actuator.model} has ${known}`
   }
   return undefined
+}
+
+/** A camera needs a model with an image input, and any other sensor a model with columns. */
+export function findInputKindProblem(
+  actuator: Actuator,
+  model: Pick<EdgeModelSpec, 'inputs'> | undefined,
+  sensor: Sensor | undefined,
+): string | undefined {
+  const [input] = model?.inputs ?? []
+  if (!input || !sensor) return undefined
+  const takes = input.image ? 'images' : input.audio ? 'audio' : 'columns'
+  const delivers = isCamera(sensor) ? 'images' : 'columns'
+  if (takes === delivers) return undefined
+  return `EdgeModel ${actuator.model} takes ${takes}, but sensor ${sensor.name} delivers ${delivers}`
 }
 
 function listClasses(model: Model): readonly string[] {
