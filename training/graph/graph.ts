@@ -60,6 +60,10 @@ export interface Node {
   problem?: string
   /** Set if the node has no gradient rule and needs none. Lists the outputs that are used. */
   forwardOnly?: readonly string[]
+  /** Marks a Tile that stands for joining its input from all shards. See compiler/lockstep/. */
+  isExchange?: true
+  /** Marks a Transpose that ONNX Runtime fuses into a MatMul, so that it needs no memory. */
+  isFused?: true
 }
 
 /** A graph input or output. A dynamic dimension is its symbolic name, or '' if it has none. */

@@ -3,9 +3,10 @@
  * rewrite runs at load time, because the block size depends on the CPU. Results match the original graph's up to
  * float32 rounding and are deterministic on one machine.
  */
-import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
+import { create, fromBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, OperatorSetIdProtoSchema } from 'onnx-buf'
 
+import { serializeModel } from '../../onnx/proto/serialize.ts'
 import { getChannelBlockSize } from './block-size.ts'
 import { blockConvolutions } from './convolution.ts'
 import { BLOCKED_DOMAIN } from './rewriting.ts'
@@ -17,7 +18,7 @@ export async function specializeForCpu(file: Uint8Array): Promise<Uint8Array> {
   const block = await getChannelBlockSize()
   if (block === undefined || !blockConvolutions(model.graph, block)) return file
   model.opsetImport.push(create(OperatorSetIdProtoSchema, { domain: BLOCKED_DOMAIN, version: 1n }))
-  return toBinary(ModelProtoSchema, model)
+  return serializeModel(model)
 }
 
 function hasConvolution({ node }: GraphProto): boolean {

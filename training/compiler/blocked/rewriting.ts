@@ -68,6 +68,11 @@ export class GraphRewriter {
     return this.add({ op: 'Transpose', inputs: [value], attributes: writeAttributes({ perm: ints(perm) }) })
   }
 
+  /** Appends zeros. */
+  padFirstAxis(value: string, count: number): string {
+    return this.add({ op: 'Pad', inputs: [value, this.int64([0, count]), '', this.int64([0])] })
+  }
+
   finish(): void {
     this.graph.node = this.nodes
   }
@@ -111,8 +116,13 @@ function collectShapes({ input, output, valueInfo, initializer }: GraphProto): M
 }
 
 /** Returns undefined if the shape is not declared or has a dynamic dimension. */
-function getStaticShape({ type }: ValueInfoProto): Shape | undefined {
-  const dimensions = type?.value.case === 'tensorType' ? type.value.value.shape?.dim : undefined
-  const sizes = dimensions?.map(({ value }) => (value.case === 'dimValue' ? Number(value.value) : -1))
+function getStaticShape(info: ValueInfoProto): Shape | undefined {
+  const sizes = getDeclaredShape(info)
   return sizes?.includes(-1) ? undefined : sizes
+}
+
+/** A dynamic dimension is -1. */
+export function getDeclaredShape({ type }: ValueInfoProto): Shape | undefined {
+  const dimensions = type?.value.case === 'tensorType' ? type.value.value.shape?.dim : undefined
+  return dimensions?.map(({ value }) => (value.case === 'dimValue' ? Number(value.value) : -1))
 }

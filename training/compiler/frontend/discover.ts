@@ -28,6 +28,8 @@ export interface Discovered {
   shapes: Map<string, Shape>
   types: Map<string, ElementType>
   constants: Map<string, TensorValue>
+  /** Set if the batch is one of this many shards that run in lockstep. */
+  shards?: number
 }
 
 /** Maximum number of elements in one graph value. */

@@ -41,6 +41,8 @@ export interface PreparedModel {
   /** The output's class axis, for classification losses. */
   classAxis?: number
   supervision?: Supervision
+  /** Disables the faster forms for large images, which can need more memory. */
+  plainForms?: boolean
 }
 
 export interface PrepareOptions {

@@ -8,6 +8,7 @@ import { findScoredPrediction, type ScoredPrediction } from '../labels/scoring.t
 import type { TrainingManifest } from '../../manifest.ts'
 import { findOperator } from '../../operators/index.ts'
 import type { Backward, Emitter } from '../../operators/common/operator.ts'
+import { isLargeImage } from '../../operators/common/window.ts'
 import { isRandom } from '../../operators/random.ts'
 import { rewriteLastSteps } from '../passes/last-step.ts'
 import { moveReluAfterPooling } from '../passes/relu-after-pooling.ts'
@@ -28,6 +29,7 @@ export interface Forward {
   /** Maps each state parameter to its new value. */
   newState: Map<string, string>
   uniforms: { name: string; shape: Shape }[]
+  gather?: Emitter['gather']
   /** Loss Model only: the labels, which the forward pass itself reads. */
   labelInputs?: LabelInputs
   /** Loss Model only: the output that metrics compare with the labels. */
@@ -67,6 +69,7 @@ export function emitForward(prepared: PreparedModel, discovered: Discovered, mod
     types: new Map([...discovered.types, ...[...shapes.keys()].map((name) => [name, 'float32'] as const)]),
     newState: new Map(),
     uniforms: [],
+    gather: createGather(builder, discovered),
     ...(ownLoss && emitOwnLabels(builder, prepared, discovered, batchSize)),
   }
   const emitter = createEmitter(prepared, discovered, forward)
@@ -91,6 +94,16 @@ function emitOwnLabels(
   return { scored, labelInputs: emitLabelInputs(builder, prepared, { batchSize, classes }) }
 }
 
+function createGather(builder: GraphBuilder, { shards }: Discovered): Emitter['gather'] {
+  if (shards === undefined) return undefined
+  return (value) => {
+    const name = builder.fresh('gathered')
+    const inputs = [value, builder.int64([shards, 1, 1])]
+    builder.append({ op: 'Tile', name, inputs, outputs: [name], attributes: {}, isExchange: true })
+    return name
+  }
+}
+
 function createEmitter(prepared: PreparedModel, discovered: Discovered, forward: Forward): Emitter {
   const { builder, mode, batchSize, sampleWeight } = forward
   const states = new Set(prepared.parameters.filter(({ trainable }) => !trainable).map(({ name }) => name))
@@ -99,6 +112,12 @@ function createEmitter(prepared: PreparedModel, discovered: Discovered, forward:
     builder,
     mode,
     batchSize,
+    gather: forward.gather,
+    hasLargeImages:
+      !prepared.plainForms &&
+      prepared.nodes.some(
+        ({ op, inputs: [x = ''] }) => op === 'Conv' && isLargeImage(discovered.shapes.get(x) ?? []),
+      ),
     shape: (name) => builder.shape(name),
     type: (name) => getType(discovered, name),
     constant: (name) => discovered.constants.get(name),

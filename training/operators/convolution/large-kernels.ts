@@ -8,8 +8,9 @@ import { elementCount } from '../../manifest.ts'
 import { emitDataGradient } from './data-gradient.ts'
 import { type Backward, input } from '../common/operator.ts'
 import { toBatchFirst, concat, emitBatchFirst, slice, toSpatialFirst } from './spatial-first.ts'
-import { at, type Convolution } from '../common/window.ts'
+import { at, type Convolution, readsLargeImage } from '../common/window.ts'
 import { Winograd, shouldUseWinograd } from './winograd.ts'
+import { emitPlaneWinograd, shouldTransformPlanes } from './winograd-planes.ts'
 
 const FEW_CHANNELS = 4
 const LARGE_KERNEL = 25
@@ -20,9 +21,15 @@ export function emitSpatialFirst(node: Node, convolution: Convolution): Backward
   if (emitter.mode !== 'training' || group !== 1 || w.length !== 4) return undefined
   const dense = [...window.strides, ...window.dilations].every((each) => each === 1)
   if (dense && shouldUseWinograd({ outputs: y.slice(2), kernel: w })) return emitWinograd(node, convolution)
+  if (dense && shouldTransformPlanes(convolution)) return emitPlaneWinograd(node, convolution)
+  return shouldUseIm2col(convolution) ? emitIm2col(node, convolution) : undefined
+}
+
+/** On large images the transposes do not fit in the cache, and cost more than the convolution. */
+function shouldUseIm2col(convolution: Convolution): boolean {
+  const { window, w } = convolution
   const taps = elementCount(window.kernel)
-  if (at(w, 1) <= FEW_CHANNELS && taps >= LARGE_KERNEL && at(w, 0) >= 8) return emitIm2col(node, convolution)
-  return undefined
+  return at(w, 1) <= FEW_CHANNELS && taps >= LARGE_KERNEL && at(w, 0) >= 8 && !readsLargeImage(convolution)
 }
 
 function emitWinograd(node: Node, { emitter, window, x, w, y }: Convolution): Backward {

@@ -17,7 +17,7 @@ export function shouldUseShifts({ window, group, x, w, y }: Convolution): boolea
 }
 
 export function emitShiftedGradient(convolution: Convolution, values: { x: string; dy: string }): string {
-  const { emitter, window, x, w, y } = convolution
+  const { emitter, window, x, y } = convolution
   const { builder } = emitter
   const [batch, width] = [at(x, 0), at(x, 3)]
   const [inData, inWindows] = [elementCount(x.slice(2)), elementCount(y.slice(2))]
@@ -59,12 +59,19 @@ export function emitShiftedGradient(convolution: Convolution, values: { x: strin
     extent,
   )
   const products = builder.add('MatMul', [left, builder.add('Transpose', [right], { perm: ints([0, 2, 1]) })])
-  const total = builder.reshape(builder.reduceSum(products, [0], false), [
-    at(w, 0),
-    columns.length,
-    at(w, 1) * rows.length,
-  ])
-  return builder.reshape(builder.add('Transpose', [total], { perm: ints([0, 2, 1]) }), w)
+  return toKernel(convolution, builder.reduceSum(products, [0], false))
+}
+
+/** [outputs · columns, inputs · rows] → [outputs, inputs, rows, columns] */
+function toKernel({ emitter: { builder, hasLargeImages }, w }: Convolution, total: string): string {
+  const [outputs = 1, inputs = 1, rows = 1, columns = 1] = w
+  // ONNX Runtime would replace a final Reshape with a new node and run that first, against graph/order.ts.
+  if (hasLargeImages) {
+    const split = builder.reshape(total, [outputs, columns, inputs, rows])
+    return builder.add('Transpose', [split], { perm: ints([0, 2, 3, 1]) })
+  }
+  const split = builder.reshape(total, [outputs, columns, inputs * rows])
+  return builder.reshape(builder.add('Transpose', [split], { perm: ints([0, 2, 1]) }), w)
 }
 
 /** Stacks zero-padded copies, each offset by its shift, into [batch, channels · copies, end - first]. */

@@ -13,8 +13,10 @@ import type { Shape } from '../../graph/builder.ts'
 import { int, ints } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import { emitShiftedGradient, shouldUseShifts } from './shifts.ts'
+import { swapForMatMul } from '../common/fused-transpose.ts'
 import type { Emitter } from '../common/operator.ts'
-import { at, type Convolution, listPositions, getExtent } from '../common/window.ts'
+import { at, type Convolution, listPositions, getExtent, readsLargeImage } from '../common/window.ts'
+import { slice } from './spatial-first.ts'
 
 interface Values {
   x: string
@@ -32,9 +34,13 @@ export function emitWeightGradient(convolution: Convolution, values: Values): st
 /** A channel block has 8 or 16 channels, depending on the CPU. */
 const MAX_BLOCK = 16
 
-function isPerChannel({ group, w, window }: Convolution): boolean {
+/** With large images, compiler/blocked/ pads other multiples of this channel count to whole blocks. */
+const PADDED_MULTIPLE = 4
+
+function isPerChannel({ emitter, group, w, window }: Convolution): boolean {
   const channels = at(w, 0)
-  return channels === group && at(w, 1) === 1 && channels % MAX_BLOCK === 0 && window.kernel.length === 2
+  const multiple = emitter.hasLargeImages ? PADDED_MULTIPLE : MAX_BLOCK
+  return channels === group && at(w, 1) === 1 && channels % multiple === 0 && window.kernel.length === 2
 }
 
 function perChannel(convolution: Convolution, { x, dy }: Values): string {
@@ -84,14 +90,32 @@ function batchFirst(convolution: Convolution, { x, dy }: Values): string {
   const taps = elementCount(window.kernel)
   const windows = elementCount(y.slice(2))
   const spatial = window.kernel.map((_, axis) => axis + 2)
-  const data = sliceTaps(convolution, padInput(convolution, x, spatial), spatial)
+  const padded = padInput(convolution, x, spatial)
+  const data = readsLargeImage(convolution)
+    ? sliceByPhase(convolution, padded)
+    : sliceTaps(convolution, padded, spatial)
   const patches = builder.reshape(concat(emitter, data, 1), [batch, taps * inputs, windows])
-  const turned = builder.add('Transpose', [patches], { perm: ints([0, 2, 1]) })
-  const products = builder.add('MatMul', [builder.reshape(dy, [batch, outputs, windows]), turned])
+  const multiplyBy = (turned: string): string =>
+    builder.add('MatMul', [builder.reshape(dy, [batch, outputs, windows]), turned])
+  const products = readsLargeImage(convolution)
+    ? multiplyPatches(convolution, builder.reshape(dy, [batch, outputs, windows]), patches)
+    : multiplyBy(builder.add('Transpose', [patches], { perm: ints([0, 2, 1]) }))
   const total = builder.reshape(builder.reduceSum(products, [0], false), [outputs, ...window.kernel, inputs])
   return builder.add('Transpose', [total], {
     perm: ints([0, spatial.length + 1, ...window.kernel.map((_, axis) => axis + 1)]),
   })
+}
+
+/** gradient · patchesᵀ for each sample. ONNX Runtime repacks the right operand, so that must not be much the larger. */
+function multiplyPatches(
+  { emitter: { builder }, w }: Convolution,
+  gradient: string,
+  patches: string,
+): string {
+  if (elementCount(w.slice(1)) <= 2 * at(w, 0))
+    return builder.add('MatMul', [gradient, swapForMatMul(builder, patches)])
+  const product = builder.add('MatMul', [patches, swapForMatMul(builder, gradient)])
+  return builder.add('Transpose', [product], { perm: ints([0, 2, 1]) })
 }
 
 function batchLast(convolution: Convolution, { x, dy }: Values): string {
@@ -153,6 +177,32 @@ function sliceTaps({ emitter: { builder }, window, y }: Convolution, data: strin
       axes,
       builder.int64(strides),
     ])
+  })
+}
+
+/** Like sliceTaps, for images. Strides along the last axis are slow, so the taps share one such slice per phase. */
+function sliceByPhase({ emitter: { builder }, window, y }: Convolution, data: string): string[] {
+  const [down = 1, across = 1] = window.strides
+  const phases = Array.from({ length: across }, (_, phase) =>
+    across === 1
+      ? data
+      : slice(builder, data, {
+          starts: [phase],
+          ends: [Number.MAX_SAFE_INTEGER],
+          axes: [3],
+          steps: [across],
+        }),
+  )
+  return listPositions(window.kernel).map((tap) => {
+    const [row = 0, column = 0] = tap.map((position, axis) => position * at(window.dilations, axis))
+    const first = Math.floor(column / across)
+    const ends = [row + (at(y, 2) - 1) * down + 1, first + at(y, 3)]
+    return slice(builder, phases[column % across] ?? '', {
+      starts: [row, first],
+      ends,
+      axes: [2, 3],
+      steps: [down, 1],
+    })
   })
 }
 

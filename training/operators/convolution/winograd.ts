@@ -9,6 +9,14 @@
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { floatTensor, int, ints } from '../../graph/graph.ts'
 import { concat, slice } from './spatial-first.ts'
+import {
+  buildMatrices,
+  kronecker,
+  type Matrices,
+  type Matrix,
+  tileMatrix,
+  transposed,
+} from './winograd-matrices.ts'
 
 export interface WinogradOptions {
   builder: GraphBuilder
@@ -26,7 +34,6 @@ export interface WinogradOptions {
 const SWAPPED = { perm: ints([0, 2, 1]) }
 /** Height and width of an output tile. */
 const TILE = 2
-const POINTS: Readonly<Record<number, readonly number[]>> = { 3: [0, 1, -1], 5: [0, 1, -1, 2, -0.5] }
 const CACHE_ELEMENTS = 3 * 2 ** 18
 const MIN_CHANNELS = 32
 
@@ -53,7 +60,7 @@ export class Winograd {
     this.builder = builder
     this.size = TILE + taps - 1
     this.tiles = outputs.map((extent) => extent / TILE)
-    this.matrices = buildMatrices(taps)
+    this.matrices = buildMatrices(taps, TILE)
     const elements = product(this.tiles) * this.size ** 2 * (made + channels)
     this.samples = splitEvenly(batch, Math.max(1, Math.floor(CACHE_ELEMENTS / elements)))
   }
@@ -178,7 +185,12 @@ export class Winograd {
   private inputs(index: number): { run: number; rows: Matrix; columns: Matrix } {
     const { inputs, before } = this.filtering
     const [rows = [], columns = []] = inputs.map((extent, axis) =>
-      tileMatrix(this.matrices.input, { extent, before: before[axis] ?? 0, tiles: this.tiles[axis] ?? 1 }),
+      tileMatrix(this.matrices.input, {
+        extent,
+        before: before[axis] ?? 0,
+        tiles: this.tiles[axis] ?? 1,
+        step: TILE,
+      }),
     )
     return { run: this.count(index) * this.channels, rows, columns }
   }
@@ -198,68 +210,6 @@ export class Winograd {
   private matrix(rows: Matrix): string {
     return this.builder.constant(floatTensor(rows.flat(), [rows.length, rows[0]?.length ?? 0]))
   }
-}
-
-type Matrix = readonly (readonly number[])[]
-
-interface Matrices {
-  /** Tile transforms for the input [size, size], the kernel [size, taps] and the output gradient [size, TILE]. */
-  input: Matrix
-  kernel: Matrix
-  output: Matrix
-}
-
-function buildMatrices(taps: number): Matrices {
-  const points = POINTS[taps] ?? []
-  const others = points.map((point) => points.filter((other) => other !== point))
-  const powers = (point: number, count: number): number[] =>
-    Array.from({ length: count }, (_, power) => point ** power)
-  const last = (count: number): number[] =>
-    Array.from({ length: count }, (_, index) => (index === count - 1 ? 1 : 0))
-  const scale = points.map((point, index) =>
-    (others[index] ?? []).reduce((total, other) => total * (point - other), 1),
-  )
-  return {
-    input: [...others.map((roots) => [...polynomialFromRoots(roots), 0]), polynomialFromRoots(points)],
-    kernel: [
-      ...points.map((point, index) => powers(point, taps).map((each) => each / (scale[index] ?? 1))),
-      last(taps),
-    ],
-    output: [...points.map((point) => powers(point, TILE)), last(TILE)],
-  }
-}
-
-/** Returns the coefficients, in ascending order, of the monic polynomial with these roots. */
-function polynomialFromRoots(roots: readonly number[]): number[] {
-  return roots.reduce(
-    (polynomial, root) =>
-      Array.from(
-        { length: polynomial.length + 1 },
-        (_, power) => (polynomial[power - 1] ?? 0) - root * (polynomial[power] ?? 0),
-      ),
-    [1],
-  )
-}
-
-/** Returns the [size · tiles, extent] matrix that transforms all tiles along one axis. Padding columns are omitted. */
-function tileMatrix(
-  input: Matrix,
-  { extent, before, tiles }: { extent: number; before: number; tiles: number },
-): Matrix {
-  return input.flatMap((row) =>
-    Array.from({ length: tiles }, (_, tile) =>
-      Array.from({ length: extent }, (_, position) => row[position + before - tile * TILE] ?? 0),
-    ),
-  )
-}
-
-function transposed(matrix: Matrix): Matrix {
-  return (matrix[0] ?? []).map((_, column) => matrix.map((row) => row[column] ?? 0))
-}
-
-/** The Kronecker square, which applies the matrix along a tile's rows and columns at once. */
-function kronecker(matrix: Matrix): Matrix {
-  return matrix.flatMap((a) => matrix.map((b) => a.flatMap((x) => b.map((y) => x * y))))
 }
 
 /** Splits `total` into nearly equal parts of at most `limit`. */

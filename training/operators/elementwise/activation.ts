@@ -3,10 +3,17 @@ import { getFloat, getInt, type Node } from '../../graph/graph.ts'
 import { emitAsIs, type Emitter, input, type Operator, positiveAxis } from '../common/operator.ts'
 import { unary } from './unary.ts'
 
-const relu = unary(({ dy, x, builder }) => {
-  const positive = builder.add('Greater', [x, builder.scalar(0)])
-  return builder.add('Mul', [dy, builder.cast(positive, 'float32')])
-})
+const relu: Operator = {
+  emit: (node, emitter) => {
+    const { builder, hasLargeImages } = emitter
+    const y = emitAsIs(node, emitter)
+    const emitMask = (value: string): string =>
+      builder.cast(builder.add('Greater', [value, builder.scalar(0)]), 'float32')
+    // The next convolution keeps y anyway. ONNX Runtime computes a mask that is emitted before dy only after dy.
+    const late = hasLargeImages ? emitMask(y) : undefined
+    return (dy) => [() => builder.add('Mul', [dy, late ?? emitMask(input(node, 0))])]
+  },
+}
 
 const leakyRelu = unary(({ dy, x, builder }, node) => {
   const positive = builder.add('Greater', [x, builder.scalar(0)])

@@ -8,7 +8,7 @@ import { describeNode, float, getFloat, type Node } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import { type Backward, type Emitter, emitReplacement, input, type Operator } from '../common/operator.ts'
 import { axesExcept } from '../common/window.ts'
-import { zerosLike } from '../common/zeros.ts'
+import { affinePerPlane, PlaneStatistics } from './plane-statistics.ts'
 
 /** [x, scale, bias, mean, variance] */
 type Inputs = readonly [string, string, string, string, string]
@@ -22,7 +22,14 @@ const batchNormalization: Operator = {
     }
     if (emitter.mode === 'evaluation' || !learnsStatistics[0])
       return emitWithStatistics(node, inputs, emitter)
-    return emitWithBatch(node, inputs, emitter)
+    const shape = emitter.shape(inputs[0])
+    if (shape[0] !== emitter.batchSize) {
+      throw new ModelError(
+        `${describeNode(node)}: its input has shape [${shape.join(', ')}]; the first dimension must be the batch`,
+      )
+    }
+    const emit = emitter.gather || emitter.hasLargeImages ? emitWithPlanes : emitWithBatch
+    return emit(node, inputs, emitter)
   },
 }
 
@@ -63,15 +70,10 @@ function emitWithStatistics(node: Node, inputs: Inputs, emitter: Emitter): Backw
 
 function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
   const { builder } = emitter
-  const [x, scale, bias, runningMean, runningVariance] = inputs
+  const [x, scale, bias] = inputs
   const shape = emitter.shape(x)
-  if (shape[0] !== emitter.batchSize) {
-    throw new ModelError(
-      `${describeNode(node)}: its input has shape [${shape.join(', ')}]; the first dimension must be the batch`,
-    )
-  }
   const channels = channelShape(shape)
-  const mask = builder.reshape(emitter.rowMask(), [shape[0], ...shape.slice(1).map(() => 1)])
+  const mask = builder.reshape(emitter.rowMask(), [emitter.batchSize, ...shape.slice(1).map(() => 1)])
   const spatial = elementCount(shape.slice(2))
   const count = builder.add('Mul', [builder.sumAll(emitter.rowMask()), builder.scalar(spatial)])
   // Reading the whole input is the main cost, so sum each plane first and mask the padding rows afterwards.
@@ -85,10 +87,7 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
   const variance = batchMean(builder.add('Mul', [centered, centered]))
   const flat = [mean, variance].map((value) => builder.reshape(value, [shape[1] ?? 1]))
   emitNormalized(node, emitter, [x, scale, bias, ...flat])
-  const momentum = getFloat(node, 'momentum', 0.9)
-  for (const [index, running] of [runningMean, runningVariance].entries()) {
-    emitter.updateState(running, movingAverage(builder, running, flat[index] ?? '', momentum))
-  }
+  updateRunningStatistics(node, emitter, flat)
   return (dy) => {
     const inverse = inverseDeviation(builder, variance, node)
     const axes = axesExcept(1, shape.length)
@@ -110,20 +109,30 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
   }
 }
 
-/** Emits value · slope + offset per sample and channel, using BatchNormalization to do it in a single pass. */
-function affinePerPlane(
-  builder: GraphBuilder,
-  value: string,
-  shape: readonly number[],
-  [slope, offset]: readonly [string, string],
-): string {
-  if (shape.length === 2) return builder.add('Add', [builder.add('Mul', [value, slope]), offset])
-  const planes = elementCount(shape.slice(0, 2))
-  const zeros = zerosLike(builder, [planes])
-  const numbers = [slope, offset].map((each) => builder.reshape(each, [planes]))
-  const inputs = [builder.reshape(value, [1, planes, elementCount(shape.slice(2))]), ...numbers, zeros, zeros]
-  // Variance 0 and epsilon 1 make the divisor 1.
-  return builder.reshape(builder.add('BatchNormalization', inputs, { epsilon: float(1) }), shape)
+function emitWithPlanes(node: Node, inputs: Inputs, emitter: Emitter): Backward {
+  const { builder } = emitter
+  const [x, scale, bias] = inputs
+  const shape = emitter.shape(x)
+  const perChannel = (value: string): string => builder.reshape(value, [1, -1, 1])
+  const planes = new PlaneStatistics(emitter, x)
+  const inverse = inverseDeviation(builder, planes.variance, node)
+  const factor = builder.add('Mul', [perChannel(scale), inverse])
+  const y = planes.normalize(factor, perChannel(bias))
+  emitReplacement(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape)], attributes: {} })
+  const flat = [planes.mean, planes.variance].map((value) => builder.reshape(value, [shape[1] ?? 1]))
+  updateRunningStatistics(node, emitter, flat)
+  return (dy) => {
+    const [dx, ...others] = planes.backward(dy, { inverse, factor })
+    return [dx && (() => builder.reshape(dx(), shape)), ...others]
+  }
+}
+
+/** @param batch the batch's mean and variance */
+function updateRunningStatistics(node: Node, emitter: Emitter, batch: readonly string[]): void {
+  const momentum = getFloat(node, 'momentum', 0.9)
+  for (const [index, running] of node.inputs.slice(3, 5).entries()) {
+    emitter.updateState(running, movingAverage(emitter.builder, running, batch[index] ?? '', momentum))
+  }
 }
 
 /** 1 / √(variance + ε) */
