@@ -7,6 +7,8 @@ import type { TrainingConfiguration } from '../configuration.ts'
  */
 const MIN_MICROSECONDS = 1000
 const MICROSECONDS_PER_PARAMETER = 0.02
+/** In lockstep, each BatchNormalization adds two calls and two waits. */
+const MICROSECONDS_PER_LAYER = 2000
 
 export interface StepProfile {
   /** Whether the rows of a batch interact, as in BatchNormalization. */
@@ -30,6 +32,17 @@ export function chooseShardCount(
   const isShort =
     update === undefined && microseconds < MIN_MICROSECONDS + MICROSECONDS_PER_PARAMETER * parameters
   return isShort ? 1 : Math.min(threads, batchSize)
+}
+
+/** The number of lockstep shards for a model with `layers` BatchNormalizations that update their statistics. */
+export function chooseLockstepCount(
+  { threads, batchSize, gradientClipping, update }: TrainingConfiguration,
+  { layers, microseconds, parameters }: Omit<StepProfile, 'mixesRows'> & { layers: number },
+): number {
+  const overhead = MICROSECONDS_PER_LAYER * layers + MICROSECONDS_PER_PARAMETER * parameters
+  if (gradientClipping || (update === undefined && microseconds < MIN_MICROSECONDS + overhead)) return 1
+  // Every shard runs in every step, so leave none that holds only padding.
+  return Math.ceil(batchSize / Math.ceil(batchSize / threads))
 }
 
 /** Splits the rows into shards of ceil(rows / shards). Trailing shards get fewer rows or none. */

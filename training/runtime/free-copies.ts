@@ -7,11 +7,11 @@ export function freeOutputCopies(
 ): void {
   for (const [name, target] of Object.entries(fetches)) {
     const copy = outputs[name]?.data
-    if (!target || !(copy instanceof Float32Array) || copy.buffer === getBuffer(target)) continue
+    if (!target || !ArrayBuffer.isView(copy) || copy.buffer === getBuffer(target)) continue
     if (copy.buffer instanceof ArrayBuffer) copy.buffer.transfer(0)
   }
 }
 
 function getBuffer({ data }: Tensor): unknown {
-  return data instanceof Float32Array ? data.buffer : undefined
+  return ArrayBuffer.isView(data) ? data.buffer : undefined
 }

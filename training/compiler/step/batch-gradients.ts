@@ -4,7 +4,7 @@ import { emitBackward } from './backward.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import type { TrainingConfiguration } from '../../configuration.ts'
 import { discover, type Discovered } from '../frontend/discover.ts'
-import { emitForward } from './forward.ts'
+import { emitForward, type Forward } from './forward.ts'
 import { ModelError } from '../../errors.ts'
 import { int, quote } from '../../graph/graph.ts'
 import { listFeatureMaps, inferShapes } from '../../onnx/shape-inference.ts'
@@ -54,7 +54,7 @@ function batchGradients(
   const forward = emitForward(prepared, discovered, 'training')
   const { builder, input, sampleWeight, newState, uniforms } = forward
   const { loss, label } = addLoss(prepared, forward, settings)
-  const coefficient = builder.add('Div', [sampleWeight, builder.sumAll(sampleWeight)])
+  const coefficient = builder.add('Div', [sampleWeight, sumWeights(forward, discovered)])
   const weighted = builder.add('Mul', [loss.perSample, coefficient])
   const total = builder.add('ReduceSum', [weighted], { keepdims: int(0) }, 'loss')
   const names = listTrainable(prepared).map(({ name }) => name)
@@ -72,6 +72,13 @@ function batchGradients(
     normals: [],
     recomputedNodes: 0,
   }
+}
+
+/** Lockstep shards all divide by their average sum, so the batch's loss and gradient are the means of theirs. */
+function sumWeights({ builder, sampleWeight, gather }: Forward, { shards = 1 }: Discovered): string {
+  if (!gather) return builder.sumAll(sampleWeight)
+  const all = gather(builder.reshape(sampleWeight, [-1, 1, 1]))
+  return builder.add('Div', [builder.sumAll(all), builder.scalar(shards)])
 }
 
 async function privateGradients(

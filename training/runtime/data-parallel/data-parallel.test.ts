@@ -192,7 +192,7 @@ describe('sharding in the compiler', () => {
     expect(manifest).toMatchObject({ threads: 2, shards: 1 })
   })
 
-  it('does not shard if BatchNormalization updates its statistics', async () => {
+  it('keeps an unsharded graph for older pods if BatchNormalization updates its statistics', async () => {
     const cnn = readModel(readFileSync(new URL('../../testdata/cnn.onnx', import.meta.url)))
     const { manifest } = await compileTraining(cnn, { ...GIVEN, ...classes, threads: 2 })
     expect(manifest).toMatchObject({ threads: 2, shards: 1 })

@@ -7,6 +7,7 @@ import { parameterTensors, tensor, type Tensors } from '../feeds.ts'
 import { freeOutputCopies } from '../free-copies.ts'
 import { elementCount, rowsPerShard, type TrainingManifest } from '../../manifest.ts'
 import { type Batch, newBatch } from '../samples.ts'
+import { type LockstepMemory, StageRunner } from './lockstep.ts'
 import { sessionOptions } from '../../onnx/session-options.ts'
 
 /** Views of SharedArrayBuffers. */
@@ -15,22 +16,30 @@ export interface ShardMemory {
   parameters: Float32Array
   constants: Constants
   base: Uint8Array
+  lockstep: LockstepMemory | undefined
   /** Private to this shard. */
+  index: number
   gradients: Float32Array
   batch: Batch
   /** Random numbers for each Dropout, in the manifest's order. */
   uniforms: Float32Array[]
 }
 
-export function newShardMemories(manifest: TrainingManifest, base: Uint8Array): ShardMemory[] {
+export function newShardMemories(
+  manifest: TrainingManifest,
+  base: Uint8Array,
+  lockstep?: LockstepMemory,
+): ShardMemory[] {
   const { parameterCount, trainableCount, constants: required, shards, uniforms } = manifest
   const parameters = sharedFloats(parameterCount)
   const roles = new Set(required.map(({ role }) => role))
   const constants = Object.fromEntries([...roles].map((role) => [role, sharedFloats(trainableCount)]))
-  return Array.from({ length: shards }, () => ({
+  return Array.from({ length: shards }, (_, index) => ({
     parameters,
     constants,
     base,
+    lockstep,
+    index,
     gradients: sharedFloats(parameterCount),
     batch: newBatch(manifest, rowsPerShard(manifest), (bytes) => new SharedArrayBuffer(bytes)),
     uniforms: uniforms.map(({ shape }) => sharedFloats(elementCount(shape))),
@@ -44,14 +53,19 @@ function sharedFloats(length: number): Float32Array {
 export class Shard {
   private readonly session: InferenceSession
   private readonly feeds: Tensors
-  private readonly fetches: Record<string, Tensors[string] | null>
-  private readonly loss: string
+  private readonly fetches: Tensors
+  private readonly loss = new Float32Array(1)
+  private readonly stages: StageRunner | undefined
 
   private constructor(session: InferenceSession, manifest: TrainingManifest, memory: ShardMemory) {
     this.session = session
-    this.loss = manifest.training.loss
     this.feeds = buildFeeds(manifest, memory)
-    this.fetches = { ...parameterTensors(manifest, memory.gradients, 'output'), [this.loss]: null }
+    this.fetches = {
+      ...parameterTensors(manifest, memory.gradients, 'output'),
+      [manifest.training.loss]: tensor(this.loss, [1]),
+    }
+    const { lockstep, index } = memory
+    this.stages = lockstep && new StageRunner(session, lockstep, index, { ...this.feeds, ...this.fetches })
   }
 
   static async load(graph: Uint8Array, manifest: TrainingManifest, memory: ShardMemory): Promise<Shard> {
@@ -59,11 +73,11 @@ export class Shard {
     return new Shard(await InferenceSession.create(graph, sessionOptions(1)), manifest, memory)
   }
 
-  /** Computes the gradients and returns the mean loss of the shard's rows. */
+  /** Computes the gradients and returns the shard's loss. */
   async run(): Promise<number> {
-    const outputs = await this.session.run(this.feeds, this.fetches)
-    freeOutputCopies(outputs, this.fetches)
-    return Number(outputs[this.loss]?.data[0])
+    if (this.stages) await this.stages.run()
+    else freeOutputCopies(await this.session.run(this.feeds, this.fetches), this.fetches)
+    return this.loss[0] ?? NaN
   }
 
   async close(): Promise<void> {
