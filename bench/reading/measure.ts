@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { columnsDigest } from '#edge-agent/trainer/data/campaign-samples.ts'
+import { columnsDigest } from '#datasets/table-set.ts'
 import { readDatasetConfiguration } from '#datasets/configuration.ts'
 import { readDataset, toSamples } from '#datasets/dataset.ts'
 import type { TrainingManifest } from '#training/index.ts'

@@ -1,21 +1,14 @@
 // Loads a node's samples and splits them into training and held-out sets. Reads static data once, and growing data once
 // per round. A restarted round sees the same samples. A sample that was trained on is never held out.
 import type { Summary } from '#federation/survey/summary.ts'
-import type { DataReport } from '#federation/wire/reports/data-report.ts'
+import { type DataReport, MAX_NOTES } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
 import type { Dataset } from '#datasets/dataset.ts'
 import { applySplit, type SampleSet, type SplitOptions, type SplitSources } from '#datasets/sample-set.ts'
-import { columnsDigest, divideTable, toSampleSet } from '#datasets/table-set.ts'
+import { toSampleSet } from '#datasets/table-set.ts'
 import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
 import { type Extent, type SampleRecord, SampleRecords } from './sample-record.ts'
-
-export { columnsDigest }
-
-export function divideSamples(data: Dataset, manifest: TrainingManifest, split: SplitOptions) {
-  const division = divideTable(data, manifest, split)
-  return { ...applySplit(division.source, division), notes: division.notes }
-}
 
 export interface DividedSamples extends SplitSources {
   /** Digest of the input's layout, such as the names of the feature columns. */
@@ -33,7 +26,11 @@ interface CachedSamples {
 type LoadJob = GraphJob & { readonly round?: number }
 
 /** `device` selects a simulated node, if the thread trains for several. For `extentToRead`, see readDataset. */
-export type ReadData = (device: string | undefined, extentToRead?: Extent) => Promise<Dataset | SampleSet>
+export type ReadData = (
+  device: string | undefined,
+  extentToRead?: Extent,
+  signal?: AbortSignal,
+) => Promise<Dataset | SampleSet>
 
 export class CampaignSamples {
   readonly #readData: ReadData
@@ -60,7 +57,7 @@ export class CampaignSamples {
     const key = JSON.stringify([graphs.manifest, getSplitOptions(job), device])
     if (this.#cached?.key === key && isCurrent(this.#cached.data, isSameRound)) return this.#cached.samples
     await this.#release()
-    const data = await this.#read(device, isSameRound ? record.extent : undefined)
+    const data = await this.#read(device, isSameRound ? record.extent : undefined, signal)
     try {
       await data.prepare?.({ manifest, round, signal })
       const samples = await this.#divide(data, { ...job, round }, manifest, record)
@@ -68,15 +65,16 @@ export class CampaignSamples {
       return samples
     } finally {
       // Report the read even if the data does not fit, because the skip counts may explain why.
-      this.#send(data.getReport())
+      if (!signal?.aborted) this.#send(data.getReport())
       if (!this.#cached) await data.close?.()
     }
   }
 
-  /** Returns the report on the loaded samples, and passes it to `onRead` if using them has changed it. */
-  updateReport(): DataReport {
+  /** Returns the report on the loaded samples with the trainer's `notes`, and passes it to `onRead` if it changed. */
+  updateReport(notes: readonly string[] = []): DataReport {
     if (!this.#cached) throw new Error('unreachable: a report is requested only after a load')
-    const report = this.#cached.data.getReport()
+    const own = this.#cached.data.getReport()
+    const report = { ...own, notes: [...notes, ...own.notes].slice(0, MAX_NOTES) }
     if (JSON.stringify(report) !== this.#reported) this.#send(report)
     return report
   }
@@ -85,7 +83,7 @@ export class CampaignSamples {
     const { device, minimumSamples: minimum, columns, labels } = job
     await this.#release()
     await this.#takeSurveyed()?.data.close?.()
-    const data = toSampleSet(await this.#readData(device))
+    const data = toSampleSet(await this.#readData(device, undefined, signal))
     // Cache the data set for the first training round.
     this.#surveyed = { device, data }
     await data.prepare?.({ signal })
@@ -114,9 +112,13 @@ export class CampaignSamples {
     await data?.close?.()
   }
 
-  async #read(device: string | undefined, extentToRead: Extent | undefined): Promise<SampleSet> {
+  async #read(
+    device: string | undefined,
+    extentToRead: Extent | undefined,
+    signal?: AbortSignal,
+  ): Promise<SampleSet> {
     if (this.#surveyed?.device !== device || extentToRead?.ends) await this.#takeSurveyed()?.data.close?.()
-    return this.#takeSurveyed()?.data ?? toSampleSet(await this.#readData(device, extentToRead))
+    return this.#takeSurveyed()?.data ?? toSampleSet(await this.#readData(device, extentToRead, signal))
   }
 
   #takeSurveyed(): { readonly data: SampleSet } | undefined {
