@@ -34,6 +34,7 @@ const environment: k8s.EnvVar[] = [
   variable('TRIBUTARY_CAMPAIGNS_FOLDER', action('.Values.training.storePath | quote')),
   variable('TRIBUTARY_AGENT_FOLDER', action('.Values.agent.storePath | quote')),
   variable('TRIBUTARY_AGENT_PORT', text('agent.port')),
+  variable('TRIBUTARY_AGENT_RESOURCES', action('.Values.agent.resources | toJson | quote')),
   variable('TRIBUTARY_COLLECTOR', action('.Values.collector | toJson | quote')),
   // This Deployment owns what the operator creates in its namespace, so uninstalling removes those objects.
   variable('TRIBUTARY_DEPLOYMENT_NAME', resourceName('operator')),

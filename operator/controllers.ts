@@ -32,6 +32,8 @@ export interface OperatorOptions {
   podSettings: PodSettings
   /** If absent, no collectors are created. Local runs read sensor data sets from files. */
   collectors?: Omit<CollectorPodSettings, 'pods'> | undefined
+  /** The agents' memory limit. Default: that of the chart. */
+  agentLimitBytes?: number | undefined
   installation: Installation
   /** Name of this replica, for events. */
   instance: string
@@ -78,6 +80,7 @@ export async function startControllers(
     hub: options.hub,
     deletedCampaigns: () => deleted.uids(),
     readingsFolder: options.collectors?.collector.storePath,
+    agentLimitBytes: options.agentLimitBytes,
     now: () => options.clock.now(),
     listPods: (selection: Selection) => client.listAll(pods, selection),
   }

@@ -58,3 +58,15 @@ describe('collector settings', () => {
     expect(() => read(text)).toThrow('TRIBUTARY_COLLECTOR')
   })
 })
+
+it.each([
+  [undefined, undefined],
+  ['{"limits":{"memory":"1Gi"}}', 2 ** 30],
+  ['{"limits":{"memory":1000000}}', 1e6],
+  ['{"limits":{"cpu":"1"}}', Infinity],
+  ['{"requests":{"memory":"128Mi"}}', Infinity],
+  ['null', Infinity],
+])("reads the agents' memory limit from %s", (text, bytes) => {
+  const given = text === undefined ? {} : { TRIBUTARY_AGENT_RESOURCES: text }
+  expect(parseOperatorEnvironment({ ...required, ...given }).TRIBUTARY_AGENT_RESOURCES).toBe(bytes)
+})

@@ -1,12 +1,19 @@
 // Parses and validates the environment variables that the chart sets for the operator.
 import { z } from 'zod'
 import { HOST_PATH } from '#crds/common/kubernetes.ts'
+import { parseQuantity } from '#crds/common/quantity.ts'
 import { CollectorSettings } from './pods/collector-settings.ts'
 import { COMMON_SETTINGS, type Environment, parseEnvironment, port } from '#lib/settings.ts'
 
 const address = z
   .string()
   .regex(/^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/, 'expected host:port, such as 192.0.2.10:30843')
+
+/** Kubernetes treats a limit of 0 as no limit. */
+const MemoryLimit = z
+  .object({ limits: z.object({ memory: z.unknown().optional() }).nullish() })
+  .transform(({ limits }) => parseQuantity(limits?.memory) ?? 0)
+  .transform((bytes) => (bytes > 0 ? bytes : Infinity))
 
 /** An older chart renders this setting as `null`, which is treated as `{}`. */
 function parseJson(text: string, context: z.RefinementCtx): unknown {
@@ -40,6 +47,8 @@ const OperatorSettings = z.object({
   TRIBUTARY_AGENT_FOLDER: z.string().regex(HOST_PATH, 'expected an absolute path on edge nodes').optional(),
   /** Port on which the agents listen on their nodes. */
   TRIBUTARY_AGENT_PORT: port.default(8000),
+  /** The chart's `agent.resources`, as JSON. Parsed into the agents' memory limit in bytes. */
+  TRIBUTARY_AGENT_RESOURCES: z.string().transform(parseJson).pipe(MemoryLimit).optional(),
   /** Directory with the agents' tls.crt and ca.crt. Collectors need these files if the agents use TLS. */
   TRIBUTARY_AGENT_TLS_FOLDER: z.string().min(1).optional(),
   /** Directory with the token file `inference`. Collectors need this file if the agents require tokens. */

@@ -80,6 +80,7 @@ export async function startOperator(
     installation: { namespace, ownerReferences: trust.owner },
     podSettings: podSettings(environment, trust.hubAuthority),
     collectors: collectorSettings(environment),
+    agentLimitBytes: environment.TRIBUTARY_AGENT_RESOURCES,
   }
   const watches = startCaches(options)
   known.caches = watches.caches

@@ -4,27 +4,41 @@ import { basename, dirname, join } from 'node:path'
 import { API_VERSION } from '#crds/common/names.ts'
 import { KINDS } from '#crds/definition.ts'
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { Fields } from '#crds/validation/schema.ts'
+import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import { findManifests, formatKindAndName, MANIFESTS_DIR, readAndValidate } from '#local/folder/manifests.ts'
 
 const SKIPPED_WARNING = `warning: skipped because of its API group; did you mean apiVersion: ${API_VERSION}?`
 
+interface Checked {
+  readonly file: string
+  readonly object: Fields
+}
+
 /** Each path is a manifest file or a campaign folder. */
 export async function checkFiles(paths: string[], { json = false }: { json?: boolean }): Promise<void> {
   const result = { valid: 0, skipped: 0, errors: [] as string[], warnings: [] as string[] }
+  const objects: { valid: Checked[]; others: Fields[] } = { valid: [], others: [] }
   for (const file of (await Promise.all(paths.map(listFiles))).flat()) {
     const { valid, others, errors, ...checked } = await readAndValidate(file)
     const warnings = others
       .filter((object) => KINDS.some(({ kind }) => kind === object['kind']))
       .map((object) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${SKIPPED_WARNING}`))
       .concat(checked.warnings, ...(await Promise.all(valid.map((object) => checkModelSize(file, object)))))
+    objects.valid = objects.valid.concat(valid.map((object) => ({ file, object })))
+    objects.others = objects.others.concat(others)
     result.valid += valid.length
     result.skipped += others.length
     result.errors = result.errors.concat(errors)
     result.warnings = result.warnings.concat(warnings)
     if (errors.length > 0) process.exitCode = 2
     if (!json) for (const line of [...errors, ...warnings]) process.stdout.write(`${line}\n`)
+  }
+  for (const line of await checkCampaigns(objects.valid, objects.others)) {
+    result.warnings.push(line)
+    if (!json) process.stdout.write(`${line}\n`)
   }
   const summary = `${result.valid} valid, ${result.skipped} skipped (other API groups)`
   process.stdout.write(`${json ? JSON.stringify(result) : summary}\n`)
@@ -34,13 +48,50 @@ async function listFiles(path: string): Promise<readonly string[]> {
   return existsSync(path) && statSync(path).isDirectory() ? (await findManifests(path)).files : [path]
 }
 
+function listModelDirs(file: string): string[] {
+  const dir = dirname(file)
+  return basename(dir) === MANIFESTS_DIR ? [dir, dirname(dir)] : [dir]
+}
+
+function toManifest(object: Fields): Manifest<EdgeModelSpec> {
+  const manifest = object as unknown as Manifest<EdgeModelSpec>
+  return {
+    ...manifest,
+    metadata: { ...manifest.metadata, namespace: manifest.metadata.namespace ?? 'default' },
+  }
+}
+
+/** Warns about the memory of each campaign whose EdgeModel is among the objects. Prefers one in the same directory. */
+async function checkCampaigns(valid: readonly Checked[], others: readonly Fields[]): Promise<string[]> {
+  const models = Map.groupBy(
+    valid.filter(({ object }) => object['kind'] === 'EdgeModel'),
+    ({ object }) => {
+      const { namespace, name } = toManifest(object).metadata
+      return `${namespace}/${name}`
+    },
+  )
+  const warnings: string[] = []
+  for (const { file, object } of valid.filter((each) => each.object['kind'] === 'FederatedRound')) {
+    const spec = object['spec'] as FederatedRoundSpec
+    const named = models.get(`${toManifest(object).metadata.namespace}/${spec.modelRef?.name}`) ?? []
+    const model = named.find((each) => dirname(each.file) === dirname(file)) ?? named[0]
+    if (!model) continue
+    const local = { manifest: toManifest(model.object), others, dirs: listModelDirs(model.file) }
+    for (const message of await (await import('./memory.ts')).listMemoryWarnings(spec, local))
+      warnings.push(escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`))
+  }
+  return warnings
+}
+
 /** Warns if the model file that a local run would use does not fit into the EdgeModel's ConfigMap. */
 async function checkModelSize(file: string, object: Fields): Promise<string[]> {
   if (object['kind'] !== 'EdgeModel') return []
   const source = parseConfigMapUri((object['spec'] as EdgeModelSpec).source.storageUri)
-  const dir = dirname(file)
-  const dirs = basename(dir) === MANIFESTS_DIR ? [dir, dirname(dir)] : [dir]
-  const model = source && dirs.map((place) => join(place, source.key)).find(existsSync)
+  const model =
+    source &&
+    listModelDirs(file)
+      .map((place) => join(place, source.key))
+      .find(existsSync)
   if (model === undefined) return []
   const warning = await (await import('#local/folder/model-files.ts')).describeOversizedModel(model)
   return warning ? [escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${warning}`)] : []

@@ -34,6 +34,8 @@ export interface CompiledTraining {
   }
   /** Warnings for the user: the model trains, but probably not as intended. */
   readonly warnings?: readonly string[]
+  /** The estimated peak memory of a training pod. */
+  readonly podBytes?: number
   /** The model with its input scales set from the survey. Absent if there was no survey. */
   readonly model?: CompilerOutput
 }
@@ -43,6 +45,8 @@ export interface CompileSettings {
   readonly configuration: string
   /** JSON of a Personalization. */
   readonly personalization?: string | undefined
+  /** The pod's memory limit, which the training plan must fit. If absent, any plan will do. */
+  readonly podLimitBytes?: number | undefined
   /** Survey statistics from which the model's input and label scales are computed. */
   readonly survey?: SurveyedScales | undefined
   /** Compiles for an Evaluation task. `configuration` may then be '' or lack any field, and nothing can be published. */

@@ -60,13 +60,14 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
     data: sumFleetData(campaign.rounds.values()),
     problem: (campaign.current ? undefined : campaign.blockers.current?.message) ?? '',
     ...buildCampaignResults(campaign),
-    ...getWarnings(campaign),
+    ...describeCompilation(campaign),
     supportsTasks: true,
   }
 }
 
-function getWarnings({ start }: Campaign): Pick<CampaignState, 'warnings'> {
-  return start?.warnings ? { warnings: { messages: start.warnings } } : {}
+function describeCompilation({ start }: Campaign): Pick<CampaignState, 'warnings' | 'podBytes'> {
+  const { warnings: messages, podBytes } = start ?? {}
+  return { ...(messages && { warnings: { messages } }), ...(podBytes !== undefined && { podBytes }) }
 }
 
 /** Only the hub can count idle rounds, because an edge controller sees only its own part of each round. */

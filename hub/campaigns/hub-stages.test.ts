@@ -12,6 +12,7 @@ import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { makeDirectory } from '#lib/files/records.ts'
 import { buildCampaignState } from './campaign-state.ts'
 import { HubStages } from './hub-stages.ts'
 
@@ -24,7 +25,11 @@ beforeEach(async () => {
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
 function failingWith(error: Error): HubStages {
-  const compiler = { compile: async () => Promise.reject(error) } as Partial<ModelCompiler> as ModelCompiler
+  return compilingWith(async () => Promise.reject(error))
+}
+
+function compilingWith(compile: ModelCompiler['compile']): HubStages {
+  const compiler = { compile } as Partial<ModelCompiler> as ModelCompiler
   return new HubStages({
     blobs: new BlobStore(directory),
     spares: new SpareFiles(directory),
@@ -41,6 +46,22 @@ function failingWith(error: Error): HubStages {
 it('fails a campaign whose model cannot be compiled', async () => {
   await failingWith(new ModelRejectedError('TrainingNotPossible', 'no gradient')).prepare(campaign)
   expect(campaign.failure).toEqual({ reason: 'TrainingNotPossible', message: 'no gradient' })
+})
+
+it("compiles for the pod's limit, and still reports the estimate after a restart", async () => {
+  const path = join(directory, 'limited')
+  const limited = await Campaign.create(
+    path,
+    validateCampaignPlan({ ...campaignPlan(), podLimitBytes: 2 ** 33 }),
+  )
+  const file = new Uint8Array(4)
+  const graphs = { manifest: file, trainingStep: file, evaluation: file, parameters: file }
+  await makeDirectory(join(directory, 'blobs', 'sha256'))
+  await compilingWith(async (_model, { podLimitBytes = 0 }) =>
+    Promise.resolve({ ...graphs, trainableCount: 1, tensors: [], podBytes: podLimitBytes - 1 }),
+  ).prepare(limited)
+  const loaded = await Campaign.load(path)
+  expect(loaded && buildCampaignState(loaded, undefined).podBytes).toBe(2 ** 33 - 1)
 })
 
 it.each(['ENOSPC', 'EAGAIN'])('does not fail a campaign on the transient system error %s', async (code) => {

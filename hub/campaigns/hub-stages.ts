@@ -96,6 +96,7 @@ export class HubStages implements Stages {
           ...(compiled.model && { model: await blobs.put(compiled.model) }),
           ...(survey && { survey, outliers: listSurveyOutliers(campaign, base.unlearnt) }),
           ...limitWarnings(compiled),
+          ...(compiled.podBytes !== undefined && { podBytes: Math.ceil(compiled.podBytes) }),
         }
         await campaign.locked(() => campaign.saveStart(record))
       })
@@ -190,12 +191,12 @@ function getCompileSettings(
   { unlearnt: data }: BaseVersion,
   surveyed: Statistics | undefined,
 ): CompileSettings {
-  const { task, training } = campaign.plan
+  const { task, training, podLimitBytes } = campaign.plan
   if (task) return { configuration: training.training, evaluationOnly: true, unsurveyed: data }
   const survey = surveyed &&
     data !== undefined && { survey: { data, columns: surveyed.columns, labels: surveyed.labels?.columns } }
   const configuration = resolveConfiguration(campaign, surveyed)
-  return { configuration, personalization: training.personalization, ...survey }
+  return { configuration, personalization: training.personalization, podLimitBytes, ...survey }
 }
 
 function limitWarnings({ warnings = [] }: CompiledTraining): Pick<StartRecord, 'warnings'> {

@@ -7,11 +7,16 @@ import { Random } from '../random.ts'
 import type { Chunk } from './run.ts'
 import { mapIndices, type SampleSource } from './sample-source.ts'
 import { getSampleWeight } from './sample-weights.ts'
-import { checkLabels, getRowBytes, newBatch, type Samples, sequentialIndices } from './samples.ts'
+import {
+  checkLabels,
+  getRowBytes,
+  MAX_CHUNK_BYTES,
+  newBatch,
+  type Samples,
+  sequentialIndices,
+} from './samples.ts'
 
 const AUGMENTATION_STREAM = 3
-/** A call runs fewer steps if its samples would exceed this size. The number of steps per call never affects results. */
-const MAX_CHUNK_BYTES = 16 * 2 ** 20
 
 export interface ChunkLoader {
   /** The most samples that one chunk holds: a whole number of batches. */

@@ -100,6 +100,7 @@ const CampaignFields = z.object({
   task: Task.optional(),
   // An edge controller does not use the name, and may not know it.
   bestBy: z.string().max(64).optional(),
+  podLimitBytes: positiveInt.optional(),
 })
 
 const TaskPlanSchema = CampaignFields.extend({

@@ -78,6 +78,8 @@ export const StartRecord = z.object({
     })
     .optional(),
   warnings: z.array(z.string()).optional(),
+  /** The estimated peak memory of a training pod. Absent in records of 0.2.0 and older. */
+  podBytes: z.number().optional(),
   /** Nodes that stood out in the survey. */
   outliers: z.array(Outlier).optional(),
 })

@@ -1421,7 +1421,11 @@ export interface CampaignPlan {
     | Task
     | undefined;
   /** the metric that selects CampaignState.best */
-  bestBy?: string | undefined;
+  bestBy?:
+    | string
+    | undefined;
+  /** the memory that training must fit into, as of compilation; absent: any */
+  podLimitBytes?: number | undefined;
 }
 
 /** A campaign that does not train. Its only round collects evaluations instead of updates. */
@@ -1583,7 +1587,11 @@ export interface CampaignState {
     | CompileWarnings
     | undefined;
   /** the metric that selected `best`; empty if the plan names none */
-  bestBy?: string | undefined;
+  bestBy?:
+    | string
+    | undefined;
+  /** estimated peak memory of a training pod; absent until compiled, and from older hubs */
+  podBytes?: number | undefined;
 }
 
 /** The model trains, but probably not as intended. */
@@ -12216,6 +12224,7 @@ function createBaseCampaignPlan(): CampaignPlan {
     controllersStay: false,
     task: undefined,
     bestBy: undefined,
+    podLimitBytes: undefined,
   };
 }
 
@@ -12271,6 +12280,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.bestBy !== undefined) {
       writer.uint32(138).string(message.bestBy);
+    }
+    if (message.podLimitBytes !== undefined) {
+      writer.uint32(144).uint64(message.podLimitBytes);
     }
     return writer;
   },
@@ -12424,6 +12436,14 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.bestBy = reader.string();
             continue;
           }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.podLimitBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12462,6 +12482,7 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     message.controllersStay = object.controllersStay ?? false;
     message.task = (object.task !== undefined && object.task !== null) ? Task.fromPartial(object.task) : undefined;
     message.bestBy = object.bestBy ?? undefined;
+    message.podLimitBytes = object.podLimitBytes ?? undefined;
     return message;
   },
 };
@@ -13281,6 +13302,7 @@ function createBaseCampaignState(): CampaignState {
     supportsTasks: undefined,
     warnings: undefined,
     bestBy: undefined,
+    podBytes: undefined,
   };
 }
 
@@ -13360,6 +13382,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.bestBy !== undefined) {
       writer.uint32(202).string(message.bestBy);
+    }
+    if (message.podBytes !== undefined) {
+      writer.uint32(208).uint64(message.podBytes);
     }
     return writer;
   },
@@ -13577,6 +13602,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.bestBy = reader.string();
             continue;
           }
+          case 26: {
+            if (tag !== 208) {
+              break;
+            }
+
+            message.podBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -13633,6 +13666,7 @@ export const CampaignState: MessageFns<CampaignState> = {
       ? CompileWarnings.fromPartial(object.warnings)
       : undefined;
     message.bestBy = object.bestBy ?? undefined;
+    message.podBytes = object.podBytes ?? undefined;
     return message;
   },
 };

@@ -48,7 +48,7 @@ class Planner {
     this.outside = outside
     for (const node of order) {
       const [source = ''] = node.inputs
-      if (VIEWS.has(node.op)) this.views.set(node.outputs[0] ?? '', this.resolveView(source))
+      if (VIEWS.has(node.op) || node.isFused) this.views.set(node.outputs[0] ?? '', this.resolveView(source))
       for (const name of getValuesRead(node)) {
         this.uses.set(this.resolveView(name), (this.uses.get(this.resolveView(name)) ?? 0) + 1)
       }

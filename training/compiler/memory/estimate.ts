@@ -20,7 +20,10 @@ const FIXED_OVERHEAD = 4 * 2 ** 20
 /** Overhead of one worker thread: its V8 isolate and its session. */
 const THREAD_OVERHEAD = 36 * 2 ** 20
 /** Size of a session's in-memory graph, as a multiple of the file size. */
-const GRAPH_SIZE_FACTOR = 12
+export const GRAPH_SIZE_FACTOR = 12
+/** Beyond this size, graph files consist of weights, of which a session holds fewer copies while it loads. */
+const MAX_NODE_BYTES = 4 * 2 ** 20
+const WEIGHT_SIZE_FACTOR = 4
 
 const FLOAT_BYTES = 4
 
@@ -40,6 +43,12 @@ export interface TrainingSize {
 export function estimateTrainingBytes({ held, base, files, arenas, shards }: TrainingSize): number {
   const threads = (shards - 1) * THREAD_OVERHEAD
   return Math.ceil(FLOAT_BYTES * held + base + arenas + GRAPH_SIZE_FACTOR * files + FIXED_OVERHEAD + threads)
+}
+
+/** Estimates the memory of the sessions of graph files that may contain weights. */
+export function estimateFileBytes(files: number): number {
+  const nodes = Math.min(files, MAX_NODE_BYTES)
+  return GRAPH_SIZE_FACTOR * nodes + WEIGHT_SIZE_FACTOR * (files - nodes)
 }
 
 /**

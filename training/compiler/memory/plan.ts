@@ -15,6 +15,9 @@ export interface MemoryPlan {
 
 export const UNLIMITED: MemoryPlan = { microBatches: 1, segments: 1, singleStep: false }
 
+/** Fraction of the memory limit that evaluation may use, unless evaluationBatchSize is set. */
+export const EVALUATION_SHARE = 0.1
+
 const SEGMENTS = [2, 3, 4, 6, 8, 12, 16] as const
 const MICRO_BATCH_SEGMENTS = [2, 4] as const
 
@@ -62,18 +65,37 @@ export function formatMemoryPlan({ microBatches, segments }: Omit<MemoryPlan, 's
   return parts.length === 0 ? 'full batch, no recomputation' : parts.join(', ')
 }
 
+/** The plan that needs the least memory. */
+interface SmallestPlan {
+  readonly plan: MemoryPlan
+  readonly bytes: number
+  /** The parts of `bytes` that are activations of the training step and of evaluation. */
+  readonly stepBytes: number
+  readonly evaluationBytes: number
+}
+
+export class MemoryLimitError extends ModelError {
+  readonly smallest: SmallestPlan
+
+  constructor(message: string, smallest: SmallestPlan) {
+    super(message)
+    this.smallest = smallest
+  }
+}
+
 export function memoryLimitError(
   limit: number,
-  smallest: { bytes: number; plan: MemoryPlan },
+  smallest: SmallestPlan,
   { mixesRows, isPrivate }: { mixesRows: boolean; isPrivate: boolean },
-): ModelError {
+): MemoryLimitError {
   const reason = mixesRows
     ? ' BatchNormalization mixes the rows of a batch, which prevents micro-batching: freeze its running statistics, or ' +
       'use another normalization.'
     : ''
   const description = isPrivate ? 'differentially private step' : formatMemoryPlan(smallest.plan)
-  return new ModelError(
+  return new MemoryLimitError(
     `memoryLimit is ${limit} bytes; training needs about ${smallest.bytes} at least (${description}): raise the limit, or ` +
       `lower batchSize.${reason}`,
+    smallest,
   )
 }

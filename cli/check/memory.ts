@@ -1,0 +1,63 @@
+// Compiles a campaign's local model as the hub would, and reports what the campaign's status would say about memory.
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { flattenUnion } from '#crds/common/unions.ts'
+import type { Fields } from '#crds/validation/schema.ts'
+import { type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
+import { checkMemory, getPlanningLimit } from '#operator/federated-round/memory.ts'
+import { buildTrainingConfig } from '#operator/federated-round/plan.ts'
+import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
+import { loadModelBytes } from '#simulation/model-bytes.ts'
+import {
+  compileForPod,
+  estimateEvaluationPod,
+  type PodModel,
+  PodMemoryError,
+} from '#training/compiler/memory/pod.ts'
+import {
+  compileEvaluation,
+  Personalization,
+  readModel,
+  type TrainingConfigurationInput,
+} from '#training/index.ts'
+
+export interface LocalModel {
+  readonly manifest: Manifest<EdgeModelSpec>
+  /** Objects of other API groups, among which may be the model's ConfigMap. */
+  readonly others: readonly Fields[]
+  /** Where to look for the model's file. */
+  readonly dirs: readonly string[]
+}
+
+/** Returns nothing if the model's file is not here or cannot be trained. `run` and `model inspect` explain those cases. */
+export async function listMemoryWarnings(spec: FederatedRoundSpec, local: LocalModel): Promise<string[]> {
+  const { manifest, others, dirs } = local
+  try {
+    const bytes = await loadModelBytes(await readModelSources([manifest], others, dirs), manifest)
+    const { podBytes, slowdown } = await compile(spec, manifest.spec, bytes)
+    const warning = checkMemory(spec, { podBytes, servedBytes: manifest.spec.serving && bytes.length })
+    return [slowdown, warning?.message].filter((message) => message !== undefined)
+  } catch (error) {
+    return error instanceof PodMemoryError ? [error.message] : []
+  }
+}
+
+async function compile(
+  spec: FederatedRoundSpec,
+  modelSpec: EdgeModelSpec,
+  bytes: Uint8Array,
+): Promise<Pick<PodModel, 'podBytes' | 'slowdown'>> {
+  const model = readModel(bytes)
+  // Class weights come from a survey, and take no memory.
+  const { classWeights: _surveyed, ...configuration } = buildTrainingConfig(
+    spec,
+  ) as TrainingConfigurationInput
+  if (!isTrainingSpec(spec))
+    return { podBytes: estimateEvaluationPod(model, await compileEvaluation(model, configuration)) }
+  return await compileForPod(model, {
+    configuration,
+    personalization: spec.personalization && Personalization.parse(flattenUnion(spec.personalization)),
+    podLimitBytes: getPlanningLimit(spec, getModelDataConfig(modelSpec)),
+  })
+}
