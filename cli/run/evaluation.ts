@@ -10,7 +10,7 @@ import type { TrainingManifest } from '#training/manifest.ts'
 import type { Labels, SampleSource } from '#training/runtime/sample-source.ts'
 import { newBatch, sequentialIndices } from '#training/runtime/samples.ts'
 import { formatAnomalyRates, formatScores } from '../output/scores.ts'
-import { countInputs, predictFile, predictOutput, type ServedPrediction } from './inference.ts'
+import { countInputs, createFilePredictor, predictOutput, type ServedPrediction } from './inference.ts'
 import { scoreOutput } from './score.ts'
 
 /** Limits on one request. */
@@ -99,9 +99,10 @@ async function predictAll(
   { source, readFile }: TestSamples,
 ): Promise<ServedPrediction[]> {
   if (!readFile) return await predictRows(agent, test, source)
+  const predict = await createFilePredictor(agent, test.model, test.spec.training?.output)
   const parts: ServedPrediction[] = []
   for (let sample = 0; sample < source.count; sample++) {
-    const part = await predictFile(agent, test.model, await readFile(sample), test.spec.training?.output)
+    const part = await predict(await readFile(sample))
     // An autoencoder is rated by its scores, so its reconstructions need not be kept.
     parts.push(part.scores ? { ...part, rows: [] } : part)
   }

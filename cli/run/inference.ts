@@ -1,5 +1,6 @@
 // Requests predictions from an agent over the Open Inference Protocol.
 import { sniffFormat } from '#datasets/media/sniff.ts'
+import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 
 interface TensorMetadata {
   name: string
@@ -103,19 +104,23 @@ function toPrediction(
   const rows = Array.from({ length: used }, (_, index) =>
     output.data.slice(index * width, (index + 1) * width),
   )
-  const scores = outputs.find((other) => other.name === 'anomaly_score')?.data.slice(0, used)
+  const scores = outputs.find((other) => other.name === ANOMALY_SCORE)?.data.slice(0, used)
   return { modelVersion, shape: output.shape.slice(1), rows, ...(scores && { scores }) }
 }
 
-/** Sends an image or a recording as it is stored, as a client would. The agent decodes it. */
-export async function predictFile(
+/** Returns a function that sends an image or a recording as it is stored, as a client would. The agent decodes it. */
+export async function createFilePredictor(
   agent: string,
   model: string,
-  file: Uint8Array,
   output?: string,
-): Promise<ServedPrediction> {
+): Promise<(file: Uint8Array) => Promise<ServedPrediction>> {
+  const names = (await fetchModelMetadata(agent, model)).outputs.map(({ name }) => name)
+  // By default the response starts with class names, and omits a mask's scores.
+  const wanted = new Set([output ?? names[0], ...names.filter((name) => name === ANOMALY_SCORE)])
   const url = `${agent}/v2/models/${model}`
-  return toPrediction(url, await requestJson(`${url}/infer`, file), { size: 1, used: 1 }, output)
+  const query = new URLSearchParams({ outputs: [...wanted].join() }).toString()
+  return async (file) =>
+    toPrediction(url, await requestJson(`${url}/infer?${query}`, file), { size: 1, used: 1 }, output)
 }
 
 export function argmax(values: readonly number[]): number {
