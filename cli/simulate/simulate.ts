@@ -86,16 +86,22 @@ async function simulateWithProgress(
     if (isTTY) process.stderr.write(`\r\u001B[K${text}`)
   }
   const threads = Math.min(MAX_THREADS, availableParallelism(), prepared.campaign.nodes.length)
+  // The hub's errors matter only if they end the simulation, whose message then refers to this log.
+  let lastError = ''
+  const log = pino({ level: 'error' }, { write: (line) => (lastError = line) })
   try {
     return await simulate(prepared, {
       pool: { entry, shardEntry: entry, threads },
       startCompiler: (compilerDir) => startModelCompiler({ entry, folder: compilerDir }),
-      log: pino({ level: 'fatal' }, pino.destination(2)),
+      log,
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
       onWarning: warn,
       buildsModel: out !== undefined,
       signal,
     })
+  } catch (error) {
+    if (!signal.aborted) process.stderr.write(lastError)
+    throw error
   } finally {
     replaceLine('')
   }
