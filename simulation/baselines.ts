@@ -8,7 +8,7 @@ import { API_VERSION } from '#crds/common/names.ts'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getSeed, toTrainingSpec, type TrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { toTrainingSpec, type TrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { CompiledTraining } from '#federation/coordinator/compiler.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
@@ -18,7 +18,7 @@ import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import type { CompiledModel } from '#training/index.ts'
 import { joinFrozenFile } from '#training/runtime/features/frozen-file.ts'
-import { compileCampaign, getHoldout } from './compile.ts'
+import { compileCampaign } from './compile.ts'
 import { simulateCampaign, type RunPlan } from './engine/engine.ts'
 import { TrainerPool } from './engine/trainer-pool.ts'
 import { NO_OUTAGE } from './fleet/speeds-and-outages.ts'
@@ -111,7 +111,7 @@ async function runBaseline(
   input: BaselineInput,
   shared: Shared,
 ): Promise<BaselineResult> {
-  const graphs = toGraphs(await compileBaseline(baseline, input, shared.pool))
+  const graphs = toGraphs(await compileBaseline(baseline, input))
   const { round, rounds, failures, final } = await simulateCampaign({
     ...shared,
     ...buildObjects(toTrainingSpec(input.spec), baseline),
@@ -129,36 +129,15 @@ async function runBaseline(
 
 async function compileBaseline(
   { devices }: Baseline,
-  input: BaselineInput,
-  pool: TrainerPool,
+  { spec, model, compiled, tables }: BaselineInput,
 ): Promise<CompiledModel> {
-  const { spec, model, compiled } = input
   const { classWeights = 'Equal' } = spec.training ?? {}
   if (classWeights === 'Equal') return compiled
   const counts = new Array<number>(compiled.manifest.label.classes ?? 2).fill(0)
   for (const device of devices)
-    for (const [label, count] of (await countClasses(device, input, pool)).entries())
-      if (label in counts) counts[label] = (counts[label] ?? 0) + count
+    for (const label of tables.get(device)?.labels ?? [])
+      if (label in counts) counts[label] = (counts[label] ?? 0) + 1
   return await compileCampaign(spec, model, computeClassWeights(classWeights, counts))
-}
-
-async function countClasses(
-  device: string,
-  { spec, tables, signal }: BaselineInput,
-  pool: TrainerPool,
-): Promise<ReadonlyMap<number, number>> {
-  const counts = new Map<number, number>()
-  const data = tables.get(device)
-  for (const label of data?.labels ?? []) counts.set(label, (counts.get(label) ?? 0) + 1)
-  if (!data || !('folders' in data) || counts.size > 0) return counts
-  // Only decoding the masks reveals their classes.
-  const { fraction: holdoutFraction, kind: holdoutSplit } = getHoldout(spec)
-  const split = { holdoutFraction, holdoutSplit, campaignSeed: getSeed(spec) }
-  const { classes } = await pool.survey(
-    { kind: 'survey', device, minimumSamples: 0, columns: 0, ...split },
-    signal,
-  )
-  return new Map(classes.entries())
 }
 
 function toGraphs(compiled: CompiledModel): CompiledTraining {
