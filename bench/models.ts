@@ -51,6 +51,34 @@ export function convolutionalNetwork(seed: number): Uint8Array {
   )
 }
 
+/** ResNet-18 for images of 224 × 224, as exported for inference: BatchNormalization is folded into the convolutions. */
+export function residualNetwork(seed: number): Uint8Array {
+  const builder = new ModelBuilder(seed)
+  const convolve = (
+    value: string,
+    [outputs, inputs]: readonly [number, number],
+    size: number,
+    stride: number,
+  ) => {
+    const pads = ints(new Array<number>(4).fill((size - 1) / 2))
+    const attributes = { pads, kernel_shape: ints([size, size]), strides: ints([stride, stride]) }
+    return builder.layer('Conv', value, { shape: [outputs, inputs, size, size], attributes })
+  }
+  const window = { pads: ints([1, 1, 1, 1]), kernel_shape: ints([3, 3]), strides: ints([2, 2]) }
+  let value = builder.add('MaxPool', [builder.add('Relu', [convolve('x', [64, 3], 7, 2)])], window)
+  let inputs = 64
+  for (const width of [64, 64, 128, 128, 256, 256, 512, 512]) {
+    const stride = width / inputs
+    const hidden = builder.add('Relu', [convolve(value, [width, inputs], 3, stride)])
+    const shortcut = stride === 1 ? value : convolve(value, [width, inputs], 1, stride)
+    value = builder.add('Relu', [builder.add('Add', [convolve(hidden, [width, width], 3, 1), shortcut])])
+    inputs = width
+  }
+  const features = builder.add('Flatten', [builder.add('GlobalAveragePool', [value])])
+  const scores = builder.layer('Gemm', features, { shape: [1000, 512], attributes: { transB: int(1) } })
+  return builder.write([3, 224, 224], scores)
+}
+
 /** An LSTM with 128 units. It reads 28 rows of 28 values and predicts one of 10 classes. */
 export function recurrentNetwork(seed: number): Uint8Array {
   const builder = new ModelBuilder(seed)
