@@ -43,16 +43,25 @@ export function cutIntoStages(
   const roots = [...graph.outputs.map(({ name }) => name), ...exchanges.map(({ sent }) => sent)]
   const due = new Map(roots.map((name) => [name, earliest.get(name) ?? 0]))
   const homes = assignStages(nodes, due)
+  const recomputed = findRecomputed(nodes)
   const pending = new Set(roots)
   const count = [...due.values()].reduce((last, stage) => Math.max(last, stage), 0) + 1
   const stages: Stage[] = []
   for (let index = count - 1; index >= 0; index--) {
-    const stage = collectStage(nodes, (node) => homes.get(node) === index, pending)
+    const stage = collectStage(nodes, (node) => homes.get(node) === index, recomputed, pending)
     stage.inputs = stage.inputs.filter((name) => !graph.initializers.has(name))
     for (const name of stage.inputs) pending.add(name)
     stages.unshift(stage)
   }
   return { stages, exchanges }
+}
+
+/** Also includes HardSwish, which compiles to x · HardSigmoid(x). */
+function findRecomputed(nodes: readonly Node[]): Set<Node> {
+  const gates = nodes.filter(({ op }) => op === 'HardSigmoid')
+  const sources = new Map(gates.map(({ inputs, outputs }) => [outputs[0], inputs[0]]))
+  const isHardSwish = ({ op, inputs: [x, gate] }: Node): boolean => op === 'Mul' && sources.get(gate) === x
+  return new Set(nodes.filter((node) => RECOMPUTED.has(node.op) || isHardSwish(node)))
 }
 
 function findEarliestStages(nodes: readonly Node[], exchanges: readonly Exchange[]): Map<string, number> {
@@ -87,6 +96,7 @@ function assignStages(nodes: readonly Node[], roots: ReadonlyMap<string, number>
 function collectStage(
   nodes: readonly Node[],
   isHome: (node: Node) => boolean,
+  recomputed: ReadonlySet<Node>,
   pending: ReadonlySet<string>,
 ): Stage {
   const outputs = nodes.filter(isHome).flatMap((node) => node.outputs.filter((name) => pending.has(name)))
@@ -94,7 +104,7 @@ function collectStage(
   const included: Node[] = []
   for (const node of nodes.toReversed()) {
     const isNeeded = node.outputs.some((name) => missing.has(name))
-    if (!isNeeded || !(isHome(node) || RECOMPUTED.has(node.op))) continue
+    if (!isNeeded || !(isHome(node) || recomputed.has(node))) continue
     included.push(node)
     for (const name of node.outputs) missing.delete(name)
     for (const name of getValuesRead(node)) if (name !== '') missing.add(name)

@@ -106,11 +106,11 @@ export class PlaneStatistics {
   }
 
   private join(first: string, second: string): string {
-    return this.emitter.builder.add('Concat', [first, second], { axis: int(2) })
+    return this.emitter.builder.add('Concat', [first, second], { axis: int(1) })
   }
 
   private split(value: string): [string, string] {
-    const attributes = { axis: int(2), num_outputs: int(2) }
+    const attributes = { axis: int(1), num_outputs: int(2) }
     const [first = '', second = ''] = this.emitter.builder.addMultiOutput('Split', [value], 2, attributes)
     return [first, second]
   }
