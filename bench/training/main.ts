@@ -24,6 +24,11 @@ const STEPS: Readonly<Record<string, number>> = {
   tcn: 60,
   transformer: 60,
 }
+/** Steps per epoch of the image models at 224 × 224. They run only with SGD and batch size 8. */
+const IMAGE_STEPS: Readonly<Record<string, number>> = { 'resnet-18': 2, 'mobilenet-v3': 6 }
+const IMAGE_BATCH = 8
+const IMAGE_SECONDS = 25
+const MODELS = Object.keys({ ...STEPS, ...IMAGE_STEPS })
 /** These models are built in TypeScript. The remaining models are exported from PyTorch. */
 const OWN_MODELS: Readonly<Record<string, (seed: number) => Uint8Array>> = {
   '2nn': twoLayerNetwork,
@@ -38,7 +43,7 @@ const MIN_SECONDS = 1
 
 const { values: options } = parseArgs({
   options: {
-    models: { type: 'string', default: Object.keys(STEPS).join() },
+    models: { type: 'string', default: MODELS.join() },
     rounds: { type: 'string', default: '9' },
     seconds: { type: 'string', default: '330' },
     threads: { type: 'string', default: '1,2' },
@@ -47,7 +52,7 @@ const { values: options } = parseArgs({
   },
   allowNegative: true,
 })
-const models = options.models.split(',').filter((name) => name in STEPS)
+const models = options.models.split(',').filter((name) => MODELS.includes(name))
 const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
 const WORKER = new URL('worker.ts', import.meta.url).pathname
 const PEER = new URL('peer.py', import.meta.url).pathname
@@ -79,14 +84,16 @@ function getGoal({ model, optimizer, batch, threads }: Case): number {
 }
 
 function rulesFor(each: Case, seconds: number): CompareOptions {
-  const steps = STEPS[each.model] ?? 20
+  const steps = STEPS[each.model] ?? IMAGE_STEPS[each.model] ?? 20
   return {
     file: modelPath(each.model),
     steps: each.batch > 10 ? Math.ceil(steps / 2) : steps,
-    ways: ['eager', 'eager fused'],
+    // The optimizer is a negligible part of an image model's step.
+    ways: each.model in IMAGE_STEPS ? ['eager'] : ['eager', 'eager fused'],
     peer: 'PyTorch eager',
     rounds: Number(options.rounds),
-    seconds,
+    // Compiling and warming up an image model would use up its share.
+    seconds: each.model in IMAGE_STEPS ? Math.max(seconds, IMAGE_SECONDS) : seconds,
     limitSeconds: TIMEOUT_SECONDS,
     goal: getGoal(each),
   }
@@ -135,16 +142,17 @@ async function exportModels(): Promise<string> {
   })
 }
 
+function listCases(model: string, threads: number): Case[] {
+  if (model in IMAGE_STEPS) return [{ model, optimizer: 'SGD', batch: IMAGE_BATCH, threads }]
+  return (['SGD', 'Adam'] as const).flatMap((optimizer) =>
+    [10, 50].map((batch): Case => ({ model, optimizer, batch, threads })),
+  )
+}
+
 const cases = options.threads
   .split(',')
   .map(Number)
-  .flatMap((threads) =>
-    models.flatMap((model) =>
-      (['SGD', 'Adam'] as const).flatMap((optimizer) =>
-        [10, 50].map((batch): Case => ({ model, optimizer, batch, threads })),
-      ),
-    ),
-  )
+  .flatMap((threads) => models.flatMap((model) => listCases(model, threads)))
 const oneThread = cases.filter(({ threads }) => threads === 1)
 const forCompiled = oneThread.filter(({ model, optimizer, batch }) => {
   return options.compile && COMPILED.includes(model) && optimizer === 'SGD' && batch === 10

@@ -97,6 +97,56 @@ def with_adapters(net):
         r=8, lora_alpha=16, target_modules=["query", "value"], modules_to_save=["classifier"]))
 
 
+def resnet18():
+    """The architecture of torchvision's resnet18."""
+    stages = [(64, 64, 1), (64, 128, 2), (128, 256, 2), (256, 512, 2)]
+    blocks = [block for stage in stages for block in (Residual(*stage), Residual(stage[1], stage[1], 1))]
+    return nn.Sequential(
+        *normalized(3, 64, 7, 2), nn.ReLU(True), nn.MaxPool2d(3, 2, 1), *blocks, nn.AdaptiveAvgPool2d(1), nn.Flatten(),
+        nn.Linear(512, 10))
+
+
+def normalized(channels, out, kernel, stride=1, groups=1):
+    return nn.Conv2d(channels, out, kernel, stride, kernel // 2, groups=groups, bias=False), nn.BatchNorm2d(out)
+
+
+class Excitation(nn.Module):
+    def __init__(self, channels, squeezed):
+        super().__init__()
+        self.gate = nn.Sequential(
+            nn.AdaptiveAvgPool2d(1), nn.Conv2d(channels, squeezed, 1), nn.ReLU(), nn.Conv2d(squeezed, channels, 1),
+            nn.Hardsigmoid())
+
+    def forward(self, x):
+        return self.gate(x) * x
+
+
+class Inverted(nn.Module):
+    def __init__(self, row, activation):
+        super().__init__()
+        channels, kernel, wide, squeezed, out, stride = row
+        self.body = nn.Sequential(
+            *([*normalized(channels, wide, 1), activation(True)] if wide != channels else []),
+            *normalized(wide, wide, kernel, stride, wide), activation(True),
+            *([Excitation(wide, squeezed)] if squeezed else []), *normalized(wide, out, 1))
+        self.same = stride == 1 and channels == out
+
+    def forward(self, x):
+        return self.body(x) + x if self.same else self.body(x)
+
+
+def mobilenet_v3():
+    """The architecture of torchvision's mobilenet_v3_small."""
+    rows = [(16, 3, 16, 8, 16, 2), (16, 3, 72, 0, 24, 2), (24, 3, 88, 0, 24, 1), (24, 5, 96, 24, 40, 2),
+            (40, 5, 240, 64, 40, 1), (40, 5, 240, 64, 40, 1), (40, 5, 120, 32, 48, 1), (48, 5, 144, 40, 48, 1),
+            (48, 5, 288, 72, 96, 2), (96, 5, 576, 144, 96, 1), (96, 5, 576, 144, 96, 1)]
+    blocks = [Inverted(row, nn.ReLU if index < 3 else nn.Hardswish) for index, row in enumerate(rows)]
+    return nn.Sequential(
+        *normalized(3, 16, 3, 2), nn.Hardswish(True), *blocks, *normalized(96, 576, 1), nn.Hardswish(True),
+        nn.AdaptiveAvgPool2d(1), nn.Flatten(), nn.Linear(576, 1024), nn.Hardswish(True), nn.Dropout(0.2),
+        nn.Linear(1024, 10))
+
+
 # name: (factory, sample shape, number of classes)
 MODELS = {
     "2nn": (lambda: nn.Sequential(nn.Linear(784, 200), nn.ReLU(), nn.Linear(200, 200), nn.ReLU(), nn.Linear(200, 10)),
@@ -118,6 +168,8 @@ MODELS = {
         Causal(8, 32, 1), Causal(32, 32, 2), Causal(32, 32, 4), Causal(32, 32, 8), nn.AdaptiveAvgPool1d(1),
         nn.Flatten(), nn.Linear(32, 6)), (8, 48), 6),
     "transformer": (Encoder, (16, 8), 6),
+    "resnet-18": (resnet18, (3, 224, 224), 10),
+    "mobilenet-v3": (mobilenet_v3, (3, 224, 224), 10),
     "adapters": (Text, (32,), 4),
 }
 DEVICE = "cuda" if sys.argv[2:] == ["gpu"] else "cpu"
