@@ -19,7 +19,7 @@ it.each([
   ({ graphs, adapters, against }) => {
     const training = { loss: { type: 'Huber' }, optimizer: { type: 'SGD' }, batchSize: 1, adapters }
     const campaign = {
-      plan: { round: { round: 3, rounds: 3 }, training: JSON.stringify(training) },
+      plan: { round: { round: 3, rounds: 3 }, training: { training: JSON.stringify(training) } },
       download: 'Int8',
       rounds: new Map(),
       start: { baseDigest: 'file', parameters: blob('version'), graphs },

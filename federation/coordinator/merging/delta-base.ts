@@ -48,7 +48,7 @@ function getPreviousVersion(
   published: Published,
 ): { readonly digest: string; readonly parameters: BlobReference } | undefined {
   // Versions do not contain adapters. One delta across all adapter rounds would lose accuracy and save nothing.
-  if (start?.graphs.base && parseTraining(plan).adapters) return undefined
+  if (start?.graphs.base && parseTraining(plan.training).adapters) return undefined
   const digest = published?.digest ?? start?.baseDigest
   const parameters = published ? rounds.get(published.round)?.result?.parameters : start?.parameters
   return digest !== undefined && parameters ? { digest, parameters } : undefined
