@@ -123,13 +123,11 @@ export class FileSet implements SampleSet {
     const { records, samples, labels, source } = this.#getPrepared()
     if (samples.length === 0) throw this.#noSamplesError()
     const { files, index } = records
-    const mayBeClasses =
-      hasClassLabels(manifest) || (manifest.loss.type === 'Model' && this.#isStratified(split))
     const hashed = {
       path: files.path,
       names: pickRows(index.names, index.count, samples),
       contents: new Float64Array(samples).map((file) => index.getContentHash(file)),
-      labels: mayBeClasses ? labels : undefined,
+      labels: this.#mayBeClasses(manifest, split) ? labels : undefined,
       times: files.times && pickRows(files.times, files.count, samples),
     }
     const indices = await this.#split(hashed, split)
@@ -201,6 +199,11 @@ export class FileSet implements SampleSet {
     return (
       kind === HoldoutSplit.STRATIFIED || (kind === HoldoutSplit.RANDOM && !!this.#configuration.stratified)
     )
+  }
+
+  /** Only the values can tell whether the labels of a model's own loss are classes. */
+  #mayBeClasses(manifest: TrainingManifest, split: SplitOptions): boolean {
+    return hasClassLabels(manifest) || (manifest.loss.type === 'Model' && this.#isStratified(split))
   }
 
   #pickSurveyLabels(classes: number, split: SplitOptions): Float32Array | undefined {

@@ -42,7 +42,7 @@ export class FileSource implements SampleSource {
       *listDigests() {
         for (const file of files) yield index.getDigest(file)
       },
-      fillLabels: labels ? undefined : (samples, into, draws) => this.#fillMasks(samples, into, draws),
+      fillLabels: (samples, into, draws) => this.#fillLabels(samples, into, draws),
     }
   }
 
@@ -65,7 +65,11 @@ export class FileSource implements SampleSource {
     })
   }
 
-  async #fillMasks(samples: Uint32Array, into: Labels, draws?: Uint32Array): Promise<void> {
+  async #fillLabels(samples: Uint32Array, into: Labels, draws?: Uint32Array): Promise<void> {
+    if (this.labels) {
+      samples.forEach((sample, row) => into.set(this.#getLabels(this.#resolve(sample)), row * this.#width))
+      return
+    }
     await this.#forEachRecord(samples, (record, row) => {
       this.#records.codec.writeMask(record, into, row, draws?.[row])
     })

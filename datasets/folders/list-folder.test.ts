@@ -31,8 +31,6 @@ describe('labels from directories', () => {
     ['a trailing **', { files: '**' }, 'green/x/a.png', '1'],
     ['a decomposed accent', { labelClasses: ['rot', 'grün'] }, 'gru\u0308n/a.png', '1'],
     ['a leading underscore', { labelClasses: ['yes', '_noise_'] }, '_noise_/a.wav', '1'],
-    ['a number without declared classes', { labelClasses: undefined }, '07/a.png', '7'],
-    ['a number with thresholds', { labelClasses: undefined, labelLimits: [18] }, '7/a.png', '1'],
   ])('reads the class from %s', async (_, changes, name, label) => {
     const { labels } = await list(createFolder(toImages([name])), changes)
     expect(labels).toEqual({ [name.normalize('NFC')]: label })
@@ -78,6 +76,7 @@ describe('labels from directories', () => {
   it.each<[string[], Changes, string]>([
     [['train/red/a.png'], {}, 'with labels.level: 2, 1 of the files would have a class'],
     [['blue/a.png'], {}, 'none in a directory at level 1 whose name is a class ("red", "green")'],
+    [['7/a.png'], { labelClasses: undefined }, 'labels.type Folder needs classes'],
     [['red/a.png'], { files: '*.png' }, 'set the data set\'s files to "**/*"'],
   ])('explains why %j gives no sample', async (names, changes, message) => {
     await expect(list(createFolder(toImages(names)), changes)).rejects.toThrow(message)

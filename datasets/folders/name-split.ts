@@ -95,7 +95,7 @@ function chooseBelow(groups: Groups, fraction: number): Uint8Array {
   for (const { count, held, lowest, highest } of tallies) {
     if (lowest === undefined || highest === undefined) continue
     if (held === count) isHeld[highest] = 0
-    else if (held === 0 && count > 1 && count * fraction >= 0.5) isHeld[lowest] = 1
+    else if (held === 0 && count >= Math.max(2, 0.5 / fraction)) isHeld[lowest] = 1
   }
   if (fraction > 0 && scores.length > 1 && !isHeld.includes(1)) holdOutOne(tallies, isHeld)
   return isHeld

@@ -68,7 +68,10 @@ class Walk {
 
   async #visit(dir: Directory): Promise<void> {
     const key = hashText(dir.real)
-    if (this.#visited.has(key)) return this.#options.log.add(decodePath(dir.prefix), 'auxiliaryFile')
+    if (this.#visited.has(key)) {
+      this.#options.log.add(decodePath(dir.prefix), 'auxiliaryFile')
+      return
+    }
     this.#visited.add(key)
     if (dir.depth > MAX_DEPTH)
       throw new UnreadableError(`its directories are nested more than ${MAX_DEPTH} deep`)

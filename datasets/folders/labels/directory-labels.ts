@@ -1,14 +1,14 @@
 // Labels each file with the name of one of its directories. Names that are not classes are counted, never quoted.
-import { Classes } from '../table/classes.ts'
-import { quote } from '../table/diagnosis.ts'
-import { MismatchError } from '../table/errors.ts'
-import { listIndices, pickRows } from '../windows/select.ts'
-import { hashText } from './hash.ts'
+import { Classes } from '../../table/classes.ts'
+import { quote } from '../../table/diagnosis.ts'
+import { MismatchError } from '../../table/errors.ts'
+import { listIndices, pickRows } from '../../windows/select.ts'
+import { hashText } from '../hash.ts'
 import type { Folder, LabeledFiles } from './labeled-files.ts'
-import { formatCount, noteCount } from './skip-log.ts'
+import { formatCount, noteCount } from '../skip-log.ts'
 
 const MAX_QUOTED_CLASSES = 5
-const NUMBER = /^-?\d+(\.\d+)?$/
+const LIST_CLASSES = "list the directories' names as classes in the EdgeModel's outputs"
 
 type ParseLabel = (name: string) => number | undefined
 
@@ -44,9 +44,8 @@ function listDirectories(name: string): string[] {
   return name.split('/').slice(0, -1)
 }
 
-/** Without declared classes, a directory's name is a number. */
 function createParser({ configuration: { labelClasses, ignoredLabels } }: Folder): ParseLabel {
-  if (!labelClasses) return (name) => (NUMBER.test(name) ? Number(name) : undefined)
+  if (!labelClasses) throw new MismatchError(`labels.type Folder needs classes; ${LIST_CLASSES}`)
   const classes = new Classes(labelClasses, ignoredLabels)
   return (name) => classes.get(name)
 }
@@ -69,13 +68,10 @@ function suggestLevel({ files }: Folder, parse: ParseLabel, labeled: number): st
 }
 
 function noClassesError({ files, configuration }: Folder, level: number, hint?: string): MismatchError {
-  const { labelClasses } = configuration
-  const shown = labelClasses?.slice(0, MAX_QUOTED_CLASSES).map(quote).join(', ')
-  const expected = labelClasses
-    ? `a class (${shown}${labelClasses.length > MAX_QUOTED_CLASSES ? ', …' : ''})`
-    : 'a number'
-  const remedy = hint ?? "list the directories' names as classes in the EdgeModel's outputs"
+  const { labelClasses = [] } = configuration
+  const shown = labelClasses.slice(0, MAX_QUOTED_CLASSES).map(quote).join(', ')
+  const expected = `a class (${shown}${labelClasses.length > MAX_QUOTED_CLASSES ? ', …' : ''})`
   return new MismatchError(
-    `it has ${formatCount(files.count, 'file')}, but none in a directory at level ${level} whose name is ${expected}; ${remedy}`,
+    `it has ${formatCount(files.count, 'file')}, but none in a directory at level ${level} whose name is ${expected}; ${hint ?? LIST_CLASSES}`,
   )
 }

@@ -1,8 +1,8 @@
 // Finds the file that a cell of a label table names: by its path, the end of its path, or a longer path from another
 // machine. The extension may be left out. A name that fits several files matches none of them.
-import type { FileList } from './file-list.ts'
-import { lowerMediaExtension, removeMediaExtension } from './file-names.ts'
-import { HashMap, hashText } from './hash.ts'
+import type { FileList } from '../file-list.ts'
+import { lowerMediaExtension, removeMediaExtension } from '../file-names.ts'
+import { HashMap, hashText } from '../hash.ts'
 
 export const [NO_FILE, SEVERAL_FILES] = [-1, -2]
 

@@ -1,13 +1,13 @@
 // Pairs each image with its mask: a PNG with the same name, in another directory or with a suffix.
-import type { DatasetConfiguration } from '../configuration.ts'
-import { MismatchError } from '../table/errors.ts'
-import { listIndices } from '../windows/select.ts'
-import type { FileList } from './file-list.ts'
-import { removeMediaExtension } from './file-names.ts'
-import { HashMap, hashText } from './hash.ts'
+import type { DatasetConfiguration } from '../../configuration.ts'
+import { MismatchError } from '../../table/errors.ts'
+import { listIndices } from '../../windows/select.ts'
+import type { FileList } from '../file-list.ts'
+import { removeMediaExtension } from '../file-names.ts'
+import { HashMap, hashText } from '../hash.ts'
 import type { Folder, LabeledFiles } from './labeled-files.ts'
-import { SkipLog, formatCount, noteCount } from './skip-log.ts'
-import { walkFolder } from './walk.ts'
+import { SkipLog, formatCount, noteCount } from '../skip-log.ts'
+import { walkFolder } from '../walk.ts'
 
 export function isMask(name: string, { labels }: DatasetConfiguration): boolean {
   const { directory, suffix = '' } = labels ?? {}

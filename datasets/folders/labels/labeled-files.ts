@@ -1,7 +1,7 @@
 // What each type of labels gets and gives. All throw an UnreadableError or a MismatchError that quotes no name.
-import type { DatasetConfiguration } from '../configuration.ts'
-import type { FileList } from './file-list.ts'
-import type { SkipLog } from './skip-log.ts'
+import type { DatasetConfiguration } from '../../configuration.ts'
+import type { FileList } from '../file-list.ts'
+import type { SkipLog } from '../skip-log.ts'
 
 export interface Folder {
   readonly root: string
