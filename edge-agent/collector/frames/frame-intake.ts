@@ -154,7 +154,7 @@ export class FrameIntake implements SensorIntake {
   /** Keeps the average rate, but tolerates frames that come half an interval early, as polled snapshots do. */
   #isDue(camera: Camera, nowMs: number): boolean {
     const intervalMs = this.#intervalMs
-    if (camera.dueMs - nowMs > intervalMs) {
+    if (camera.dueMs - nowMs > Math.ceil(intervalMs)) {
       this.breaks.clockSteps += 1
       camera.dueMs = nowMs
     }

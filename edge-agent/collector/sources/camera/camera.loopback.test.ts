@@ -73,7 +73,7 @@ describe('a camera', () => {
     await expect.poll(() => frames[0]).toEqual(FRAME)
   })
 
-  it('gets rejected credentials only once, until the Secret changes', async () => {
+  it('gets rejected credentials only once in a while, but a changed Secret at once', async () => {
     using camera = await startCamera(requireDigest('correct', snapshot))
     const { frames, log, getProblem } = watch(camera.origin)
     await expect.poll(() => log.length).toBeGreaterThan(1)

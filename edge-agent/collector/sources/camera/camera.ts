@@ -2,6 +2,7 @@
 // Logs and problems show only the server's origin, because path and query may contain credentials.
 import type { IncomingMessage } from 'node:http'
 
+import { Backoff } from '#lib/backoff.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 
 import type { Sensor } from '../../configuration.ts'
@@ -32,7 +33,7 @@ interface CameraOptions extends ReconnectOptions, Pick<CameraContext, 'sink' | '
 /** A week. A timer fires at once if its delay exceeds 24 days. */
 const MAX_INTERVAL_MS = 604_800_000
 /** Cameras lock an account after a few failed logins, so rejected credentials are rarely sent again. */
-const LOGIN_RETRY_MS = 300_000
+const LOGIN_BACKOFF = { initialMs: 30_000, maximumMs: 600_000 }
 
 export function watchCamera(sensor: Sensor, settings: CameraSettings, context: CameraContext): Source {
   const { node, sink, now, signal } = context
@@ -50,13 +51,13 @@ export function watchCamera(sensor: Sensor, settings: CameraSettings, context: C
 }
 
 class CameraConnection extends ReconnectingClient<CameraOptions> {
+  readonly #loginBackoff = new Backoff(this.options.random, LOGIN_BACKOFF)
   #isConnected = false
-  #rejected: { readonly secret: string; readonly atMs: number; readonly message: string } | undefined
+  #rejected: { readonly secret: string; readonly untilMs: number; readonly message: string } | undefined
 
   protected override async connectOnce(secret: Secret, signal: AbortSignal): Promise<string> {
     const [rejected, key] = [this.#rejected, JSON.stringify(secret)]
-    if (rejected?.secret === key && performance.now() - rejected.atMs < LOGIN_RETRY_MS)
-      return rejected.message
+    if (rejected?.secret === key && performance.now() < rejected.untilMs) return rejected.message
     this.#isConnected = false
     try {
       using client = new CameraHttpClient(this.options.url, secret)
@@ -68,7 +69,8 @@ class CameraConnection extends ReconnectingClient<CameraOptions> {
       return 'the collector stopped'
     } catch (error) {
       const message = describeCameraError(error)
-      if (error instanceof LoginError) this.#rejected = { secret: key, atMs: performance.now(), message }
+      if (error instanceof LoginError)
+        this.#rejected = { secret: key, untilMs: performance.now() + this.#loginBackoff.next(), message }
       return message
     }
   }
@@ -143,6 +145,7 @@ class CameraConnection extends ReconnectingClient<CameraOptions> {
   #deliver(payload: Buffer): void {
     if (!this.#isConnected) this.markConnected()
     this.#isConnected = true
+    this.#loginBackoff.reset()
     this.options.sink.take({ topic: '', payload, arrivedMs: this.options.now() })
   }
 }
