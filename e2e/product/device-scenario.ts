@@ -67,7 +67,7 @@ export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<Dev
 const readSensorManifest = async (kind: string): Promise<Manifest> =>
   parse(await readFile(path.join(exampleFolder('traffic'), 'sensors', `${kind}.yaml`), 'utf8')) as Manifest
 
-async function apply(cluster: Cluster, { namespace }: Ref, manifest: object): Promise<void> {
+export async function apply(cluster: Cluster, { namespace }: Ref, manifest: object): Promise<void> {
   const flags = (manifest as Manifest).kind === 'Namespace' ? [] : [`--namespace=${namespace}`]
   await cluster.kubectl(['apply', ...flags, '--filename=-'], { input: JSON.stringify(manifest) })
 }
@@ -138,7 +138,7 @@ async function publishReport(client: MqttClient, node: string, { segment, messag
   await client.publishAsync(topic, JSON.stringify(message), { qos: 1 })
 }
 
-async function waitForProfile(
+export async function waitForProfile(
   cluster: Cluster,
   ref: Ref,
   reason: string,

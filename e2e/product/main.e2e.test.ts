@@ -6,6 +6,7 @@ import { silentProgress } from '#build/common/progress.ts'
 import { attachCluster } from '#e2e/cluster/providers.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
+import { trainOnCamera } from './camera-scenario.ts'
 import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts'
 import { waitForCompletion, waitForRollout, waitForRound } from './campaign-status.ts'
 import { copyDataToNodes } from './example.ts'
@@ -163,6 +164,22 @@ describe('nodes with sensors and actuators', () => {
       // For comparison, training reaches 0.747 when the same data comes from files.
       expect(Number(result.round.status?.metric)).toBeGreaterThan(0.72)
       expect(result.signals).toEqual(['relief', 'normal'])
+    }))
+
+  it('train on camera frames and photographs, switch on what the camera shows, and leak no name or pixel', () =>
+    withNamespace('e2e-cameras', async ({ namespace }) => {
+      const { frames, photos, commands, searched, leaks } = await trainOnCamera(cluster, namespace)
+      for (const { status } of [frames, photos]) {
+        expect(status).toMatchObject({ modelVersion: 'v2' })
+        expect(status?.history?.[0]?.updates).toBe(2)
+        expect(status?.conditions?.find(({ type }) => type === 'Complete')?.reason).toBe('TargetReached')
+      }
+      expect(photos.status?.data?.skipped).toMatchObject({ undeclaredClass: 20, brokenFile: 2 })
+      expect(commands).toEqual(['open', 'close', 'open'])
+      expect(searched.toSorted()).toEqual([
+        ...['collector logs', 'hub volume', 'objects', 'system logs', 'training logs'],
+      ])
+      expect(leaks).toEqual([])
     }))
 })
 

@@ -3,9 +3,10 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
-import { PROFILE } from '../testing/collector-process.ts'
+import { PROFILE, readReadings } from '../testing/collector-process.ts'
 import { COUNTER, CollectorFixture } from '../testing/collector-fixture.ts'
 import { restartUnderTraffic } from '../testing/collector-restarts.ts'
+import { fakeJpeg } from './testing/frames.ts'
 
 let fixture: CollectorFixture
 beforeEach(async () => {
@@ -71,4 +72,19 @@ it('reports unreachable sources and invalid messages to the hub', async () => {
   expect(collector.log()).toContain('connected')
   expect(collector.log()).not.toContain('secret')
   expect(JSON.stringify(fixture.report)).not.toContain('secret')
+})
+
+it("stores Frigate's snapshots with camera and label, but not the retained one", async () => {
+  const mqtt = {
+    address: `mqtt://127.0.0.1:${fixture.broker.port}`,
+    topic: 'frigate/{device}/{label}/snapshot',
+  }
+  await fixture.device.publishAsync('frigate/door/cat/snapshot', fakeJpeg('old'), { retain: true, qos: 1 })
+  await fixture.startCollector({ ...COUNTER, name: 'objects', properties: undefined, frames: {}, mqtt })
+  await expect
+    .poll(async () => {
+      await fixture.device.publishAsync('frigate/gate/car/snapshot', fakeJpeg('new'), { retain: true })
+      return readReadings(fixture.folder, 'objects.frames-v1')
+    })
+    .toMatchObject([{ device: 'gate', label: 'car', jpeg: new Uint8Array(fakeJpeg('new')) }])
 })
