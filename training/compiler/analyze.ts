@@ -39,7 +39,7 @@ export async function analyzeModel(
 
 /**
  * One value per channel has variance 0, so the layer would output its bias alone. PyTorch rejects this too. Only the
- * configured size needs the check, because a model with running statistics is never split into shards or micro-batches.
+ * configured size needs the check, because running statistics always cover the whole batch.
  */
 function assertNoSingleValueStatistics({ nodes, parameters }: PreparedModel, { shapes }: Discovered): void {
   const states = new Set(parameters.filter(({ trainable }) => !trainable).map(({ name }) => name))

@@ -8,7 +8,6 @@ import {
   publishModel,
   readManifest,
   readModel,
-  type Samples,
   type TrainingConfigurationInput,
   type TrainRequest,
   type TrainResult,
@@ -31,7 +30,7 @@ async function train(compiled: CompiledModel, request: TrainRequest): Promise<Tr
 
 async function evaluateLoss(
   compiled: CompiledModel,
-  samples: Samples,
+  samples: TrainRequest['samples'],
   given?: Float32Array,
 ): Promise<number> {
   const trainer = await LocalTrainer.load(compiled)
@@ -45,7 +44,7 @@ async function evaluateLoss(
 async function roundTrip(
   file: Uint8Array,
   configuration: TrainingConfigurationInput,
-  makeRequest: (compiled: CompiledModel) => TrainRequest & { samples: Samples },
+  makeRequest: (compiled: CompiledModel) => TrainRequest,
 ) {
   const compiled = await compileTraining(readModel(file), { ...configuration, adapters: LORA })
   const request = { ...makeRequest(compiled), epochs: 8, learningRate: 0.01 }
@@ -62,7 +61,7 @@ async function roundTrip(
   }
 }
 
-function sampleRequest({ manifest, initialParameters }: CompiledModel): TrainRequest & { samples: Samples } {
+function sampleRequest({ manifest, initialParameters }: CompiledModel): TrainRequest {
   const numbers = ({ shape }: { shape: number[] }, seed: number) =>
     Float32Array.from(
       someNumbers(

@@ -27,7 +27,8 @@ const CONTEXT_BYTES = 16
 
 const RECOMPUTED = 'so the frozen layers run again in every epoch'
 /** The texts contain no counts, so that equal notes of many nodes are shown once. */
-const NOTES: Readonly<Record<CacheProblem | 'Off' | 'Augmented', string>> = {
+const NOTES: Readonly<Record<CacheProblem | 'Off' | 'Augmented' | 'NoFiles', string>> = {
+  NoFiles: `the feature cache is off, because the data set is a table rather than image or audio files, ${RECOMPUTED}`,
   Off: `the feature cache is off, because the data set's cacheSize is 0, ${RECOMPUTED}`,
   Augmented: `the feature cache is off for training, because training.augmentation has more than horizontalFlip, ${RECOMPUTED}`,
   CacheFull: `the feature cache is full, ${RECOMPUTED} for the remaining samples; raise the data set's cacheSize`,
@@ -51,7 +52,11 @@ export class FeatureCache {
   }
 
   /** @param backbone identifies the backbone with its weights */
-  select(backbone: string, content: SampleContent): CachedFeatures {
+  select(backbone: string, content: SampleContent | undefined): CachedFeatures | undefined {
+    if (!content) {
+      this.#problems.add('NoFiles')
+      return undefined
+    }
     const context = hashContext(backbone, content)
     const isOff = this.#settings.maximumBytes === 0
     const getKey = (index: number, draw: number | undefined): Buffer | undefined => {

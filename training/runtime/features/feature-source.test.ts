@@ -87,7 +87,7 @@ async function load(featureCache?: FeatureCache, model: Parameters<typeof LocalT
   return trainer
 }
 
-async function train(trainer: LocalTrainer, samples: SampleSource, signal?: AbortSignal) {
+async function train(trainer: LocalTrainer, samples: SampleSource, signal = new AbortController().signal) {
   const start = new Float32Array(compiled.initialParameters.slice().buffer)
   const trained = await trainer.trainEpochs({
     parameters: start,
@@ -138,6 +138,12 @@ describe('the feature cache', () => {
     expect(batched.manifest.backbone?.batchSize).toBe(4)
     const cached = await train(await load(createCache().cache, batched), createSource().source)
     expect(cached).toEqual(await train(await load(undefined, batched), createSource().source))
+  })
+
+  it('reports that it cannot cache samples that come from no file', async () => {
+    const { cache, count } = createCache()
+    await train(await load(cache), { ...createSource().source, content: undefined })
+    expect([count(), cache.notes]).toEqual([0, [expect.stringContaining('the data set is a table')]])
   })
 
   it('survives a restart, after which the backbone is not even loaded', async () => {

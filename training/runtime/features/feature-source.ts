@@ -47,7 +47,7 @@ export class FeatureSource implements SampleSource {
     this.labels = labels
     this.#source = source
     this.#options = options
-    this.#cached = content && (labels ?? content.fillLabels) && cache?.select(backbone.id, content)
+    this.#cached = cache?.select(backbone.id, content)
     this.#samplesPerRead = backbone.batchSize * Math.ceil(SAMPLES_PER_READ / backbone.batchSize)
   }
 
