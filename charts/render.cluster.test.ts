@@ -339,9 +339,15 @@ describe('container configuration', () => {
   it('sets the environment variables that each program reads', async () => {
     const objects = await renderChart({ ...withAddress(), logLevel: 'debug', agent: { gpu: true } })
     const operator = getEnvironment(getPodSpec(objects, 'operator'), provided)
-    const { TRIBUTARY_COLLECTOR: collector, ...settings } = parseOperatorEnvironment(operator)
+    const {
+      TRIBUTARY_COLLECTOR: collector,
+      TRIBUTARY_AGENT_RESOURCES: agentBytes,
+      ...settings
+    } = parseOperatorEnvironment(operator)
     expect(collector).toEqual(JSON.parse(operator['TRIBUTARY_COLLECTOR'] ?? ''))
+    expect(agentBytes).toBe(512 * 2 ** 20)
     delete operator['TRIBUTARY_COLLECTOR']
+    delete operator['TRIBUTARY_AGENT_RESOURCES']
     const read = Object.entries(settings).map(([name, value]) => [name, String(value)])
     expect(Object.fromEntries(read)).toMatchObject({ ...operator, TRIBUTARY_LOG_LEVEL: 'debug' })
     const { HTTPS_PROXY, NO_PROXY, NODE_EXTRA_CA_CERTS, ...hub } = getEnvironment(

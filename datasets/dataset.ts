@@ -201,16 +201,12 @@ function checkIntegers(
   ignores = false,
 ): void {
   const values = kind === 'feature' ? table.features : table.labels
-  const width = values.length / table.rows
-  const isShared = kind === 'feature' && table.starts !== undefined
-  const read = isShared
-    ? createInputReader(table)
-    : (row: number) => values.subarray(row * width, (row + 1) * width)
+  const read = kind === 'feature' ? createInputReader(table) : createLabelReader(table)
   for (const { first, count, minimum, maximum } of ranges) {
     const isWrong = (value: number) =>
       Number.isInteger(value) ? value < minimum || value > maximum : !(ignores && Number.isNaN(value))
-    // Checking the rows once is much faster than checking each of the windows that share them.
-    if (isShared && !values.some(isWrong)) continue
+    // Checking all values once is much faster than checking each of the windows that share them.
+    if (!values.some(isWrong)) continue
     for (let row = 0; row < table.rows; row++) {
       const wrong = read(row)
         .subarray(first, first + count)
@@ -220,6 +216,11 @@ function checkIntegers(
       throw mismatchError(table, `${where} is not an integer from ${minimum} to ${maximum}`)
     }
   }
+}
+
+function createLabelReader({ labels, rows }: Table): (row: number) => Float32Array {
+  const width = labels.length / rows
+  return (row) => labels.subarray(row * width, (row + 1) * width)
 }
 
 /** Time-ordered samples are numbered differently from the file's rows. */

@@ -2,19 +2,13 @@
  * Loads the samples of each graph call. Samples that are already in memory are not copied. Other sources fill one
  * reused buffer, whose size does not depend on the size of the data set.
  */
+import { getRowBytes, MAX_CHUNK_BYTES } from '../compiler/memory/sample-bytes.ts'
 import type { TrainingManifest } from '../manifest.ts'
 import { Random } from '../random.ts'
 import type { Chunk } from './run.ts'
 import { mapIndices, type SampleSource } from './sample-source.ts'
 import { getSampleWeight } from './sample-weights.ts'
-import {
-  checkLabels,
-  getRowBytes,
-  MAX_CHUNK_BYTES,
-  newBatch,
-  type Samples,
-  sequentialIndices,
-} from './samples.ts'
+import { checkLabels, newBatch, type Samples, sequentialIndices } from './samples.ts'
 
 const AUGMENTATION_STREAM = 3
 

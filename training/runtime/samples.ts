@@ -55,13 +55,6 @@ export function checkLabels({ y, count }: Pick<Samples, 'y' | 'count'>, label: L
 }
 
 const ELEMENT_BYTES = 4
-/** A call runs fewer steps if its samples would exceed this size. The number of steps per call never affects results. */
-export const MAX_CHUNK_BYTES = 16 * 2 ** 20
-
-/** The size of one sample's input and labels. */
-export function getRowBytes({ input, label }: Pick<TrainingManifest, 'input' | 'label'>): number {
-  return ELEMENT_BYTES * (rowSize(input.shape) + rowSize(label.shape))
-}
 
 /** `bytes` is the function that allocates each of the batch's buffers. */
 export function newBatch(

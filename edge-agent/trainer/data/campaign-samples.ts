@@ -64,9 +64,7 @@ export class CampaignSamples {
       this.#cached = { key, data, samples }
       return samples
     } finally {
-      // Report the read even if the data does not fit, because the skip counts may explain why.
-      if (!signal?.aborted) this.#send(data.getReport())
-      if (!this.#cached) await data.close?.()
+      await this.#endLoad(data, signal)
     }
   }
 
@@ -103,6 +101,12 @@ export class CampaignSamples {
       round: data.grows ? job.round : undefined,
     })
     return { ...applySplit(division.source, division), columns: division.columns, border: division.border }
+  }
+
+  /** Reports the read even if the data does not fit, because the skip counts may explain why. */
+  async #endLoad(data: SampleSet, signal: AbortSignal | undefined): Promise<void> {
+    if (!signal?.aborted) this.#send(data.getReport())
+    if (!this.#cached) await data.close?.()
   }
 
   /** The old samples are released before new ones are read, to limit peak memory. */

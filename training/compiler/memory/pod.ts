@@ -9,13 +9,13 @@ import type { Personalization, TrainingConfigurationInput } from '../../configur
 import { ModelError } from '../../errors.ts'
 import type { TrainingManifest } from '../../manifest.ts'
 import type { Model } from '../../onnx/read.ts'
-import { getRowBytes, MAX_CHUNK_BYTES } from '../../runtime/samples.ts'
 import { hasMediaInput } from '../backbone/split.ts'
 import { BatchSizeError } from '../batch-size.ts'
 import type { CompiledModel } from '../compile.ts'
 import { compilePersonalized, type PersonalizedModel } from '../personalization.ts'
 import { estimateFileBytes, GRAPH_SIZE_FACTOR } from './estimate.ts'
 import { EVALUATION_SHARE, formatMemoryPlan, MemoryLimitError } from './plan.ts'
+import { getRowBytes, MAX_CHUNK_BYTES } from './sample-bytes.ts'
 
 const MIB = 2 ** 20
 /** Node.js, ONNX Runtime and the pod's own code. */
