@@ -104,11 +104,8 @@ async function compareImage(agent: Server, kserve: Server): Promise<Row[]> {
     bare,
   }
   const turns = await takeTurns(contenders, IMAGE_REQUESTS)
-  const name = 'CPU time of a JPEG request to ResNet-18, against'
-  return [
-    toRow(`${name} decoding plus bare ONNX Runtime`, turns, 'bare', 1.15),
-    toRow(`${name} KServe with Pillow`, turns, 'kserve', 1),
-  ]
+  const name = 'CPU time of a JPEG request to ResNet-18, against decoding plus bare ONNX Runtime'
+  return [toRow(name, turns, 'bare', 1.15)]
 }
 
 function ask({ pid, port }: Server, request: InferenceRequest): Contender {

@@ -4,7 +4,7 @@ import { applyDataSettings } from '#training/data/data.ts'
 import { ints } from '#training/graph/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
-export const COLORS = ['red', 'green', 'blue']
+const COLORS = ['red', 'green', 'blue']
 
 /** The output y has the mean of each channel. */
 export function colorModel(image: object = {}, batch: number | string = 'batch'): Uint8Array {

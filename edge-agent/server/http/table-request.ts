@@ -21,6 +21,9 @@ export function detectTableInputs(
   given: readonly RequestTensor[],
   inputs: readonly TensorDescription[],
 ): readonly TableInput[] | undefined {
+  const isOwn = ({ name, datatype }: RequestTensor) =>
+    inputs.some((input) => input.name === name && datatype === DATATYPES[input.type])
+  if (given.every(isOwn)) return undefined
   const known = inputs.flatMap(({ columns, ...input }) => (columns ? [{ ...input, columns }] : []))
   if (known.length < inputs.length) return undefined
   const names = new Set(known.flatMap(({ columns }) => columns.map(({ name }) => name)))

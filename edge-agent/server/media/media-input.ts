@@ -21,7 +21,7 @@ export interface MediaInput {
 export function findMediaInput({ inputs, data }: ModelDescription): MediaInput | undefined {
   const { image, audio } = data ?? {}
   const [input] = inputs
-  const values = image ? image.height * image.width * image.channels : audio?.samples
+  const values = countValues({ image, audio })
   if (values === undefined || !input || inputs.length > 1) return undefined
   const { name, type } = input
   const [batchSize = 0, ...sampleShape] = input.shape
@@ -29,6 +29,10 @@ export function findMediaInput({ inputs, data }: ModelDescription): MediaInput |
   const fits = sampleShape.reduce((product, size) => product * Math.max(size, 0), 1) === values
   if (!fits || (type !== 'float32' && type !== 'uint8')) return undefined
   return { name, type, batchSize, sampleShape, media: { image, audio } }
+}
+
+function countValues({ image, audio }: MediaDescription): number | undefined {
+  return image ? image.height * image.width * image.channels : audio?.samples
 }
 
 export function getMaxSeconds({ samples, sampleRate }: AudioDescription): number {

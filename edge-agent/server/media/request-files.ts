@@ -54,15 +54,16 @@ export function findTensorFiles(
       `input ${name}: shape [${shape.join(', ')}] given, [files] expected for BYTES`,
     )
   assertCount(count, input)
-  if (!(data instanceof Uint8Array))
-    return flatten({ ...tensor, data }, name).map((element, index) => fromJsonElement(element, index, name))
+  if (data instanceof Uint8Array) return splitFiles(data, count, name)
+  return flatten({ ...tensor, data }, name).map((element, index) => fromJsonElement(element, index, name))
+}
+
+function splitFiles(bytes: Uint8Array, count: number, name: string): Buffer[] {
   const files: Buffer[] = []
-  for (const element of splitElements(data, name)) if (files.push(element) > count) break
+  for (const element of splitElements(bytes, name)) if (files.push(element) > count) break
   if (files.length === count) return files.map(fromBinaryElement)
   const given = files.length > count ? 'more' : files.length
-  throw new InvalidTensorError(
-    `input ${name}: ${given} files given, ${count} expected for shape [${shape.join(', ')}]`,
-  )
+  throw new InvalidTensorError(`input ${name}: ${given} files given, ${count} expected for its shape`)
 }
 
 function fromJsonElement(element: unknown, index: number, name: string): Buffer {

@@ -112,7 +112,8 @@ export class ModelThread {
     limits: ModelThreadLimits = DEFAULT_LIMITS,
     gpu = false,
   ): Promise<ModelThread> {
-    const copy = limits.allowsInline && !gpu ? InlineModel.copyIfSmall(bytes) : undefined
+    const copy =
+      limits.allowsInline && !gpu && (limits.threads ?? 1) === 1 ? InlineModel.copyIfSmall(bytes) : undefined
     const thread = new ModelThread(entry, limits, { gpu, mayBeTiny: copy !== undefined })
     try {
       const body = { kind: 'load', bytes: toExclusiveBuffer(bytes) } as const

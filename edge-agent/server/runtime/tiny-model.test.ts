@@ -24,8 +24,16 @@ it.each([
   expect(hasFixedCost(model)).toBe(want)
 })
 
-it('does not call a run of milliseconds instant', async () => {
-  expect(await isInstant(async () => await new Promise((resolve) => setTimeout(resolve, 3)))).toBe(false)
+it.each([
+  { ms: 0.4, want: { instant: true, runs: 64 } },
+  { ms: 40, want: { instant: false, runs: 1 } },
+])('probes a run of $ms ms', async ({ ms, want }) => {
+  let runs = 0
+  const instant = await isInstant(
+    async () => await Promise.resolve(runs++),
+    () => runs * ms,
+  )
+  expect({ instant, runs }).toEqual(want)
 })
 
 it('copies only small models', () => {

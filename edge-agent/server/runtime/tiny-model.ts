@@ -1,11 +1,12 @@
-// Recognizes models that compute one sample in less time than it takes to pass it to another thread and back. The
+// Recognizes models that compute one sample in about the time that it takes to pass it to another thread and back. The
 // HTTP thread runs such requests itself, so their duration must be known in advance: it must not depend on input values.
 import { fromBinary } from '@bufbuild/protobuf'
-import { ModelProtoSchema } from 'onnx-buf'
+import { type GraphProto, ModelProtoSchema, type NodeProto } from 'onnx-buf'
 
 const MAX_TINY_NODES = 256
-const MAX_TINY_MS = 0.2
-const PROBES = 8
+/** Includes the JavaScript around the model, which is not compiled yet. */
+const MAX_TINY_MS = 0.5
+const PROBES = 64
 
 /** No value of an input can make these operators loop or enlarge their output. */
 const BOUNDED_OPERATORS = new Set(
@@ -32,24 +33,31 @@ const SHAPING_OPERATORS = new Set([
 export function hasFixedCost(model: Uint8Array): boolean {
   const { graph, functions } = fromBinary(ModelProtoSchema, model)
   if (!graph || functions.length > 0 || graph.node.length > MAX_TINY_NODES) return false
-  const fixed = new Set(['', ...graph.initializer.map(({ name }) => name)])
-  for (const { opType, domain, input, output } of graph.node) {
-    if (domain !== '' || !BOUNDED_OPERATORS.has(opType)) return false
-    if (SHAPING_OPERATORS.has(opType) && !input.slice(1).every((name) => fixed.has(name))) return false
-    if (opType === 'Shape' || input.every((name) => fixed.has(name)))
-      for (const name of output) fixed.add(name)
+  const isBounded = ({ opType, domain }: NodeProto) => domain === '' && BOUNDED_OPERATORS.has(opType)
+  return graph.node.every(isBounded) && hasFixedShapes(graph)
+}
+
+function hasFixedShapes({ initializer, node }: GraphProto): boolean {
+  const fixed = new Set(['', ...initializer.map(({ name }) => name)])
+  const isFixed = (name: string) => fixed.has(name)
+  for (const { opType, input, output } of node) {
+    if (SHAPING_OPERATORS.has(opType) && !input.slice(1).every(isFixed)) return false
+    if (opType === 'Shape' || input.every(isFixed)) for (const name of output) fixed.add(name)
   }
   return true
 }
 
-/** Judges by the fastest of a few runs, because the first is cold and any may be preempted. */
-export async function isInstant(run: () => Promise<unknown>): Promise<boolean> {
+/** Judges by this thread's CPU time, which a busy node does not inflate. Its clock is too coarse for a single run. */
+export async function isInstant(run: () => Promise<unknown>, readCpuMs = readThreadCpuMs): Promise<boolean> {
+  const start = readCpuMs()
   for (let probe = 0; probe < PROBES; probe++) {
-    const start = performance.now()
     await run()
-    const elapsedMs = performance.now() - start
-    if (elapsedMs <= MAX_TINY_MS) return true
-    if (elapsedMs > 500 * MAX_TINY_MS) break
+    if (readCpuMs() - start > PROBES * MAX_TINY_MS) return false
   }
-  return false
+  return true
+}
+
+function readThreadCpuMs(): number {
+  const { user, system } = process.threadCpuUsage()
+  return (user + system) / 1000
 }
