@@ -16,9 +16,11 @@ const CONFIG_MAP_LIMIT = 1024 * 1024
 describe.each([
   { example: 'counts' },
   { example: 'digits' },
+  { example: 'lights', file: '' },
   { example: 'machines' },
+  { example: 'sirens', file: '' },
   { example: 'traffic' },
-])('$example example', ({ example }) => {
+])('$example example', ({ example, file = '/samples.csv' }) => {
   const folder = join(import.meta.dirname, example)
   const model = readFileSync(join(folder, 'model.onnx'))
   const spec = (kind: string): unknown =>
@@ -40,7 +42,7 @@ describe.each([
     const profile = DeviceProfileSpec.parse(spec('device-profile'))
     expect(profile.datasets.map(({ name }) => name)).toContain(round.dataset)
     expect(profile.datasets.flatMap(({ hostPath }) => hostPath ?? [])).toEqual([
-      `/srv/tributary/${example}/samples.csv`,
+      `/srv/tributary/${example}${file}`,
     ])
     expect(EdgeModelSpec.parse(spec('edge-model')).source.storageUri).toBe(
       `configmap://${example}-model/model.onnx`,

@@ -12,6 +12,7 @@ export interface PrepareRequest {
   readonly seed: number
 }
 
+/** A CSV file, or a directory in which each file counts as a row. */
 export interface PreparedFile {
   readonly path: string
   readonly rows: number
@@ -22,6 +23,8 @@ export interface PreparedData {
   readonly nodes: ReadonlyMap<string, PreparedFile>
   readonly test: PreparedFile
 }
+
+export const getUnit = ({ path }: PreparedFile): string => (path.endsWith('.csv') ? 'rows' : 'files')
 
 /** Returns an example's directory. It is next to this file or, in a bundle, inside the `examples` directory. */
 export function getExampleDir(name: string): string {
@@ -87,7 +90,7 @@ export function prepareFromCommandLine(prepare: (request: PrepareRequest) => Pre
   }
   const prepared = prepare({ nodes, outDir, seed: 1 })
   for (const { path, rows } of [...prepared.nodes.values(), prepared.test]) {
-    process.stdout.write(`${path}: ${rows} rows\n`)
+    process.stdout.write(`${path}: ${rows} ${getUnit(prepared.test)}\n`)
   }
 }
 

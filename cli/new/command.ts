@@ -14,11 +14,11 @@ export function createNewCommand(): Command {
     .option('--devices <name...>', 'device names', DEVICES)
     .action((example: Example, folder: string = example, { devices }: Flags) =>
       runAndReportErrors(async () => {
-        const { writeExample } = await import('./new.ts')
-        const { nodes } = writeExample({ example, folder, devices, seed: 1 })
+        const { getUnit, writeExample } = await import('./new.ts')
+        const { nodes, test } = writeExample({ example, folder, devices, seed: 1 })
         const rows = [...nodes.values()].reduce((sum, file) => sum + file.rows, 0)
         process.stdout.write(
-          `${folder}: manifests, a model, and ${rows} rows on ${nodes.size} devices. Next: tributary run ${folder}\n`,
+          `${folder}: manifests, a model, and ${rows} ${getUnit(test)} on ${nodes.size} devices. Next: tributary run ${folder}\n`,
         )
       }),
     )

@@ -1,15 +1,21 @@
 // `tributary new`: writes an example campaign folder with manifests, the model and each device's data.
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { prepare as prepareDigits } from '../../examples/digits/samples.ts'
+import { prepare as prepareLights } from '../../examples/lights/frames.ts'
 import { prepare as prepareMachines } from '../../examples/machines/logs.ts'
 import { getExampleDir, type PreparedData, type PrepareRequest } from '../../examples/prepared.ts'
+import { prepare as prepareSirens } from '../../examples/sirens/clips.ts'
 import { prepare as prepareTraffic } from '../../examples/traffic/samples.ts'
 import type { Example } from './examples.ts'
 
+export { getUnit } from '../../examples/prepared.ts'
+
 const PREPARE: Readonly<Record<Example, (request: PrepareRequest) => PreparedData>> = {
   digits: prepareDigits,
+  lights: prepareLights,
   machines: prepareMachines,
+  sirens: prepareSirens,
   traffic: prepareTraffic,
 }
 
@@ -25,7 +31,7 @@ export function writeExample({ example, folder, devices, seed }: NewRequest): Pr
   if (existsSync(folder) && readdirSync(folder).length > 0)
     throw new Error(`${folder} is not empty; pass another folder after the example name`)
   const prepared = PREPARE[example]({ nodes: devices, outDir: join(folder, 'data'), seed })
-  renameSync(prepared.test.path, join(folder, 'test.csv'))
+  renameSync(prepared.test.path, join(folder, basename(prepared.test.path)))
   writeManifests(example, folder)
   cpSync(join(getExampleDir(example), 'model.onnx'), join(folder, 'model.onnx'))
   return prepared
