@@ -5,7 +5,6 @@ import {
   assertServable,
   type CompiledModel,
   compileEvaluation,
-  compilePersonalized,
   countParameters,
   ModelError,
   Personalization,
@@ -30,6 +29,7 @@ import {
   withLearnedScales,
 } from '#training/data/data.ts'
 import { joinFrozenFile } from '#training/runtime/features/frozen-file.ts'
+import { compileForPod, estimateEvaluationPod, type PodModel } from '#training/compiler/memory/pod.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
@@ -201,7 +201,7 @@ async function compileFile(
 ): Promise<CompiledTraining> {
   const model = await loadModel(path)
   globalThis.gc?.()
-  const { shared, personal } = await compileModels(model, settings)
+  const { shared, personal, podBytes, slowdown } = await compileModels(model, settings)
   const frozen = joinFrozenFile(shared)
   return {
     manifest: await output(toJsonBytes(shared.manifest)),
@@ -210,7 +210,8 @@ async function compileFile(
     ...(frozen && { base: await output(frozen) }),
     ...(shared.gpuStep && { gpuStep: await output(shared.gpuStep) }),
     parameters: await output(shared.initialParameters),
-    warnings: shared.warnings,
+    warnings: slowdown === undefined ? shared.warnings : [slowdown, ...shared.warnings],
+    podBytes,
     trainableCount: shared.manifest.trainableCount,
     tensors: shared.manifest.parameters.map(({ shape, trainable }) => ({ shape, trainable })),
     localRanges: localRanges(shared.manifest),
@@ -226,11 +227,15 @@ async function compileFile(
 
 async function compileModels(
   model: Model,
-  { configuration, personalization, evaluationOnly }: CompileSettings,
-): Promise<{ shared: Omit<CompiledModel, 'report'>; personal?: CompiledModel }> {
-  if (evaluationOnly) return { shared: await compileEvaluation(model, JSON.parse(configuration || '{}')) }
+  { configuration, personalization, evaluationOnly, podLimitBytes }: CompileSettings,
+): Promise<Omit<PodModel, 'shared'> & { shared: Omit<CompiledModel, 'report'> }> {
+  if (evaluationOnly) {
+    const shared = await compileEvaluation(model, JSON.parse(configuration || '{}'))
+    return { shared, podBytes: estimateEvaluationPod(model, shared) }
+  }
   const own = personalization === undefined ? undefined : Personalization.parse(JSON.parse(personalization))
-  return compilePersonalized(model, JSON.parse(configuration) as TrainingConfigurationInput, own)
+  const parsed = JSON.parse(configuration) as TrainingConfigurationInput
+  return compileForPod(model, { configuration: parsed, personalization: own, podLimitBytes })
 }
 
 function toJsonBytes(value: object): Buffer {

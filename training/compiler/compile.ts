@@ -6,7 +6,7 @@
 import { computeBaseLayout, writeBase } from './frontend/base-weights.ts'
 import { insertAdapters } from './adapters/insert.ts'
 import type { CompiledBackbone } from './backbone/graph.ts'
-import { splitModel } from './backbone/split.ts'
+import { hasMediaInput, splitModel } from './backbone/split.ts'
 import { resolveClassWeights } from './class-weights.ts'
 import { readConfiguration, type TrainingConfigurationInput } from '../configuration.ts'
 import { chooseShardCount } from './sharding.ts'
@@ -17,6 +17,8 @@ import { collectWarnings, describeBuffers } from './hints.ts'
 import { withDivergenceNote } from '../onnx/divergence-note.ts'
 import { warnAboutLossWeights, warnAboutUnusedLoss } from './labels/own-loss.ts'
 import { prepareSupervised } from './labels/resolve.ts'
+import { compileLockstep } from './lockstep/compile.ts'
+import { appendLockstep } from './lockstep/format.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { countHeldElements, estimateTrainingBytes } from './memory/estimate.ts'
 import { memoryLimitError, type MemoryPlan, listMemoryPlans, UNLIMITED } from './memory/plan.ts'
@@ -52,13 +54,19 @@ export async function compileTraining(
   const { model, prepared: plain, settings } = prepareSupervised(given, readConfiguration(configuration))
   const whole = settings.adapters ? insertAdapters(plain, settings.adapters, getFrameworkNames(model)) : plain
   const { head, backbone, warnings: uncached } = await splitModel(whole, settings)
-  const analyzed = { ...(await analyzeModel(head, settings)), backboneBytes: backbone?.memoryBytes }
+  // A manifest of an earlier release must keep the plan that its memory limit chose.
+  const plainForms = settings.memoryLimitBytes !== undefined && !hasMediaInput(model)
+  const analyzed = {
+    ...(await analyzeModel({ ...head, plainForms }, settings)),
+    backboneBytes: backbone?.memoryBytes,
+  }
   const hints = [...warnAboutLossWeights(plain), ...collectWarnings(model, plain, whole.parameters)]
   const warnings = [...warnAboutUnusedLoss(given, settings), ...analyzed.warnings, ...uncached, ...hints]
   const { prepared, discovered } = analyzed
   const unsharded = await compileWithinLimit(settings.memoryLimitBytes, analyzed)
   const sharded = await compileInShards(analyzed, unsharded)
   const graphs = sharded ?? { ...unsharded, shards: 1 }
+  const lockstep = await compileLockstep(analyzed, unsharded)
   const { training, evaluation, memory } = graphs
   const gpu = await compileForGpu(analyzed, training.plan)
   const manifest = withBackbone(
@@ -66,7 +74,10 @@ export async function compileTraining(
     backbone,
   )
   return {
-    trainingStep: withDivergenceNote(training.bytes, describeBuffers(model, whole.parameters)),
+    trainingStep: appendLockstep(
+      withDivergenceNote(training.bytes, describeBuffers(model, whole.parameters)),
+      lockstep,
+    ),
     evaluation: evaluation.bytes,
     ...(manifest.base && { base: writeBase(prepared.base) }),
     ...(backbone && { backbone: backbone.file }),
@@ -83,12 +94,12 @@ export async function compileTraining(
       backbone,
       frozen: settings.frozen ?? [],
       shapes: discovered.shapes,
-      manifest,
+      manifest: { ...manifest, shards: lockstep?.plan.shards ?? manifest.shards },
       trainingStep: training,
       evaluation,
       isActivationInLoss:
         settings.loss.type !== 'Model' && prepared.nodes.some((node, index) => node !== head.nodes[index]),
-      memory,
+      memory: lockstep?.memory ?? memory,
       memoryLimit: settings.memoryLimitBytes,
     }),
   }
@@ -156,7 +167,9 @@ async function compileWithinLimit(limit: number | undefined, analyzed: AnalyzedM
     if (graphs && graphs.memory <= limit) return graphs
     if (graphs && graphs.memory < smallest.memory) smallest = graphs
   }
-  throw memoryLimitError(limit, { bytes: smallest.memory, plan: smallest.training.plan }, traits)
+  const { plan, arenaBytes: stepBytes } = smallest.training
+  const evaluationBytes = smallest.evaluation.arenaBytes
+  throw memoryLimitError(limit, { bytes: smallest.memory, plan, stepBytes, evaluationBytes }, traits)
 }
 
 async function compileWithPlan(
@@ -212,7 +225,8 @@ async function compileForGpu(
 ): Promise<{ bytes: Uint8Array; described: TrainingManifest['gpu'] } | undefined> {
   const { device = 'CPU' } = settings
   if (device === 'CPU') return undefined
-  const { bytes, step } = await compileGpuStep(prepared, discovered, settings, plan)
+  // The forms for large images are tuned for the CPU.
+  const { bytes, step } = await compileGpuStep({ ...prepared, plainForms: true }, discovered, settings, plan)
   return { bytes, described: { device, step } }
 }
 

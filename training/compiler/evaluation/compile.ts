@@ -43,7 +43,7 @@ type Analysis = AnalyzedModel & { warnings: string[] }
 export async function compileEvaluation(
   model: Model,
   configuration: unknown,
-): Promise<Omit<CompiledModel, 'report'>> {
+): Promise<Omit<CompiledModel, 'report'> & { arenaBytes: number }> {
   const given = Settings.parse(configuration)
   const settings = readConfiguration({
     loss: hasOwnLoss(model) ? { type: 'Model' } : MEAN_SQUARED_ERROR,
@@ -59,6 +59,7 @@ export async function compileEvaluation(
   return {
     trainingStep: writeStub(),
     evaluation: evaluation.bytes,
+    arenaBytes: evaluation.arenaBytes,
     manifest: describe(final, evaluation),
     initialParameters: new Uint8Array(Float32Array.BYTES_PER_ELEMENT),
     warnings,
