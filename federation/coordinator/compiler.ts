@@ -14,7 +14,7 @@ export interface CompiledTraining {
   readonly manifest: CompilerOutput
   readonly trainingStep: CompilerOutput
   readonly evaluation: CompilerOutput
-  /** The frozen weights, when training adapters. */
+  /** The frozen weights: base weights, then the backbone. */
   readonly base?: CompilerOutput
   /** Absent if the campaign trains on the CPU. */
   readonly gpuStep?: CompilerOutput

@@ -52,7 +52,7 @@ export const StartRecord = z.object({
     /** Graphs of each node's personal model. Either both fields are present or neither is. */
     personalManifest: BlobRecord.optional(),
     personalTrainingStep: BlobRecord.optional(),
-    /** The frozen weights, when training adapters. */
+    /** The frozen weights: base weights, then the backbone. */
     base: BlobRecord.optional(),
     /** Absent if the campaign trains on the CPU. */
     gpuStep: BlobRecord.optional(),
