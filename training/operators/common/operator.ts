@@ -29,7 +29,7 @@ export interface Emitter {
   updateState: (name: string, value: string) => void
   /** Declares a graph input of this shape that the host fills with uniform random numbers. */
   uniform: (shape: Shape) => string
-  /** Set if the batch is one of several lockstep shards. Joins a float32 value of rank 3 from all shards along axis 0. */
+  /** Set if the batch is a lockstep shard. Joins a float32 value of rank 3 from all shards along axis 0. */
   gather?: ((value: string) => string) | undefined
   /** Enables faster forms that round differently. See `isLargeImage`. */
   hasLargeImages?: boolean

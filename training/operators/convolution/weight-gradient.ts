@@ -106,7 +106,7 @@ function batchFirst(convolution: Convolution, { x, dy }: Values): string {
   })
 }
 
-/** gradient · patchesᵀ for each sample. ONNX Runtime repacks the right operand, so that must not be much the larger. */
+/** gradient · patchesᵀ for each sample. ONNX Runtime repacks the right operand, which should be the smaller one. */
 function multiplyPatches(
   { emitter: { builder }, w }: Convolution,
   gradient: string,

@@ -66,7 +66,7 @@ export class ShardPool {
     throw failed.reason
   }
 
-  /** Runs the shards whose share is above 0 and returns all losses. On failure, waits for every shard to finish before throwing. */
+  /** Runs the shards whose share is above 0 and returns all losses. Throws only after every shard has stopped. */
   async run(shares: readonly number[]): Promise<number[]> {
     const barrier = this.memories[0]?.lockstep?.barrier
     if (barrier) resetBarrier(barrier)
