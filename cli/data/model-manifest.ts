@@ -12,6 +12,8 @@ export interface Training {
   readonly spec: FederatedRoundSpec
   readonly manifest: TrainingManifest
   readonly holdout: ReturnType<typeof getHoldout>
+  /** Warnings about the model's source. */
+  readonly warnings: readonly string[]
 }
 
 /** Returns a `problem` for a missing or untrainable model instead of throwing: the data can still be inspected. */
@@ -21,10 +23,11 @@ export async function compileForInspection(
   spec: FederatedRoundSpec,
 ): Promise<Training | { readonly problem: string }> {
   try {
-    const bytes = await loadModelBytes(await readModelSources([model], others, [place, path]), model)
+    const sources = await readModelSources([model], others, [place, path])
+    const bytes = await loadModelBytes(sources, model)
     const { manifest } = await compileCampaign(spec, bytes)
     const all = getTaskType(spec) === 'Evaluation' && { fraction: 1 }
-    return { spec, manifest, holdout: { ...getHoldout(spec), ...all } }
+    return { spec, manifest, holdout: { ...getHoldout(spec), ...all }, warnings: sources.warnings }
   } catch (error) {
     return { problem: getErrorMessage(error) }
   }

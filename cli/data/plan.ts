@@ -109,7 +109,7 @@ async function planRounds(folder: Folder): Promise<Plan> {
     // A Statistics task has no model.
     const compiled =
       model && (await (await import('./model-manifest.ts')).compileForInspection(folder, model, spec))
-    if (compiled && 'problem' in compiled) notes.add(`${UNCHECKED}: ${compiled.problem}`)
+    if (compiled) for (const note of listModelNotes(compiled)) notes.add(note)
     const training = compiled && 'manifest' in compiled && { training: compiled }
     for (const [device, { dataset }] of getCandidates({ ...found, nodes }, round)) {
       // Deduplicate campaigns that differ only in training settings, because such campaigns read the same data.
@@ -119,6 +119,10 @@ async function planRounds(folder: Folder): Promise<Plan> {
     }
   }
   return { targets: [...targets.values()], notes: [...notes] }
+}
+
+function listModelNotes(compiled: Training | { readonly problem: string }): readonly string[] {
+  return 'problem' in compiled ? [`${UNCHECKED}: ${compiled.problem}`] : compiled.warnings
 }
 
 function listDataSettings(

@@ -14,7 +14,7 @@ export interface ServedOutput {
   readonly values: Float64Array
 }
 
-export type ScoredSamples = Pick<LabeledSource, 'count' | 'lastKnown'> & { readonly y: Labels }
+type ScoredSamples = Pick<LabeledSource, 'count' | 'lastKnown'> & { readonly y: Labels }
 
 /** Tolerance for the sum of float32 probabilities. */
 const SUM_TOLERANCE = 1e-3

@@ -11,7 +11,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { getStoredBytes } from '#lib/cache/record-cache.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
 import { toConfiguration } from '#simulation/fleet/tables.ts'
-import { type MediaDescription, resolveMedia } from '#training/data/media.ts'
+import { type ImageSettings, type MediaDescription, resolveMedia } from '#training/data/media.ts'
 import { ModelError } from '#training/errors.ts'
 import { elementCount } from '#training/manifest.ts'
 import type { Target } from '../plan.ts'
@@ -107,13 +107,17 @@ function assumeInput(configuration: DatasetConfiguration): MediaDescription {
   const { image, audio } = configuration
   try {
     if (audio) return resolveMedia({ audio: { seconds: PREVIEW.seconds, ...audio } }, [1, undefined])
-    const { crop, resize, height, width, mean = [0, 0, 0] } = image ?? {}
-    const side = crop ?? resize ?? PREVIEW.side
-    const settings = { ...image, layout: 'ChannelsFirst' as const }
-    return resolveMedia({ image: settings }, [1, mean.length === 3 ? 3 : 1, height ?? side, width ?? side])
+    return assumeImage(image ?? {})
   } catch (error) {
     throw error instanceof ModelError ? mismatchError(configuration, error.message) : error
   }
+}
+
+function assumeImage(image: ImageSettings): MediaDescription {
+  const { crop, resize, height, width, mean = [0, 0, 0] } = image
+  const side = crop ?? resize ?? PREVIEW.side
+  const shape = [1, mean.length === 3 ? 3 : 1, height ?? side, width ?? side]
+  return resolveMedia({ image: { ...image, layout: 'ChannelsFirst' } }, shape)
 }
 
 async function splitFiles(
