@@ -1,5 +1,5 @@
 // Simulates campaigns on folders of images and audio.
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
@@ -8,6 +8,7 @@ import type { SampleSet } from '#datasets/sample-set.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
+import { filled } from '#training/testdata/models.ts'
 import { getCandidates } from './candidates.ts'
 import { compileCampaign } from './compile.ts'
 import { DeviceReader } from './engine/device-reader.ts'
@@ -16,6 +17,7 @@ import { type ListedFiles, listFolders, reopenFolders } from './fleet/listed-fil
 import { toConfiguration } from './fleet/tables.ts'
 import { prepareSimulation } from './prepare.ts'
 import { simulate } from './simulate.ts'
+import { openTestSamples } from './test-samples.ts'
 import { readTestSet } from './test-set.ts'
 import {
   AUDIO,
@@ -148,6 +150,20 @@ describe('a test set of files', () => {
     const { dataset, model } = await load()
     const camera = { ...dataset, labels: undefined, frames: true, collected: true } as const
     expect(((await readTestSet(folder, camera, model.spec)).table as ListedFiles).rows).toBe(12)
+  })
+
+  it('marks the anomalies of an autoencoder by their directory', async () => {
+    const model = { ...MASKS.model, initializers: { kernel: filled(0, 3, 3, 1, 1), bias: filled(0, 3) } }
+    const modelSpec = { ...MASKS.modelSpec, outputs: [{ reconstruct: true }] }
+    const round = { training: { ...TRAINING, loss: { type: 'MeanSquaredError' } } }
+    writeMediaFolder(folder, { ...IMAGES, model, modelSpec, labels: { type: 'None' } }, { round })
+    renameSync(join(folder, 'test/red'), join(folder, 'test/normal'))
+    renameSync(join(folder, 'test/green'), join(folder, 'test/anomaly'))
+    const loaded = await load()
+    const { table } = await readTestSet(folder, loaded.dataset, loaded.model.spec)
+    const { manifest } = await compileCampaign(loaded.round.spec, loaded.bytes)
+    const { anomalies } = await openTestSamples(table as ListedFiles, manifest, undefined)
+    expect(anomalies?.join('')).toBe('111111000000')
   })
 
   it('is never test.csv', async () => {

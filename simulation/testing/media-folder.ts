@@ -5,10 +5,10 @@ import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manife
 import { encodePng, encodeWav } from '#datasets/media/encode.ts'
 import { filled, modelBytes, type ModelParts, node, x } from '#training/testdata/models.ts'
 
-export type Files = Readonly<Record<string, string | Uint8Array>>
+type Files = Readonly<Record<string, string | Uint8Array>>
 type Fields = Record<string, unknown>
 
-export interface MediaJob {
+interface MediaJob {
   readonly model: ModelParts
   readonly modelSpec: Fields
   readonly labels: object
