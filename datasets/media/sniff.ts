@@ -10,7 +10,7 @@ export interface MediaFormat {
 }
 
 /** `sniffFormat` reads no more than this. */
-export const SNIFF_BYTES = 256
+const SNIFF_BYTES = 256
 
 /* eslint-disable no-control-regex -- the signatures are binary, and are matched as Latin-1 */
 const SIGNATURES: readonly (readonly [name: string, kind: MediaKind, signature: RegExp])[] = [

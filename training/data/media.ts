@@ -6,8 +6,8 @@ import { z } from 'zod'
 
 import { ModelError } from '../errors.ts'
 
-export const MAX_IMAGE_SIDE = 4096
-export const MAX_AUDIO_SAMPLES = 2 ** 22
+const MAX_IMAGE_SIDE = 4096
+const MAX_AUDIO_SAMPLES = 2 ** 22
 export const MAX_SAMPLE_RATE = 384_000
 
 const Side = z.int().min(1).max(MAX_IMAGE_SIDE)
