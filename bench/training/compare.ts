@@ -118,7 +118,8 @@ function buildRow(testCase: Case, rules: CompareOptions, results: Results): Row 
   return row({ ...subject, value: seconds / ours[time], note })
 }
 
-const milliseconds = (seconds: number): string => (seconds * 1000).toPrecision(3)
+const milliseconds = (seconds: number): string =>
+  seconds < 0.9995 ? (seconds * 1000).toPrecision(3) : (seconds * 1000).toFixed(0)
 
 /** Compares peak memory, including the interpreter and libraries. Each process trains only one model. */
 export async function compareMemory(pair: Pair, testCase: Case, rules: CompareOptions): Promise<Row> {
