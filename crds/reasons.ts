@@ -178,6 +178,16 @@ export const REASONS = {
       meaning:
         'Nodes suppressed more than 5 % of all values or of a column, bins are too narrow for float32, or some zones did not fit into `status.statistics`.',
     },
+    PodMemoryLow: {
+      conditions: ['FitsMemory'],
+      meaning:
+        'Training may need more memory than `template.resources.limits.memory`. The message gives the estimate.',
+    },
+    AgentMemoryLow: {
+      conditions: ['FitsMemory'],
+      meaning:
+        "The model's versions are too large for the chart's `agent.resources.limits.memory`. The message gives the limit that they need.",
+    },
     CompilerWarning: {
       conditions: ['CompiledCleanly'],
       meaning:

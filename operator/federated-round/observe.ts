@@ -41,6 +41,8 @@ export interface Sources {
   deletedCampaigns?: () => Promise<string[]>
   /** From the chart value collector.storePath. */
   readingsFolder?: string | undefined
+  /** From the chart value agent.resources. */
+  agentLimitBytes?: number | undefined
   now: () => number
 }
 
@@ -70,6 +72,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     nodes: toNodeViews(sources.nodes.list()),
     pods: pods.filter((pod) => !isEdgeController(pod)).map(toTrainingPodView),
     edgeControllers: [...controllers, ...others].map(toEdgeControllerView),
+    agentLimitBytes: sources.agentLimitBytes,
     hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid)),
   }
   // Only training has a completion record. Other tasks publish nothing, so they may run again after a restore.
@@ -125,6 +128,7 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
       message: describeAdmission(model, state),
       agents: state.agents,
     },
+    servedBytes: model.spec.serving && state.versions[0]?.size,
     ignoresRollout: model.spec.rollout !== undefined && state.rollout === undefined,
   }
 }

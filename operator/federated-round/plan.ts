@@ -17,6 +17,7 @@ import type {
 import { HoldoutSplit, LateUpdates } from '#federation/wire/generated/tributary.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { getLocalObjective } from '#federation/aggregation/create-strategy.ts'
+import { getPlanningLimit } from './memory.ts'
 import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
 import { findNode } from './participants/pool.ts'
@@ -51,7 +52,13 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     evaluationDeadlineSeconds: campaign.spec.evaluation.deadlineSeconds,
     tiers: parts.tiers,
     lateUpdates: LATE_UPDATES[campaign.spec.lateUpdates],
+    ...toPodLimit(observed),
   }
+}
+
+function toPodLimit({ campaign, model }: Observation): Pick<CampaignPlan, 'podLimitBytes'> {
+  const podLimitBytes = getPlanningLimit(campaign.spec, model?.data)
+  return podLimitBytes === undefined ? {} : { podLimitBytes }
 }
 
 function buildParticipant(observed: Observation, node: string): Participant {

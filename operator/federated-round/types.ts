@@ -23,6 +23,8 @@ export interface ModelView {
   signedUid?: string | undefined
   data?: ModelDataConfig
   classNames?: readonly string[] | undefined
+  /** The file size of the newest version. Absent if no agent serves the model. */
+  servedBytes?: number | undefined
   /** Set only if the model reconstructs its input. */
   anomalyQuantile?: number | undefined
   /** The number of columns, classes and labels to survey. */
@@ -47,6 +49,8 @@ export interface Observation {
     /** Undefined if no record exists, or if its FederatedRound was deleted. */
     record: CampaignRecord | undefined
   }
+  /** The agents' memory limit. Default: that of the chart. */
+  agentLimitBytes?: number | undefined
   /** Why the last attempt to create each pod failed, by pod name. */
   rejectedPods?: ReadonlyMap<string, Rejection> | undefined
 }

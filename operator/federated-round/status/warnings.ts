@@ -9,6 +9,7 @@ import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
+import { checkMemory } from '../memory.ts'
 import { getParticipantStates } from '../next-round.ts'
 import { findBestRound, findLastDoneRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
@@ -22,6 +23,7 @@ export const WARNING_TYPES = [
   'PersonalizationServed',
   'SplitRepresentative',
   'CompiledCleanly',
+  'FitsMemory',
   'StatisticsComplete',
 ] as const
 
@@ -48,6 +50,7 @@ export function buildWarnings(
     PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
     SplitRepresentative: checkSplit(data),
     CompiledCleanly: checkCompiler(observed),
+    FitsMemory: checkLimits(observed, isComplete),
     StatisticsComplete:
       isComplete && observed.campaign.spec.task?.statistics ? checkStatistics(statistics) : undefined,
   }
@@ -174,6 +177,12 @@ function checkSplit(data: FederatedRoundStatus['data']): Warning {
 function checkStatistics(statistics: FederatedRoundStatus['statistics']): Warning {
   const flaws = statistics ? listFlaws(statistics) : ['the hub sent no result that this release can read']
   return flaws.length === 0 ? undefined : { reason: 'StatisticsOmitted', message: flaws.join('; ') }
+}
+
+/** The pods of a complete campaign evidently had enough memory. */
+function checkLimits({ campaign, hub, model, agentLimitBytes }: Observation, isComplete: boolean): Warning {
+  const podBytes = hub.kind === 'known' && !isComplete ? hub.state.podBytes : undefined
+  return checkMemory(campaign.spec, { podBytes, servedBytes: model?.servedBytes, agentLimitBytes })
 }
 
 function checkCompiler({ hub }: Observation): Warning {
