@@ -148,7 +148,8 @@ describe('a test set of files', () => {
   it('has class directories even if the devices have a camera', async () => {
     writeMediaFolder(folder, IMAGES)
     const { dataset, model } = await load()
-    const camera = { ...dataset, labels: undefined, frames: true, collected: true } as const
+    const { labelClasses: _names, labels: _labels, ...settings } = dataset
+    const camera = { ...settings, labelLimits: [0.5], frames: true, collected: true } as const
     expect(((await readTestSet(folder, camera, model.spec)).table as ListedFiles).rows).toBe(12)
   })
 

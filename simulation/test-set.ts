@@ -8,6 +8,7 @@ import { selectSamples } from '#datasets/windows/select.ts'
 import { type DataReport, describeData, formatCounts } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
+import { getClassNames } from '#local/folder/campaign-model.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { findTestSet, getStandardTestName } from '#local/folder/test-set.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
@@ -36,7 +37,7 @@ export async function readTestSet(
   dataset: NodeDataset,
   model: EdgeModelSpec,
 ): Promise<TestSet> {
-  if (hasFiles(dataset)) return await listTestFiles(folder, dataset).catch(rethrowAsInvalidFolder)
+  if (hasFiles(dataset)) return await listTestFiles(folder, dataset, model).catch(rethrowAsInvalidFolder)
   const { path, warnings } = findTestSet(folder, dataset)
   if (path === undefined) return { table: undefined, warnings }
   const name = relative(folder, path)
@@ -53,14 +54,14 @@ export async function readTestSet(
   }
 }
 
-async function listTestFiles(folder: string, dataset: NodeDataset): Promise<TestSet> {
+async function listTestFiles(folder: string, dataset: NodeDataset, model: EdgeModelSpec): Promise<TestSet> {
   const dir = join(folder, TEST_DIR)
   if (!existsSync(dir)) {
     const unused = findTestSet(folder, { hostPath: 'test.csv' }).path
     const remedy = `the test set of images or audio is a directory ${TEST_DIR}/`
     return { table: undefined, warnings: unused ? [`${relative(folder, unused)}: not used; ${remedy}`] : [] }
   }
-  const settings = dataset.frames ? toClassFolders(dataset) : dataset
+  const settings = dataset.frames ? toClassFolders(dataset, model) : dataset
   const { labels, ...configuration } = toConfiguration(resolveDatasetPath(dir, settings), settings)
   // An autoencoder's test files may be in the directories normal and anomaly, whatever the devices have.
   const own = { ...configuration, labels: dataset.unlabeled ? { type: 'None' as const } : labels }
@@ -71,8 +72,9 @@ async function listTestFiles(folder: string, dataset: NodeDataset): Promise<Test
   return { table, warnings: lines.map((line) => `${TEST_DIR}/: ${line}`) }
 }
 
-/** A camera's test set has a directory of images for each class. */
-function toClassFolders({ image, labelClasses, unlabeled, cacheBytes }: NodeDataset): NodeDataset {
+/** A camera's test set has a directory of images for each class, even if the devices' labels are numbers. */
+function toClassFolders({ image, unlabeled, cacheBytes }: NodeDataset, model: EdgeModelSpec): NodeDataset {
+  const labelClasses = getClassNames(model)
   return {
     ...{ hostPath: '/', files: '**/*', labels: { type: 'Folder' }, labelColumns: [], image },
     ...(labelClasses && { labelClasses }),
