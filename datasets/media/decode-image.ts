@@ -5,6 +5,7 @@
 import type { Metadata } from 'sharp'
 
 import { MediaError } from './errors.ts'
+import { readJpegFrame } from './jpeg.ts'
 import { convertCmyk, type Pixels } from './pixels.ts'
 import { findChunk } from './png.ts'
 import { loadSharp } from './sharp.ts'
@@ -25,24 +26,39 @@ interface Expected {
   readonly bitDepth?: 8 | 16
 }
 
-/** Validates the header and decodes nothing. */
-async function openImage(bytes: Uint8Array, expected: Expected) {
-  const format = requireFormat(bytes, 'image')
-  const image = (await loadSharp())(bytes, OPTIONS)
-  const reject = (): never => {
+type Header = Pick<Metadata, 'height' | 'width' | 'space' | 'depth' | 'hasAlpha'> & {
+  readonly channels: number
+  readonly pages?: number | undefined
+}
+
+function rejectAsCorrupt(format: string): () => never {
+  return () => {
     throw new MediaError('Corrupt', `truncated or corrupt ${format}`)
   }
-  const header = await image.metadata().catch(reject)
+}
+
+async function readMetadata(bytes: Uint8Array, format: string): Promise<Metadata> {
+  return await (await loadSharp())(bytes, OPTIONS).metadata().catch(rejectAsCorrupt(format))
+}
+
+async function readHeader(bytes: Uint8Array, format: string): Promise<Header> {
+  const frame = format === 'JPEG' && readJpegFrame(bytes)
+  if (!frame) return await readMetadata(bytes, format)
+  return { ...frame, space: frame.channels === 1 ? 'b-w' : 'srgb', depth: 'uchar', hasAlpha: false }
+}
+
+function checkHeader(header: Header, bytes: Uint8Array, format: string, expected: Expected): void {
   checkSize(header, expected.maxPixels)
   if ((header.pages ?? 1) > 1 || (format === 'PNG' && isAnimated(bytes)))
     throw new MediaError('MultipleFrames', `${format} with several frames or pages; store one in each file`)
   checkSamples(header, format, expected)
-  return { image, header, format, reject }
 }
 
 /** Estimates the memory for decoding, and for the first pass of a resize to sides of at most `side`. */
 export async function measureImage(bytes: Uint8Array, expected: Expected, side: number): Promise<number> {
-  const { header, format } = await openImage(bytes, expected)
+  const format = requireFormat(bytes, 'image')
+  const header = await readMetadata(bytes, format)
+  checkHeader(header, bytes, format, expected)
   const { height, width, channels, depth, isProgressive, orientation = 1 } = header
   const pixelBytes = Math.max(channels, 3) * (depth === 'ushort' ? 2 : 1)
   // Some decoders hold the whole image beside their output: a progressive JPEG as 16-bit coefficients.
@@ -52,19 +68,26 @@ export async function measureImage(bytes: Uint8Array, expected: Expected, side: 
 }
 
 export async function decodeImage(bytes: Uint8Array, expected: Expected): Promise<Pixels> {
-  const { image, header, reject } = await openImage(bytes, expected)
+  const format = requireFormat(bytes, 'image')
+  const header = await readHeader(bytes, format)
+  checkHeader(header, bytes, format, expected)
+  // The limit holds even if the decoder reads another size than readJpegFrame.
+  const image = (await loadSharp())(bytes, { ...OPTIONS, limitInputPixels: expected.maxPixels })
   const { space, depth, hasAlpha } = header
   if (hasAlpha) image.removeAlpha()
   // Keeping the file's color space prevents every conversion, including that of 16 bits to 8.
   if (space !== 'srgb') image.pipelineColourspace(space).toColourspace(space)
-  const { data, info } = await image.raw({ depth }).toBuffer({ resolveWithObject: true }).catch(reject)
+  const { data, info } = await image
+    .raw({ depth })
+    .toBuffer({ resolveWithObject: true })
+    .catch(rejectAsCorrupt(format))
   return toPixels(data, info, header)
 }
 
 function toPixels(
   bytes: Uint8Array,
   { height, width, channels }: { height: number; width: number; channels: number },
-  { space, depth }: Metadata,
+  { space, depth }: Header,
 ): Pixels {
   // A plain Uint8Array, not a Buffer, keeps the loops that read it monomorphic.
   const data = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -80,7 +103,7 @@ export function toWords(bytes: Uint8Array): Uint16Array {
   return new Uint16Array(buffer, byteOffset, bytes.length / 2)
 }
 
-function checkSize({ height, width }: Metadata, maxPixels: number): void {
+function checkSize({ height, width }: Header, maxPixels: number): void {
   if (height * width > maxPixels)
     throw new MediaError('TooLarge', `image of more than ${maxPixels} pixels; scale it down`)
   if (Math.max(height, width) > MAX_SIDE)
@@ -88,7 +111,7 @@ function checkSize({ height, width }: Metadata, maxPixels: number): void {
 }
 
 function checkSamples(
-  { space, depth, channels, hasAlpha }: Metadata,
+  { space, depth, channels, hasAlpha }: Header,
   format: string,
   { bitDepth }: Expected,
 ): void {

@@ -9,6 +9,7 @@ import * as ort from '#training/onnx/onnx-runtime.ts'
 import { Random } from '#training/random.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 import { encodeJpeg, encodePng, encodeWav } from './encode.ts'
+import { readJpegFrame } from './jpeg.ts'
 import { createMaskPreprocessor, createPreprocessor } from './media.ts'
 import { findChunk, writeChunk } from './png.ts'
 import type { Preprocessor } from './preprocessor.ts'
@@ -90,6 +91,25 @@ describe('an image', () => {
     expect(await load(preprocessor, stray)).toEqual(await load(preprocessor, jpeg))
   })
 
+  it.each([
+    ['exif6.jpg', { height: 10, width: 15, channels: 3 }],
+    ['gray.jpg', expect.objectContaining({ channels: 1 })],
+    ['tall.jpg', expect.objectContaining({ channels: 3 })],
+    ['cmyk.jpg', undefined],
+  ])('has its header read without the decoder if it is an ordinary JPEG: %s', (file, frame) => {
+    const jpeg = read(file)
+    expect(readJpegFrame(jpeg)).toEqual(frame)
+    for (let length = 0; length < jpeg.length; length++)
+      expect(readJpegFrame(jpeg.subarray(0, length)) ?? frame).toEqual(frame)
+  })
+
+  function declareJpegSize(side: number): Buffer {
+    const jpeg = read('gray.jpg')
+    const at = jpeg.indexOf(Uint8Array.of(0xff, 0xc0))
+    for (const offset of [5, 7]) jpeg.writeUInt16BE(side, at + offset)
+    return jpeg
+  }
+
   const cut = (file: string): Buffer => read(file).subarray(0, Math.floor(read(file).length * 0.85))
   /** Has the pixel data of a small image, so only a check of the header can find it too large. */
   function declareSize(width: number, height: number): Buffer {
@@ -114,6 +134,8 @@ describe('an image', () => {
     ['a truncated WebP', cut('lossy.webp'), 'Corrupt', 'truncated or corrupt WebP'],
     ['a truncated TIFF', cut('tiny.tiff'), 'Corrupt', 'truncated or corrupt TIFF'],
     ['144 megapixels', declareSize(12_000, 12_000), 'TooLarge', 'more than 52000000 pixels'],
+    ['a JPEG of 144 megapixels', declareJpegSize(12_000), 'TooLarge', 'more than 52000000 pixels'],
+    ['a JPEG without pixels', declareJpegSize(0), 'Corrupt', 'truncated or corrupt JPEG'],
     ['a very long side', declareSize(1, 40_000), 'TooLarge', 'a side of more than'],
     ['16 bits', read('thermal.png'), 'BitDepth', 'image.bitDepth to 16'],
     ['float pixels', read('float.tiff'), 'BitDepth', 'float pixels'],
