@@ -52,6 +52,8 @@ describe('findDataMismatch', () => {
     ['cannot take labels from the camera frames', FRAMES, image(later('camera'))],
     ["must list the directories' names in outputs[0].classes", folder(), image({})],
     ['outputs[0].column needs type Table', folder(), image({ classes, column: 'state' })],
+    ['outputs[0].ahead counts rows of a table', folder('Table'), image({ column: 'age', ahead: 1 })],
+    ['outputs[0].ahead counts rows of a table', FRAMES, image({ classes, ahead: 1 })],
     ['outputs[0].below needs type Table', folder('Masks'), image({ below: [1] })],
     ['outputs[0].ignore needs type Table or Masks', folder(), image({ classes, ignore: [1] })],
     ['has labels.type Masks, but the EdgeModel takes audio', folder('Masks'), AUDIO],

@@ -46,6 +46,8 @@ function checkMedium(dataset: FileDataset, config: ModelDataConfig): string | un
   if (!labels && !frames) return checkTable(dataset, config)
   const holds = frames ? 'has camera frames' : 'has images or recordings (labels is set)'
   if (config.otherCategory) return `${holds}, but a Statistics task reads only tables`
+  if (config.ahead !== undefined)
+    return `${holds}, but the EdgeModel's outputs[0].ahead counts rows of a table: create one without it`
   if (config.image) return undefined
   if (frames) return `${holds}, but the EdgeModel has no inputs[0].image: create one that has`
   return config.audio
