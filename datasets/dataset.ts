@@ -123,7 +123,7 @@ export function toSamples(
   return { x: resident?.samples.x ?? gatherInputs(table), y, count, ...(lastKnown && { lastKnown }) }
 }
 
-function toClassIndices(labels: Float32Array): Int32Array {
+export function toClassIndices(labels: Float32Array): Int32Array {
   const indices = new Int32Array(labels)
   for (let at = 0; at < labels.length; at++) if (Number.isNaN(labels[at])) indices[at] = IGNORED_CLASS
   return indices
@@ -183,13 +183,16 @@ function getSampleSize(shape: readonly number[]): number {
   return shape.slice(1).reduce((product, size) => product * size, 1)
 }
 
-function isLabel(label: number, { loss, label: { type, classes, ignores } }: TrainingManifest): boolean {
+export function isLabel(
+  label: number,
+  { loss, label: { type, classes, ignores } }: TrainingManifest,
+): boolean {
   if (ignores && Number.isNaN(label)) return true
   if (type === 'int32') return Number.isInteger(label) && label >= 0 && label < (classes ?? 2 ** 24)
   return loss.type !== 'BinaryCrossEntropy' || (label >= 0 && label <= 1)
 }
 
-function describeValidLabel({ label: { type, classes } }: TrainingManifest): string {
+export function describeValidLabel({ label: { type, classes } }: TrainingManifest): string {
   return type === 'int32' ? `an integer class from 0 to ${(classes ?? 2 ** 24) - 1}` : 'a number from 0 to 1'
 }
 

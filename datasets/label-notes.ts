@@ -19,7 +19,10 @@ export function hasClassLabels({ loss, label }: TrainingManifest): boolean {
   return label.type === 'int32' || loss.type === 'BinaryCrossEntropy'
 }
 
-export function noteLabelScale({ labels, rows, scaledLabels }: Table, manifest: TrainingManifest): string[] {
+export function noteLabelScale(
+  { labels, rows, scaledLabels }: Pick<Table, 'labels' | 'rows' | 'scaledLabels'>,
+  manifest: TrainingManifest,
+): string[] {
   if (scaledLabels || rows < MIN_SAMPLES || hasClassLabels(manifest) || manifest.loss.type === 'Model')
     return []
   let [squares, count] = [0, 0]

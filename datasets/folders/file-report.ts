@@ -10,6 +10,7 @@ import { findOriginals } from './name-split.ts'
 const MAX_DETAILS = 4
 const ADJUSTMENTS: Readonly<Record<string, string>> = {
   Cut: "recordings that are longer than the model's input, and are cut",
+  Padded: "recordings that are shorter than the model's input, and are padded with silence",
 }
 
 /** Counts the other files in `log`, and adds notes with the most frequent details. */

@@ -240,7 +240,7 @@ describe('a set of files', () => {
     await expect(set.divide(CLASSIFIER, { ...SPLIT, kind: HoldoutSplit.RANDOM })).rejects.toThrow('to Tail')
   })
 
-  it('reads recordings without labels, and notes those that are cut', async () => {
+  it('reads recordings without labels, and notes those that are padded or cut', async () => {
     const contents = {
       'a.wav': encodeWav(new Float32Array(8).fill(0.5), 8000),
       'b.WAV': encodeWav(new Float32Array(99), 8000),
@@ -254,7 +254,35 @@ describe('a set of files', () => {
     node.split = { ...SPLIT, fraction: 1 }
     const { set, heldOut } = await node.load()
     expect((await readAll(heldOut, 0)).ids).toEqual([expect.closeTo(0.5, 3), 0])
-    expect(set.getReport().notes).toEqual([expect.stringMatching(/are cut: 1$/)])
+    expect(set.getReport().notes).toEqual([
+      expect.stringMatching(/are padded with silence: 1$/),
+      expect.stringMatching(/are cut: 1$/),
+    ])
+  })
+
+  it.each([
+    [{}, [expect.stringContaining('far above unit scale')]],
+    [{ scaledLabels: true } as const, []],
+  ])('notes large numeric labels unless they are scaled: %j', async (changes, notes) => {
+    const names = Array.from({ length: 20 }, (_, index) => `${index}.png`)
+    const table = `file,label\n${names.map((name) => `${name},5000\n`).join('')}`
+    const labels = { type: 'Table', file: 'l.csv' } as const
+    const node = new Node(
+      { ...toImages(names), 'l.csv': table },
+      { labels, labelClasses: undefined, ...changes },
+    )
+    node.manifest = aManifest({ input: INPUT, label: [1] })
+    expect((await node.load()).set.getReport().notes).toEqual(notes)
+  })
+
+  it("skips a camera's frame whose label is no class, because nobody can correct it", async () => {
+    const configuration = configure(createFolder(toImages(NAMES)))
+    const files = await listFolder(configuration)
+    files.labels[3] = 7
+    const set = new FileSet(files, { ...configuration, frames: true })
+    const { ids, labels } = await readAll((await set.divide(CLASSIFIER, SPLIT)).source)
+    expect(labels).toEqual(ids.map((id) => id % 2))
+    expect(set.getReport()).toMatchObject({ samples: 15, skipped: { unknownLabel: 1 } })
   })
 
   it.each<[Partial<DatasetConfiguration>, Parameters<typeof aManifest>[0], string]>([
@@ -296,6 +324,12 @@ describe('a set of files with masks', () => {
       undefined,
       expected,
     ])
+  })
+
+  it('skips an image whose pixels are all ignored', async () => {
+    const others = { 'b.png': aPng(1), 'b_m.png': aPng(255) }
+    const { set } = await createNode([0, 1, 255, 255], { ignoredLabels: [255] }, others).load()
+    expect(set.getReport()).toMatchObject({ samples: 1, skipped: { ignoredLabel: 1 } })
   })
 
   it('flips a mask with its image', async () => {

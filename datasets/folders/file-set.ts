@@ -10,7 +10,7 @@ import type { TrainingManifest } from '#training/index.ts'
 import type { SampleSource } from '#training/runtime/sample-source.ts'
 
 import { DEFAULT_CACHE_BYTES, type DatasetConfiguration } from '../configuration.ts'
-import { hasClassLabels } from '../label-notes.ts'
+import { hasClassLabels, noteLabelScale } from '../label-notes.ts'
 import type {
   Division,
   Extent,
@@ -31,6 +31,7 @@ import {
   countLabelValues,
   describeInput,
   describeMasks,
+  dropInvalidFrames,
   toModelLabels,
 } from './fit-model.ts'
 import { hashText } from './hash.ts'
@@ -177,17 +178,29 @@ export class FileSet implements SampleSet {
     const { records } = scan
     const { files, codec } = records
     this.#log = new SkipLog(this.#options.onSkip)
-    const samples = listUsable(records, this.#log)
+    const usable = listUsable(records, this.#log)
     const added = this.#files.count - files.count
     const when = this.grows ? 'in the next round' : 'after a restart, or with reread: EachRound'
     this.#log.notes.push(...noteCount(added, `files that were added later, and are read ${when}`))
-    const takesLabels = !manifest || countLabelValues(manifest) > 0
-    if (!takesLabels && (files.hasMasks || files.labelColumns.length > 0))
+    if (manifest && countLabelValues(manifest) === 0 && (files.hasMasks || files.labelColumns.length > 0))
       this.#log.notes.push("the model takes no labels, so the files' labels are not used")
-    const labels = takesLabels ? pickRows(files.labels, files.count, samples) : new Float32Array()
-    const typed = manifest ? toModelLabels(files, labels, manifest) : labels
+    const { samples, labels, typed } = this.#pickLabels(files, usable, manifest)
     const source = new FileSource(records, samples, codec.maskValues > 0 ? undefined : typed)
     return { ...scan, samples, labels, source }
+  }
+
+  #pickLabels(files: EncodedFiles, usable: Uint32Array, manifest: TrainingManifest | undefined) {
+    if (!manifest || countLabelValues(manifest) === 0) {
+      const labels = manifest ? new Float32Array() : pickRows(files.labels, files.count, usable)
+      return { samples: usable, labels, typed: labels }
+    }
+    const { frames, scaledLabels } = this.#configuration
+    const samples = frames ? dropInvalidFrames(files, usable, manifest, this.#log) : usable
+    const labels = pickRows(files.labels, files.count, samples)
+    this.#log.notes.push(
+      ...noteLabelScale({ labels, rows: samples.length, ...(scaledLabels && { scaledLabels }) }, manifest),
+    )
+    return { samples, labels, typed: toModelLabels(files, labels, manifest) }
   }
 
   async #split(files: SplitFiles, split: SplitOptions): Promise<SplitIndices> {

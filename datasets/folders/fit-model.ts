@@ -6,10 +6,11 @@ import type { TrainingManifest } from '#training/index.ts'
 import type { Labels } from '#training/runtime/sample-source.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
+import { describeValidLabel, isLabel, toClassIndices } from '../dataset.ts'
 import { formatShape } from '../shapes.ts'
-import { IGNORED_CLASS } from '../table/classes.ts'
 import type { EncodedFiles } from './encoded-files.ts'
 import type { MaskLabels } from './sample-codec.ts'
+import type { SkipLog } from './skip-log.ts'
 
 export function mismatchError({ path }: Pick<EncodedFiles, 'path'>, message: string): TrainingFailure {
   return new TrainingFailure('DatasetMismatch', `data set ${path}: ${message}`)
@@ -72,25 +73,27 @@ export function checkLabelShape(
     throw mismatchError(files, `its files have ${width} label values each; ${takes}`)
 }
 
+/** Skips frames with invalid labels, which users cannot fix. If all labels are invalid, skips nothing. */
+export function dropInvalidFrames(
+  files: EncodedFiles,
+  samples: Uint32Array,
+  manifest: TrainingManifest,
+  log: SkipLog,
+): Uint32Array {
+  const isValid = (file: number): boolean => isLabel(files.labels[file] ?? NaN, manifest)
+  if (!samples.some(isValid)) return samples
+  for (const file of samples) if (!isValid(file)) log.add(files.getName(file), 'unknownLabel')
+  return samples.filter(isValid)
+}
+
 /** Converts labels to the model's type. Throws if any is outside the loss's range. */
 export function toModelLabels(files: EncodedFiles, labels: Float32Array, manifest: TrainingManifest): Labels {
-  const { type, classes = 2 ** 24, ignores } = manifest.label
-  const isProbability = manifest.loss.type === 'BinaryCrossEntropy'
-  const isValid = (label: number): boolean => {
-    if (Number.isNaN(label)) return ignores === true
-    if (type === 'int32') return Number.isInteger(label) && label >= 0 && label < classes
-    return !isProbability || (label >= 0 && label <= 1)
-  }
-  const wrong = labels.reduce((count, label) => count + Number(!isValid(label)), 0)
+  const wrong = labels.reduce((count, label) => count + Number(!isLabel(label, manifest)), 0)
   if (wrong > 0) {
-    const expected = type === 'int32' ? `an integer class from 0 to ${classes - 1}` : 'a number from 0 to 1'
     throw mismatchError(
       files,
-      `${wrong} of its labels are not ${expected}; to use other names or numbers, list them as classes in the EdgeModel's outputs`,
+      `${wrong} of its labels are not ${describeValidLabel(manifest)}; to use other names or numbers, list them as classes in the EdgeModel's outputs`,
     )
   }
-  if (type !== 'int32') return labels
-  return new Int32Array(labels.length).map((_, at) =>
-    Number.isNaN(labels[at]) ? IGNORED_CLASS : (labels[at] as number),
-  )
+  return manifest.label.type === 'int32' ? toClassIndices(labels) : labels
 }

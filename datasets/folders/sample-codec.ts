@@ -64,6 +64,9 @@ export class SampleCodec {
     if (!('record' in classes)) return { reason: 'invalidMask', detail: classes.detail }
     const detail = this.#checkMask(decoded, classes)
     if (detail !== undefined) return { reason: 'invalidMask', detail }
+    // It would teach nothing, but count as a sample.
+    if (classes.record.every((value) => this.#maskLabels[value] === IGNORED_CLASS))
+      return { reason: 'ignoredLabel' }
     return { ...decoded, record: Buffer.concat([decoded.record, classes.record]) }
   }
 
