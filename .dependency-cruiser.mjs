@@ -211,12 +211,14 @@ const rules = [
     ...['graph/', 'onnx/', 'data/', 'operators/', 'compiler/', 'runtime/', 'index\\.ts$', 'zoo/'],
   ]),
   ...layered('datasets-layers', 'datasets', [
+    'media/',
     'time/',
     'table/',
     'files/',
     'formats/',
     'windows/',
     TOP_LEVEL_FILE,
+    '(folders|frames)/',
   ]),
   ...KINDS.map((kind) =>
     rule(

@@ -138,6 +138,8 @@ const REJECTED: Record<string, readonly Import[]> = {
   'datasets-layers': [
     ['datasets/table', '../formats/read.ts'],
     ['datasets/windows', '../read.ts'],
+    ['datasets/media', '../table/errors.ts'],
+    ['datasets/formats', '../folders/hash.ts'],
   ],
   'federated-round-is-independent': [
     ['operator/federated-round', '../edge-model/observe.ts'],
