@@ -1,8 +1,9 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 
 import { compileTraining } from './compile.ts'
 import { checkTrainability } from './trainability.ts'
 import { int, int64Tensor, ints } from '../graph/graph.ts'
+import { InferenceSession } from '../onnx/onnx-runtime.ts'
 import { readModel } from '../onnx/read.ts'
 import { LocalTrainer } from '../runtime/local-trainer.ts'
 import { modelBytes, type ModelParts, node, someNumbers, weight, x } from '../testdata/models.ts'
@@ -76,5 +77,42 @@ describe.each(CASES)('a model with $name', ({ size, width, parts }) => {
 
   it('reports no problems when inspected', async () => {
     expect((await checkTrainability(model)).problems).toEqual([])
+  })
+})
+
+describe('a batch of many values', () => {
+  const [WIDTH, batchSize] = [4096, 4096]
+  const compile = async (
+    first: ModelParts['nodes'],
+    initializers: ModelParts['initializers'] = {},
+    size = 256,
+  ) => {
+    const nodes = [...first, node('MatMul', ['h', 'w'], 'y')]
+    const parts = { inputs: [x('N', WIDTH)], nodes, initializers: { ...initializers, w: weight(WIDTH, 1) } }
+    return await compileTraining(readModel(modelBytes(parts)), { ...SETTINGS, batchSize: size })
+  }
+
+  it('is never run by the compiler, even if constants must be computed', async () => {
+    const run = vi.spyOn((InferenceSession as unknown as { prototype: InferenceSession }).prototype, 'run')
+    onTestFinished(() => run.mockRestore())
+    const nodes = [
+      node('Cast', ['two'], 'divisor', { to: int(1) }),
+      node('Div', ['x', 'divisor'], 'scaled'),
+      node('Relu', ['scaled'], 'h'),
+    ]
+    const { manifest } = await compile(nodes, { two: int64Tensor([2]) }, batchSize)
+    const fed = run.mock.calls.flatMap(([feeds]) => Object.values(feeds))
+    const rows = fed.filter(({ dims }) => dims[1] === WIDTH).map(({ dims }) => dims[0])
+    expect([manifest.batchSize, new Set(rows)]).toEqual([batchSize, new Set([2, 3])])
+  })
+
+  it('still gets the warning about rows that depend on each other', async () => {
+    const nodes = [node('ReduceMean', ['x'], 'mean', { axes: ints([0]) }), node('Sub', ['x', 'mean'], 'h')]
+    expect((await compile(nodes)).warnings.join()).toContain('depends on the other rows')
+  })
+
+  it.each([2, 3])('is still rejected if the model runs only with %i rows', async (rows) => {
+    const compiling = compile([node('Reshape', ['x', 'shape'], 'h')], { shape: int64Tensor([rows, WIDTH]) })
+    await expect(compiling).rejects.toThrow(`set batchSize to ${rows}`)
   })
 })

@@ -4,6 +4,7 @@
  */
 import { discover, type Discovered } from './frontend/discover.ts'
 import { ModelError } from '../errors.ts'
+import { elementCount } from '../manifest.ts'
 import { findBatchAxes } from '../onnx/batch-axis.ts'
 import { collectConstants } from '../onnx/transforms/fixed-batch.ts'
 import type { PreparedModel } from './frontend/prepare.ts'
@@ -12,6 +13,11 @@ import { probeRows } from './row-probe.ts'
 /** Limited because discovery must run once for each candidate size. */
 const MAX_CANDIDATES = 4
 const MAX_CANDIDATE_SIZE = 4096
+
+/** Probing a batch with more input values than this takes seconds, and as much memory as evaluating it. */
+const MAX_PROBED_VALUES = 2 ** 19
+/** Two sizes, because a model may have one of them as a constant. */
+const SMALL_SIZES = [2, 3] as const
 
 /** Operators whose constant operands may have a row for each sample. */
 const ROW_WISE: ReadonlySet<string> = new Set(['Add', 'Sub', 'Mul', 'Div', 'Concat', 'Where'])
@@ -50,10 +56,31 @@ export async function probeBatchSize(
     if (error instanceof ModelError) await assertNoOtherSize(error.message)
     throw error
   })
+  if (isCostlyToProbe(prepared, discovered, size) && (await hasIndependentRows(prepared)))
+    return { discovered, mixesRows: false }
   const { failure, mixesRows } = await probeRows(prepared, discovered)
   // If every size fails, the cause may be the synthetic samples, which could be invalid indices for example.
   if (failure !== undefined) await assertNoOtherSize(failure)
   return { discovered, mixesRows }
+}
+
+function isCostlyToProbe({ inputs }: PreparedModel, { shapes }: Discovered, size: number): boolean {
+  const values = inputs.reduce((sum, { name }) => sum + elementCount(shapes.get(name) ?? []), 0)
+  return values > MAX_PROBED_VALUES && size > SMALL_SIZES[0] + SMALL_SIZES[1]
+}
+
+/** A model that runs on small batches of different sizes, and keeps their rows apart, does so with any size. */
+async function hasIndependentRows(prepared: PreparedModel): Promise<boolean> {
+  try {
+    for (const size of SMALL_SIZES) {
+      const { failure, mixesRows } = await probeRows(prepared, await discover(prepared, size))
+      if (mixesRows || failure !== undefined) return false
+    }
+    return true
+  } catch (error) {
+    if (error instanceof ModelError) return false
+    throw error
+  }
 }
 
 async function findWorkingSize(prepared: PreparedModel, failed: number): Promise<number | undefined> {

@@ -7,8 +7,10 @@ import * as ort from '../../onnx/onnx-runtime.ts'
 import { findBatchAxes, withBatchSize } from '../../onnx/batch-axis.ts'
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
+import { removeDeadNodes } from '../../graph/dead-code.ts'
 import {
   type ElementType,
+  getValuesRead,
   quote,
   TENSOR_ARRAYS,
   type TensorData,
@@ -34,6 +36,8 @@ export interface Discovered {
 
 /** Maximum number of elements in one graph value. */
 const MAX_ELEMENTS = 2 ** 28
+/** A run holds all values at once. Beyond this many elements, only the nodes whose results are needed run. */
+const MAX_HELD_ELEMENTS = 2 ** 24
 
 export async function discover(prepared: PreparedModel, batchSize: number): Promise<Discovered> {
   const fixed = prepared.inputs[0]?.shape[findBatchAxes(prepared.inputs)[0] ?? 0]
@@ -128,8 +132,12 @@ async function runOnZeros(model: Weightless, given: readonly SizedInput[], wante
   try {
     const inferred = inferredShapes(session)
     const fetches = outputs.filter((name) => !inferred.has(name) || wanted.values.includes(name))
-    const feeds = fetches.length > 0 ? zeroFeeds(given, model.weights) : {}
-    const values = fetches.length > 0 ? await execute(session, feeds, fetches) : new Map<string, ort.Tensor>()
+    const held = [...inferred.values()].reduce((sum, shape) => sum + elementCount(shape), 0)
+    const compute = async (): Promise<Run['values']> =>
+      held > MAX_HELD_ELEMENTS
+        ? await executeNeeded(model, given, fetches)
+        : await execute(session, zeroFeeds(given, model.weights), fetches)
+    const values = fetches.length > 0 ? await compute() : new Map<string, ort.Tensor>()
     for (const [name, { dims }] of values) checkShape(name, dims)
     const observed = [...values].map(([name, { dims }]) => [name, dims] as const)
     return {
@@ -137,6 +145,29 @@ async function runOnZeros(model: Weightless, given: readonly SizedInput[], wante
       types: elementTypes(session, wanted.shapes),
       values,
     }
+  } finally {
+    await session.release()
+  }
+}
+
+/** ONNX Runtime runs all nodes of a session, whatever is fetched. */
+async function executeNeeded(
+  model: Weightless,
+  given: readonly SizedInput[],
+  fetches: readonly string[],
+): Promise<Run['values']> {
+  const graph = removeDeadNodes({
+    inputs: [],
+    outputs: fetches.map((name) => ({ name })),
+    ...pickGraph(model),
+  })
+  const read = new Set(graph.nodes.flatMap((node) => [...getValuesRead(node)]))
+  const isRead = ({ name }: SizedInput): boolean => read.has(name)
+  const [samples, weights] = [given.filter(isRead), model.weights.filter(isRead)]
+  const file = writeModel({ ...graph, inputs: [...samples, ...weights] }, 'discovery', model.opset)
+  const session = await loadSession(file)
+  try {
+    return await execute(session, zeroFeeds(samples, weights), fetches)
   } finally {
     await session.release()
   }
