@@ -9,6 +9,7 @@ import { applyDataSettings } from '#training/data/data.ts'
 import { floatTensor } from '#training/graph/graph.ts'
 import { modelBytes, node } from '#training/testdata/models.ts'
 
+import { colorModel, maskModel, plainPng } from '../../testing/media-models.ts'
 import { anomalyModel, scalingModel } from '../../testing/published-models.ts'
 import { ServedModels } from '../../testing/served-models.ts'
 import { AgentClient } from './agent-client.ts'
@@ -36,6 +37,8 @@ beforeAll(async () => {
   await served.add('probability', described(endingIn('Sigmoid'), { classes: ['quiet', 'loud'] }))
   await served.add('detector', anomalyModel(2))
   await served.add('untrained', anomalyModel(undefined))
+  await served.add('color', colorModel())
+  await served.add('mask', maskModel())
   server = createAdaptorServer({ fetch: served.app.fetch })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -132,4 +135,15 @@ it('sends no frame to an agent that does not announce images, as older agents do
     reason: 'ModelMismatch',
     message: expect.stringContaining('takes no images for version') as string,
   })
+})
+
+it.each([
+  { model: 'color', want: { level: 2, name: 'blue' } },
+  {
+    model: 'mask',
+    want: { reason: 'ModelMismatch', message: expect.stringContaining('a class for each pixel') as string },
+  },
+])('takes only one class per frame from the $model model', async ({ model, want }) => {
+  const sample = [{ timeMs: 0, values: [], jpeg: plainPng('blue') }]
+  expect(await agent.predict({ ...makeRequest(model), columns: [], sample })).toEqual(want)
 })

@@ -109,6 +109,7 @@ export class AgentClient {
     const answer = await this.#send(`${path}/infer${query}`, request, { body, signal })
     const result = InferenceResponse.parse(answer)
     if (result.model_version !== classes.version) this.#classes.delete(model)
+    if (query !== '') assertNoMask(model, result)
     return toPrediction(result, classes.names, request.output)
   }
 
@@ -188,6 +189,15 @@ function assertClassifies(model: string, { version, parameters }: Classes): void
       'ModelMismatch',
       `version ${version} of ${model} has no anomaly threshold yet: train it in a campaign with held-out samples`,
     )
+}
+
+/** For an image, `predict` is either a class name or a mask of class indices, which must not pass for scores. */
+function assertNoMask(model: string, { outputs: [first] }: z.infer<typeof InferenceResponse>): void {
+  if (typeof first?.data[0] === 'string') return
+  throw new PredictionError(
+    'ModelMismatch',
+    `${model} predicts a class for each pixel, but an actuator needs one for the frame: use a classifier`,
+  )
 }
 
 /** A forecast's level is its first step. */
