@@ -79,8 +79,11 @@ describe('FrameIntake', () => {
     expect(intake.skipped).toEqual({ repeatedFrame: 3 })
   })
 
-  it('never reports a frozen camera with frozenAfterSeconds 0', () => {
-    const { intake, acted, send } = createIntake({ frames: { frozenAfterSeconds: 0 } })
+  it.each([
+    ['HTTP', {}],
+    ['MQTT', FRIGATE],
+  ])('acts on repeated images over %s with frozenAfterSeconds 0', (_, fields) => {
+    const { intake, acted, send } = createIntake({ ...fields, frames: { frozenAfterSeconds: 0 } })
     for (const timeMs of [0, 1, 2, 1e6]) send(timeMs, fakeJpeg('same'))
     expect([acted.length, intake.getProblem(1e6)]).toEqual([4, undefined])
   })

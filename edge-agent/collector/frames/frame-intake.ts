@@ -171,14 +171,18 @@ export class FrameIntake implements SensorIntake {
     return frozenAfterSeconds > 0 && lastMs - firstMs >= frozenAfterSeconds * 1000
   }
 
+  #isLive(image: LastImage): boolean {
+    if (image.repeats === 0 || this.#settings.frozenAfterSeconds === 0) return true
+    // A polled camera may just be slower than the poll. A repeated message shows the past.
+    return this.#sensor.camera !== undefined && !this.#isFrozen(image)
+  }
+
   #ingest(row: Row, message: ReceivedMessage, { camera, image }: { camera: Camera; image: LastImage }): void {
     const isQueued = message.queuedSinceMs !== undefined
     this.lastReadingMs = message.arrivedMs
     this.#lastRejection = ''
     this.#skips.addAccepted()
-    // A polled camera may just be slower than the poll. A repeated message shows the past.
-    const isLive = image.repeats === 0 || (this.#sensor.camera !== undefined && !this.#isFrozen(image))
-    if (isLive) this.#listeners.act({ ...row, isQueued })
+    if (this.#isLive(image)) this.#listeners.act({ ...row, isQueued })
     // Copies of an image would be in both the training and the held-out samples.
     if (image.isStored) this.skip('repeatedFrame', 'frame repeats the previous image')
     else if (isQueued && row.frame?.label === undefined)
