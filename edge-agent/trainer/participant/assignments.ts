@@ -80,7 +80,7 @@ export function workKey(work: Work): string {
     work.kind,
     round,
     [graphs?.manifest?.digest, graphs?.trainingStep?.digest, graphs?.evaluation?.digest],
-    // The base digest is omitted if there are no adapters, so that keys stored by older releases still match.
+    // The base digest is omitted if there is no such file, so that keys stored by older releases still match.
     ...(graphs?.base ? [graphs.base.digest] : []),
     [graphs?.personalManifest?.digest, graphs?.personalTrainingStep?.digest],
     parameters?.digest,

@@ -464,7 +464,7 @@ export interface CompiledGraphs {
   personalTrainingStep?:
     | Blob
     | undefined;
-  /** with adapters: the frozen weights, as listed in `manifest` */
+  /** the frozen weights: `base`, then `backbone` of `manifest`; absent if it has neither */
   base?:
     | Blob
     | undefined;
