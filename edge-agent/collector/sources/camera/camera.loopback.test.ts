@@ -108,6 +108,16 @@ describe('a camera', () => {
     expect(log.join()).toContain('sent no JPEG frame for 0.3 s')
   })
 
+  it('is no longer unreachable once it streams frames, even if they are too large', async () => {
+    using camera = await startCamera((_, response) => {
+      if (camera.requests.length === 1) response.writeHead(503).end()
+      else startStream(response)(fakeJpeg('x'.repeat(2000)))
+    })
+    const { skips, getProblem } = watch(camera.origin)
+    await expect.poll(() => skips).toEqual(['tooLarge'])
+    expect(getProblem()).toBeUndefined()
+  })
+
   it('may end header lines with a bare line feed', async () => {
     using camera = await startCamera(({ socket }) => {
       socket.end(Buffer.concat([Buffer.from('HTTP/1.0 200 OK\nContent-Type: image/jpeg\n\n'), FRAME]))

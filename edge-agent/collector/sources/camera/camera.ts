@@ -110,7 +110,10 @@ class CameraConnection extends ReconnectingClient<CameraOptions> {
       if (length > maxFrameBytes) break
     }
     const body = Buffer.concat(chunks)
-    if (isJpeg(body)) return this.#deliver(body)
+    if (isJpeg(body)) {
+      this.#noteFrame()
+      return this.#deliver(body)
+    }
     const detail = 'response is neither a JPEG nor an MJPEG stream: check the path and the login'
     sink.skip('notJpeg', detail)
     throw new CameraError(detail)
@@ -127,6 +130,7 @@ class CameraConnection extends ReconnectingClient<CameraOptions> {
     const keepAlive = () => {
       frames += 1
       timer.refresh()
+      this.#noteFrame()
     }
     const parser = new MjpegParser(maxFrameBytes, {
       onFrame: (frame) => {
@@ -142,10 +146,14 @@ class CameraConnection extends ReconnectingClient<CameraOptions> {
     if (frames === 0) throw new CameraError('ended the stream before its first JPEG frame')
   }
 
-  #deliver(payload: Buffer): void {
+  /** A frame that is too large also proves that the connection and the login work. */
+  #noteFrame(): void {
     if (!this.#isConnected) this.markConnected()
     this.#isConnected = true
     this.#loginBackoff.reset()
+  }
+
+  #deliver(payload: Buffer): void {
     this.options.sink.take({ topic: '', payload, arrivedMs: this.options.now() })
   }
 }
