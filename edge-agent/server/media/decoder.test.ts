@@ -85,6 +85,8 @@ it('rejects requests beyond the queue, and times out on a hung thread', async ()
     expect.stringContaining('timed out after 5 ms'),
     expect.stringContaining('1 requests are already waiting'),
   ])
+  // The request that timed out is still in the queue.
+  expect(await decode()).toContain('1 requests are already waiting')
   await hanging.close()
 })
 

@@ -71,11 +71,12 @@ export class MediaDecoder {
     options.signal?.addEventListener('abort', disconnect)
     if (options.signal?.aborted) disconnect()
     this.#pending += 1
+    const job = { input, memory: options.memory, signal: stop.signal }
+    // An abandoned request keeps its slot until its turn in the queue, because it holds its files until then.
+    const decoding = this.#decodeAll(files, job).finally(() => (this.#pending -= 1))
     try {
-      const job = { input, memory: options.memory, signal: stop.signal }
-      return await Promise.race([stopped.promise, this.#decodeAll(files, job)])
+      return await Promise.race([stopped.promise, decoding])
     } finally {
-      this.#pending -= 1
       clearTimeout(timer)
       options.signal?.removeEventListener('abort', disconnect)
     }
