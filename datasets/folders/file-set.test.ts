@@ -14,6 +14,7 @@ import { aManifest } from '../testing/models.ts'
 import { FileSet } from './file-set.ts'
 import { FileStore } from './file-store.ts'
 import { listFolder } from './list-folder.ts'
+import { countMaskClasses } from './mask-classes.ts'
 import { type Contents, SIDE, aPng, configure, createFolder, toImages, writeFiles } from './testing/folder.ts'
 
 const PIXELS = SIDE * SIDE
@@ -341,7 +342,7 @@ describe('a set of files with masks', () => {
     expect([...x.slice(0, SIDE), ...labels.slice(0, SIDE)]).toEqual([40, 30, 20, 10, 0, 0, 0, 1])
   })
 
-  it('skips images whose masks do not fit, and counts pixels for the survey', async () => {
+  it('skips images whose masks do not fit, and counts pixels only for a local inspection', async () => {
     const others = {
       ...toImages(['b.png', 'c.png', 'd.png']),
       'b_m.png': aPng(7),
@@ -351,7 +352,10 @@ describe('a set of files with masks', () => {
     const node = createNode([1, 0, 0, 0], {}, others)
     const { set } = await node.load()
     expect(set.getReport()).toMatchObject({ samples: 1, skipped: { invalidMask: 3 } })
-    expect((await set.summarize(node.split, { minimum: 1, columns: 0 })).classes).toEqual([3072, 1024])
+    expect((await set.summarize(node.split, { minimum: 1, columns: 0 })).classes).toEqual([0, 0])
+    const files = await listFolder(configure(node.dir, node.changes))
+    const counts = await countMaskClasses(files, Uint32Array.of(0, 1, 2, 3), { classes: 2, ignored: [] })
+    expect(counts).toEqual([3072, 1024])
   })
 })
 

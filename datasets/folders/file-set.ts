@@ -39,7 +39,6 @@ import { SampleCodec } from './sample-codec.ts'
 import { type Scan, type ScanOptions, scanFiles } from './scan.ts'
 import { SkipLog, noteCount } from './skip-log.ts'
 import { addTrained } from './name-split.ts'
-import { countMaskClasses } from './survey-masks.ts'
 
 export interface FileSetOptions extends Pick<ScanOptions, 'onDecode' | 'onProgress'> {
   /** Pass the same store for each read of a data set. By default nothing is cached or remembered. */
@@ -70,7 +69,7 @@ export class FileSet implements SampleSet {
   #log = new SkipLog()
   #splitNotes: string[] = []
   #prepared: Prepared | undefined
-  #context: PrepareContext = {}
+  #round: number | undefined
 
   constructor(files: EncodedFiles, configuration: DatasetConfiguration, options: FileSetOptions = {}) {
     this.grows = configuration.reread === 'EachRound'
@@ -102,7 +101,7 @@ export class FileSet implements SampleSet {
   }: PrepareContext & { media?: MediaDescription }): Promise<void> {
     const [files, configuration] = [this.#files, this.#configuration]
     const { augmentation, cacheBytes = DEFAULT_CACHE_BYTES } = configuration
-    this.#context = { round, signal }
+    this.#round = round
     const media = manifest ? describeInput(configuration, manifest) : context.media
     if (!media) return
     if (manifest) checkLabelShape(files, media, manifest)
@@ -135,7 +134,7 @@ export class FileSet implements SampleSet {
     if (!hashed.times && indices.training.length > 0)
       await this.#store.saveTrained(addTrained(await this.#store.loadTrained(), hashed, indices.training))
     this.#splitNotes = noteCopies(hashed.contents, labels, hashed.times && indices.heldOut)
-    await this.#store.pinIndex(this.#context.round)
+    await this.#store.pinIndex(this.#round)
     source.setHeldOut(indices.heldOut)
     // All nodes take the input's layout from the model, so there is nothing to compare.
     return { ...indices, source, columns: computeDigest(Buffer.from('media')) }
@@ -143,8 +142,8 @@ export class FileSet implements SampleSet {
 
   /** No file can be decoded before the model is compiled, so broken ones and copies are counted as samples. */
   async summarize(split: SplitOptions, request: SurveyRequest): Promise<Summary> {
-    const { path, count, labels, times, hasMasks } = this.#files
-    const { labelClasses, labelLimits, ignoredLabels: ignored } = this.#configuration
+    const { path, count, labels, times } = this.#files
+    const { labelClasses, labelLimits } = this.#configuration
     const { minimum, classes = labelLimits ? labelLimits.length + 1 : (labelClasses?.length ?? 0) } = request
     const names = new Float64Array(count).map((_, file) => hashText(this.#files.getName(file)))
     const hashed = { path, names, contents: names, times, labels: this.#pickSurveyLabels(classes, split) }
@@ -153,14 +152,7 @@ export class FileSet implements SampleSet {
         ? listIndices(count, () => true)
         : (await this.#split(hashed, split)).training
     const samples = { x: new Float32Array(), y: pickRows(labels, count, training), count: training.length }
-    const summary = summarize(samples, { ...request, classes, columns: 0, columnOf: () => 0 })
-    if (!hasMasks || summary.classes.length === 0) return summary
-    const counts = await countMaskClasses(this.#files, training, {
-      classes,
-      ignored,
-      signal: this.#context.signal,
-    })
-    return { ...summary, classes: counts }
+    return summarize(samples, { ...request, classes, columns: 0, columnOf: () => 0 })
   }
 
   getReport(): DataReport {

@@ -1,6 +1,6 @@
 // Summarizes the labels of images and recordings, and picks files that represent them.
 import type { EncodedFiles } from '#datasets/folders/encoded-files.ts'
-import { countMaskClasses } from '#datasets/folders/survey-masks.ts'
+import { countMaskClasses } from '#datasets/folders/mask-classes.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 import type { Target } from '../plan.ts'
@@ -56,7 +56,7 @@ async function countPixels(
   names: readonly string[] | undefined,
   { dataset }: Labeled,
 ): Promise<FileClass[]> {
-  const options = { classes: names?.length ?? MASK_VALUES, ignored: dataset.ignoredLabels, signal: undefined }
+  const options = { classes: names?.length ?? MASK_VALUES, ignored: dataset.ignoredLabels }
   const counts = await countMaskClasses(files, sequentialIndices(files.count), options)
   const classes = counts.map((samples, label) => ({ name: names?.[label] ?? String(label), samples }))
   return names ? classes : classes.filter(({ samples }) => samples > 0)

@@ -1,4 +1,4 @@
-// Counts the pixels of each class for the survey. The model's input size is not known yet, so masks are sampled on a grid.
+// Counts the pixels of each class for a local inspection. It may have no model, so masks are sampled on a grid.
 import { createMaskPreprocessor } from '../media/media.ts'
 import type { EncodedFiles } from './encoded-files.ts'
 import { forEachFile } from './records.ts'
@@ -6,23 +6,21 @@ import { listMaskLabels, toVerdict } from './sample-codec.ts'
 
 const GRID = { height: 64, width: 64, channels: 1, layout: 'ChannelsFirst' } as const
 
-interface MaskSurvey {
+interface MaskClasses {
   readonly classes: number
   readonly ignored: readonly number[] | undefined
-  readonly signal: AbortSignal | undefined
 }
 
 /** Skips masks that cannot be used; the scan reports them. */
 export async function countMaskClasses(
   files: EncodedFiles,
   samples: Uint32Array,
-  { classes, ignored, signal }: MaskSurvey,
+  { classes, ignored }: MaskClasses,
 ): Promise<number[]> {
   const preprocessor = createMaskPreprocessor({ ...GRID, interpolation: 'Bilinear', bitDepth: 8 })
   const labels = listMaskLabels({ classes, ignored })
   const counts = new Float64Array(classes)
   await forEachFile(samples, async (sample) => {
-    signal?.throwIfAborted()
     const content = await files.read(sample)
     if (typeof content === 'string' || !content.mask) return
     const decoded = await preprocessor.decode(content.mask).catch(toVerdict)
