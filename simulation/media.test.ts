@@ -8,7 +8,6 @@ import type { SampleSet } from '#datasets/sample-set.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
-import { filled } from '#training/testdata/models.ts'
 import { getCandidates } from './candidates.ts'
 import { compileCampaign } from './compile.ts'
 import { DeviceReader } from './engine/device-reader.ts'
@@ -21,8 +20,11 @@ import { openTestSamples } from './test-samples.ts'
 import { readTestSet } from './test-set.ts'
 import {
   AUDIO,
+  AUTOENCODER,
+  IGNORING_MASKS,
   IMAGES,
   MASKS,
+  REGRESSION,
   TABLE,
   TRAINING,
   writeFiles,
@@ -30,6 +32,16 @@ import {
 } from './testing/media-folder.ts'
 
 const DIRICHLET = 'devices: 3\ndata: { split: { type: Dirichlet, alpha: 0.5 } }'
+const SQUARED_ERROR = {
+  rounds: 2,
+  training: {
+    ...TRAINING,
+    loss: { type: 'MeanSquaredError' },
+    optimizer: { type: 'SGD', learningRate: 0.2 },
+  },
+  evaluation: { holdoutFraction: 0.5 },
+  survey: { minSamples: 2 },
+}
 
 let folder: string
 beforeEach(() => {
@@ -46,26 +58,71 @@ async function load() {
   return { data, round, model: entry[0], bytes: entry[1], dataset: resolveDataset(prepared.campaign, round) }
 }
 
+async function run() {
+  const warnings: string[] = []
+  const [result] = await simulate(await prepareSimulation(folder), {
+    pool: { entry: new URL('./engine/thread.ts', import.meta.url), threads: 1 },
+    startCompiler: (own) => startModelCompiler({ folder: own }),
+    log: pino({ level: 'silent' }),
+    onRound: () => undefined,
+    onWarning: (warning) => warnings.push(warning),
+    signal: new AbortController().signal,
+  })
+  return { result, warnings, status: result?.round.status }
+}
+
 describe('simulate', () => {
   it('trains on a Dirichlet split of pooled folders, scores test/, and counts broken files', async () => {
     writeMediaFolder(folder, IMAGES, { round: { rounds: 2 } })
     const broken = { 'data/a/red/half.png': 'x', 'test/red/half.png': 'x', 'test/notes.txt': 'x' }
     writeFiles(folder, { ...broken, 'fleet.yaml': DIRICHLET })
-    const warnings: string[] = []
-    const [result] = await simulate(await prepareSimulation(folder), {
-      pool: { entry: new URL('./engine/thread.ts', import.meta.url), threads: 1 },
-      startCompiler: (own) => startModelCompiler({ folder: own }),
-      log: pino({ level: 'silent' }),
-      onRound: () => undefined,
-      onWarning: (warning) => warnings.push(warning),
-      signal: new AbortController().signal,
-    })
+    const { result, warnings } = await run()
     expect(result?.final?.testStatus).toMatchObject({ samples: 12, metrics: { accuracy: 1 } })
     expect(result?.skipped).toEqual({ brokenFile: 1 })
     expect(warnings).toEqual([
       'test/: 13 samples; skipped: strayFile 1',
       'test/: 12 samples; skipped when decoded: brokenFile 1',
     ])
+  })
+
+  it('learns masks that move with their images, and counts no ignored pixel', async () => {
+    const training = { ...TRAINING, augmentation: { horizontalFlip: true, randomCropPixels: 1 } }
+    writeMediaFolder(folder, IGNORING_MASKS, { round: { rounds: 2, training } })
+    const { result, status } = await run()
+    expect(status).toMatchObject({ data: { samples: 10, skipped: { ignoredLabel: 2 } } })
+    expect(result?.final?.testStatus).toMatchObject({
+      metrics: { meanIoU: 1 },
+      classes: [{ support: 5 * 9 }, { support: 5 * 3 }],
+    })
+  })
+
+  it('trains an autoencoder on normalized pixels, and finds its threshold', async () => {
+    writeMediaFolder(folder, AUTOENCODER, { round: SQUARED_ERROR })
+    const { status } = await run()
+    expect(status?.evaluation?.metrics['loss']).toBeLessThan(0.1)
+    expect(status?.evaluation?.anomalyThreshold).toBeLessThan(0.1)
+  })
+
+  it('surveys the numbers of a label table, and predicts them in raw units', async () => {
+    writeMediaFolder(folder, REGRESSION, { round: SQUARED_ERROR })
+    const { result, status } = await run()
+    expect(status?.survey?.label?.deviation).toBeGreaterThan(900)
+    expect(result?.final?.testStatus?.baseline).toMatchObject({ metrics: { rootMeanSquaredError: 1000 } })
+    expect(result?.final?.test?.['r2']).toBeGreaterThan(0.9)
+  })
+
+  it('scores every file in an Evaluation task', async () => {
+    const round = {
+      task: { type: 'Evaluation' },
+      rounds: undefined,
+      training: undefined,
+      survey: { minSamples: 2 },
+    }
+    writeMediaFolder(folder, IMAGES, { round })
+    expect((await run()).status).toMatchObject({
+      phase: 'Completed',
+      evaluation: { samples: 24, confusion: [{ predicted: [12, 0] }, { predicted: [12, 0] }] },
+    })
   })
 })
 
@@ -154,10 +211,7 @@ describe('a test set of files', () => {
   })
 
   it('marks the anomalies of an autoencoder by their directory', async () => {
-    const model = { ...MASKS.model, initializers: { kernel: filled(0, 3, 3, 1, 1), bias: filled(0, 3) } }
-    const modelSpec = { ...MASKS.modelSpec, outputs: [{ reconstruct: true }] }
-    const round = { training: { ...TRAINING, loss: { type: 'MeanSquaredError' } } }
-    writeMediaFolder(folder, { ...IMAGES, model, modelSpec, labels: { type: 'None' } }, { round })
+    writeMediaFolder(folder, AUTOENCODER, { round: SQUARED_ERROR })
     renameSync(join(folder, 'test/red'), join(folder, 'test/normal'))
     renameSync(join(folder, 'test/green'), join(folder, 'test/anomaly'))
     const loaded = await load()

@@ -77,6 +77,18 @@ export const TABLE: MediaJob = {
   },
 }
 
+/** The label is 1000 for red and 3000 for green. */
+export const REGRESSION: MediaJob = {
+  ...TABLE,
+  model: { ...IMAGES.model, initializers: { kernel: filled(0, 1, 3, 1, 1), bias: filled(0, 1) } },
+  modelSpec: { ...IMAGES.modelSpec, outputs: [{ column: 'label', scale: { type: 'Standard' } }] },
+  makeFiles(seed) {
+    const files = TABLE.makeFiles(seed)
+    const table = String(files['labels.csv'])
+    return { ...files, 'labels.csv': table.replaceAll('red', '1000').replaceAll('green', '3000') }
+  },
+}
+
 /** A quarter of the pixels are green. */
 export const MASKS: MediaJob = {
   ...IMAGES,
@@ -93,6 +105,31 @@ export const MASKS: MediaJob = {
         ]
       }),
     ),
+}
+
+/** The top row of each mask is ignored, and all of the first mask. */
+export const IGNORING_MASKS: MediaJob = {
+  ...MASKS,
+  modelSpec: { ...MASKS.modelSpec, outputs: [{ classes: CLASSES, ignore: [255] }] },
+  makeFiles(seed) {
+    const masks = range(PER_CLASS).map((index) => {
+      const data = Uint8Array.from(range(SIDE * SIDE), (pixel) =>
+        index === 0 || pixel < SIDE ? 255 : Number(pixel % SIDE === index % SIDE),
+      )
+      return [`masks/${index}.png`, encodePng({ width: SIDE, height: SIDE, channels: 1, data })] as const
+    })
+    return { ...MASKS.makeFiles(seed), ...Object.fromEntries(masks) }
+  },
+}
+
+export const AUTOENCODER: MediaJob = {
+  ...IMAGES,
+  model: { ...MASKS.model, initializers: { kernel: filled(0, 3, 3, 1, 1), bias: filled(0, 3) } },
+  modelSpec: {
+    inputs: [{ image: { mean: [0.5], std: [0.5] } }],
+    outputs: [{ reconstruct: true, anomalyQuantile: 0.5 }],
+  },
+  labels: { type: 'None' },
 }
 
 /** The class is the sign of a constant signal. */
