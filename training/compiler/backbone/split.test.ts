@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { TrainingConfigurationInput } from '../../configuration.ts'
 import { floatTensor, int, int64Tensor, ints } from '../../graph/graph.ts'
 import { elementCount, readManifest } from '../../manifest.ts'
+import { publishModel } from '../../onnx/publish.ts'
 import { readModel } from '../../onnx/read.ts'
 import { LocalTrainer } from '../../runtime/local-trainer.ts'
 import { modelBytes, type ModelParts, node, someNumbers, x } from '../../testdata/models.ts'
@@ -261,6 +262,16 @@ describe('the backbone', () => {
     const holds = (file: Uint8Array = new Uint8Array()): number => Number(Buffer.from(file).includes(weight))
     expect({ backbone: holds(compiled.backbone), base: holds(compiled.base) }).toEqual(expected)
     expect(holds(compiled.trainingStep) + holds(compiled.evaluation)).toBe(0)
+  })
+
+  it('is the same in a campaign on the published version, whose head starts where it ended', async () => {
+    const source = buildImageModel()
+    const first = await compileTraining(readModel(source), SETTINGS)
+    const trained = new Uint8Array(Float32Array.from((await train(first)).slice(1)).buffer)
+    const published = await publishModel(source, first.manifest, trained)
+    const next = await compileTraining(readModel(published), SETTINGS)
+    expect(next.backbone).toBeDefined()
+    expect([next.backbone, next.initialParameters]).toEqual([first.backbone, trained])
   })
 
   it('keeps the base weights of adapters in int8', async () => {
