@@ -1,5 +1,5 @@
 // Ships sharp, the image decoder. It stays outside the bundles, so that users can replace libvips, as its LGPL requires.
-import { glob } from 'node:fs/promises'
+import { globSync } from 'node:fs'
 import path from 'node:path'
 import { copyPackages, locatePackage } from './npm-modules.ts'
 import { toNodeArchitecture, type Architecture } from './platform.ts'
@@ -15,7 +15,7 @@ export async function copySharp(root: string, build: SharpBuild): Promise<void> 
 /** Returns the paths of the add-on and of libvips. */
 export async function listSharpLibraries(architecture: Architecture): Promise<string[]> {
   const dirs = await Promise.all(listBinaryPackages(architecture).map(locatePackage))
-  return await Array.fromAsync(glob(dirs.map((dir) => path.join(dir, 'lib', '*.{node,so.*}'))))
+  return dirs.flatMap((cwd) => globSync('lib/*.{node,so.*}', { cwd }).map((file) => path.join(cwd, file)))
 }
 
 function listBinaryPackages(build: SharpBuild): string[] {
