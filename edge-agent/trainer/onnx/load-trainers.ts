@@ -48,9 +48,15 @@ export async function loadTrainers(
   const device = manifest.gpu && onGpu ? await choose(onGpu) : undefined
   const load = onGpu && device?.device === 'GPU' ? onGpu : onCpu
   const shared = await load(graphs, { featureCache })
-  const personal =
-    graphs.personal && (await load(graphs.personal, { featureCache, backbone: shared.backbone }))
-  return { device, shared, personal }
+  try {
+    const personal =
+      graphs.personal && (await load(graphs.personal, { featureCache, backbone: shared.backbone }))
+    return { device, shared, personal }
+  } catch (error) {
+    // Every retry would otherwise leave the shards' threads behind.
+    await shared.close()
+    throw error
+  }
 }
 
 async function createLoaders(

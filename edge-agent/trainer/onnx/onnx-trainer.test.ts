@@ -3,13 +3,13 @@ import { mkdtempDisposable, readdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 
 import type { SampleSet } from '#datasets/sample-set.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { buildImageModel, CLASSES } from '#training/compiler/backbone/testing/models.ts'
-import { compilePersonalized, readModel, type SampleSource } from '#training/index.ts'
+import { compilePersonalized, LocalTrainer, readModel, type SampleSource } from '#training/index.ts'
 import { joinFrozenFile } from '#training/runtime/features/frozen-file.ts'
 import { someNumbers } from '#training/testdata/models.ts'
 
@@ -101,6 +101,16 @@ describe('OnnxTrainer with a frozen backbone', () => {
     expect(evaluated.data?.notes).toEqual([])
     const entries = await readdir(join(dir.path, 'features'), { recursive: true, withFileTypes: true })
     expect(entries.filter((entry) => entry.isFile())).toHaveLength(3)
+  })
+
+  it("closes the shared model if Ditto's personal model does not load", async () => {
+    await using dir = await mkdtempDisposable(join(tmpdir(), 'trainer-'))
+    const job = await writeJob(dir.path)
+    await writeFile(join(dir.path, 'personal.json'), '{}')
+    const close = vi.spyOn(LocalTrainer.prototype, 'close')
+    onTestFinished(() => close.mockRestore())
+    await expect(createTrainer(dir.path, 0).runRound(job)).rejects.toMatchObject({ reason: 'GraphsUnusable' })
+    expect(close).toHaveBeenCalledOnce()
   })
 
   it('gives the same update without a cache, and reports that the cache is off', async () => {
