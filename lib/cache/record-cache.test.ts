@@ -79,8 +79,8 @@ describe('RecordCache', () => {
     expect(read(cache, 0, length)).toBeUndefined()
   })
 
-  it('continues after its directory is deleted', () => {
-    const cache = open()
+  it('has all its space again after its directory is deleted', () => {
+    const cache = open({ maximumBytes: RECORD_BYTES })
     fill(cache, 1)
     rmSync(join(root, 'cache'), { recursive: true })
     expect(read(cache, 0)).toBeUndefined()

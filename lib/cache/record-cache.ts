@@ -119,6 +119,8 @@ export class RecordCache {
   }
 
   #write(path: string, record: NodeJS.ArrayBufferView): CacheProblem | undefined {
+    // A full disk makes the process delete the directory.
+    if (!fs.existsSync(this.#dir)) this.#usage.bytes = 0
     const [size, previous] = [getStoredBytes(record.byteLength), measureFile(path)]
     if (this.#usage.bytes - previous + size > this.#limits.maximumBytes) return 'CacheFull'
     try {
