@@ -33,13 +33,11 @@ export function writeMediaFolders<Class extends string, Place>(
   const write = (name: string, places: typeof sites, random: Random, count?: number): PreparedFile => {
     const path = join(outDir, name)
     let rows = 0
-    for (const site of places) {
-      for (const label of classes) {
-        for (let index = 0; index < (count ?? site.counts[label]); index++) {
-          if (index === 0) mkdirSync(join(path, label), { recursive: true })
-          const file = `${String(++rows).padStart(4, '0')}.${extension}`
-          writeFileSync(join(path, label, file), createFile(label, site, random))
-        }
+    for (const { site, label } of places.flatMap((site) => classes.map((label) => ({ site, label })))) {
+      for (let index = 0; index < (count ?? site.counts[label]); index++) {
+        if (index === 0) mkdirSync(join(path, label), { recursive: true })
+        const file = `${String(++rows).padStart(4, '0')}.${extension}`
+        writeFileSync(join(path, label, file), createFile(label, site, random))
       }
     }
     return { path, rows }

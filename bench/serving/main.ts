@@ -60,7 +60,8 @@ try {
   servers.push(kserve)
   for (const server of servers) await waitForModels(server, MODELS)
   const rows = [...(await compareTable(agent, kserve)), ...(await compareImage(agent, kserve))]
-  const versions = requirements.map((line) => line.split('==') as [string, string])
+  const pins = requirements.map((line) => line.split('==') as [string, string])
+  const versions = pins.filter(([name]) => name === 'kserve' || name === 'onnxruntime')
   report({ rows, versions: Object.fromEntries(versions) })
 } finally {
   for (const server of servers) await server.stop()

@@ -47,7 +47,10 @@ export async function drawJpeg(width: number, height: number): Promise<Buffer> {
 }
 
 /** Returns the response's body and the length of its JSON. */
-export async function send(port: number, { model, headers, body }: InferenceRequest) {
+export async function send(
+  port: number,
+  { model, headers, body }: InferenceRequest,
+): Promise<{ bytes: Buffer; jsonLength: number }> {
   const path = `/v2/models/${model}/infer`
   const outgoing = request({ host: '127.0.0.1', port, path, method: 'POST', headers, agent: CONNECTIONS })
   const [response] = (await once(outgoing.end(body), 'response')) as [IncomingMessage]

@@ -232,7 +232,9 @@ describe('a set of files', () => {
   })
 
   it('splits files with times by time, and rejects a random split', async () => {
-    const configuration = configure(createFolder(toImages([...'abcd'].map((name) => `red/${name}.png`))))
+    const configuration = configure(
+      createFolder(toImages(['a', 'b', 'c', 'd'].map((name) => `red/${name}.png`))),
+    )
     const set = new FileSet(
       { ...(await listFolder(configuration)), times: Float64Array.of(4, 9, 1, 2) },
       configuration,

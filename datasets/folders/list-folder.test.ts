@@ -126,7 +126,9 @@ describe('labels from a table', () => {
   })
 
   it('counts missing, repeated, conflicting and ambiguous rows', async () => {
-    const names = [...'abcdefg'].map((name) => `${name}.png`).concat('x/h.png', 'y/h.png')
+    const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
+      .map((name) => `${name}.png`)
+      .concat('x/h.png', 'y/h.png')
     const rows = 'b,\na,red\na,red\nc,red\nc,green\nd,blue\nf,\nf,green\ng,-1\nh,red\nother/x.png,red\n'
     const found = await listTable(names, `file,label\n${rows}`, { ignoredLabels: [-1] })
     expect(found.labels).toEqual({ 'a.png': '0', 'f.png': '1' })

@@ -16,7 +16,11 @@ export async function readAll(source: SampleSource, width: number): Promise<Samp
   return { ...rows, count }
 }
 
-export function splitSamples(samples: LabeledSamples, split: Split, path: string) {
+export function splitSamples(
+  samples: LabeledSamples,
+  split: Split,
+  path: string,
+): { training: Samples; heldOut: LabeledSamples; border: number | undefined } {
   const { x, y, count, lastKnown } = samples
   const source = { ...toSource(samples), lastKnown }
   const indices = splitIndices(source, split, path)

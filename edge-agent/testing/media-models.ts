@@ -31,7 +31,11 @@ export function levelModel(): Uint8Array {
 }
 
 /** `getColor` returns an index of COLORS. */
-export function drawPixels(width: number, height: number, getColor: (column: number, row: number) => number) {
+export function drawPixels(
+  width: number,
+  height: number,
+  getColor: (column: number, row: number) => number,
+): Parameters<typeof encodePng>[0] {
   const data = Uint8Array.from({ length: 3 * width * height }, (_, at) => {
     const pixel = Math.floor(at / 3)
     return getColor(pixel % width, Math.floor(pixel / width)) === at % 3 ? 255 : 0
