@@ -1,7 +1,5 @@
-/*
- * The user's training configuration. Everything here is compiled into the training step graph. Settings that may change
- * between rounds (learning rate, epochs, seed) are passed to the trainer instead.
- */
+// The user's training configuration. Everything here is compiled into the training step graph. Settings that may change
+// between rounds (learning rate, epochs, seed) are passed to the trainer instead.
 import { z } from 'zod'
 
 import { choiceSchema, type Row, type Table, listTypes } from './choice.ts'
@@ -270,6 +268,8 @@ const fields = z.strictObject({
   frozen: z.array(z.string().min(1).max(256)).max(256).optional(),
   /** Whether frozen layers at the input become a graph of their own. Default: if the input is an image or audio. */
   cutBackbone: z.boolean().optional(),
+  /** Whether to use lockstep shards and the forms for large images, which round differently. Same default. */
+  fasterForms: z.boolean().optional(),
   adapters: Adapters.optional(),
   /** Any value other than CPU also compiles a training step for GPUs. */
   device: Device.optional(),

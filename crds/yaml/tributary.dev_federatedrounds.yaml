@@ -948,9 +948,9 @@ spec:
                     threads:
                       default: 1
                       description: "CPU threads per training pod; template.resources should request as many CPUs. If a step is long
-                        enough, threads split the batch. With gradientClipping or too little memory they
-                        parallelize individual operators instead, which gains less. The same thread count
-                        gives bit-identical results. Default: 1."
+                        enough, threads split the batch. With gradientClipping, too little memory, or
+                        trainable BatchNormalization on a table they parallelize individual operators instead,
+                        which gains less. The same thread count gives bit-identical results. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 64

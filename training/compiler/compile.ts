@@ -7,6 +7,7 @@ import { computeBaseLayout, writeBase } from './frontend/base-weights.ts'
 import { insertAdapters } from './adapters/insert.ts'
 import type { CompiledBackbone } from './backbone/graph.ts'
 import { hasMediaInput, splitModel } from './backbone/split.ts'
+import { markLargeImages } from './blocked/large-images.ts'
 import { resolveClassWeights } from './class-weights.ts'
 import { readConfiguration, type TrainingConfigurationInput } from '../configuration.ts'
 import { chooseShardCount } from './sharding.ts'
@@ -18,7 +19,7 @@ import { withDivergenceNote } from '../onnx/divergence-note.ts'
 import { warnAboutLossWeights, warnAboutUnusedLoss } from './labels/own-loss.ts'
 import { prepareSupervised } from './labels/resolve.ts'
 import { compileLockstep } from './lockstep/compile.ts'
-import { appendLockstep } from './lockstep/format.ts'
+import { appendLockstep, type Lockstep } from './lockstep/format.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { countHeldElements, estimateTrainingBytes } from './memory/estimate.ts'
 import { memoryLimitError, type MemoryPlan, listMemoryPlans, UNLIMITED } from './memory/plan.ts'
@@ -27,6 +28,7 @@ import { getFrameworkNames, type ModelParameter } from './frontend/parameters.ts
 import type { PreparedModel } from './frontend/prepare.ts'
 import { type CompileReport, buildReport } from './report.ts'
 import { analyzeModel, type AnalyzedModel } from './analyze.ts'
+import { usesLargeImageForms } from './step/forward.ts'
 import { type CompiledStep, compileGpuStep, compileStep } from './step/training-step.ts'
 
 export interface CompiledModel {
@@ -54,8 +56,8 @@ export async function compileTraining(
   const { model, prepared: plain, settings } = prepareSupervised(given, readConfiguration(configuration))
   const whole = settings.adapters ? insertAdapters(plain, settings.adapters, getFrameworkNames(model)) : plain
   const { head, backbone, warnings: uncached } = await splitModel(whole, settings)
-  // A manifest of an earlier release must keep the plan that its memory limit chose.
-  const plainForms = settings.memoryLimitBytes !== undefined && !hasMediaInput(model)
+  // Other models must keep the bits and the memory use of earlier releases.
+  const plainForms = !(settings.fasterForms ?? hasMediaInput(model))
   const analyzed = {
     ...(await analyzeModel({ ...head, plainForms }, settings)),
     backboneBytes: backbone?.memoryBytes,
@@ -66,7 +68,7 @@ export async function compileTraining(
   const unsharded = await compileWithinLimit(settings.memoryLimitBytes, analyzed)
   const sharded = await compileInShards(analyzed, unsharded)
   const graphs = sharded ?? { ...unsharded, shards: 1 }
-  const lockstep = await compileLockstep(analyzed, unsharded)
+  const lockstep = plainForms ? undefined : await compileLockstep(analyzed, unsharded)
   const { training, evaluation, memory } = graphs
   const gpu = await compileForGpu(analyzed, training.plan)
   const manifest = withBackbone(
@@ -74,11 +76,7 @@ export async function compileTraining(
     backbone,
   )
   return {
-    trainingStep: appendLockstep(
-      withDivergenceNote(training.bytes, describeBuffers(model, whole.parameters)),
-      lockstep,
-    ),
-    evaluation: evaluation.bytes,
+    ...writeFiles(analyzed, graphs, lockstep, describeBuffers(model, whole.parameters)),
     ...(manifest.base && { base: writeBase(prepared.base) }),
     ...(backbone && { backbone: backbone.file }),
     ...(gpu && { gpuStep: gpu.bytes }),
@@ -102,6 +100,23 @@ export async function compileTraining(
       memory: lockstep?.memory ?? memory,
       memoryLimit: settings.memoryLimitBytes,
     }),
+  }
+}
+
+function writeFiles(
+  { prepared, discovered }: AnalyzedModel,
+  { training, evaluation }: Graphs,
+  lockstep: Lockstep | undefined,
+  note: string | undefined,
+): Pick<CompiledModel, 'trainingStep' | 'evaluation'> {
+  const isLarge = usesLargeImageForms(prepared, discovered)
+  const mark = (file: Uint8Array): Uint8Array => (isLarge ? markLargeImages(file) : file)
+  return {
+    trainingStep: appendLockstep(
+      withDivergenceNote(mark(training.bytes), note),
+      lockstep && { plan: lockstep.plan, graph: mark(lockstep.graph) },
+    ),
+    evaluation: mark(evaluation.bytes),
   }
 }
 

@@ -3,8 +3,9 @@ import { InferenceSession, Tensor } from '../onnx/onnx-runtime.ts'
 
 import { emitBackward } from '../compiler/step/backward.ts'
 import { specializeForCpu } from '../compiler/blocked/index.ts'
+import { markLargeImages } from '../compiler/blocked/large-images.ts'
 import { runDiscovery } from '../compiler/frontend/discover.ts'
-import { emitForward } from '../compiler/step/forward.ts'
+import { emitForward, usesLargeImageForms } from '../compiler/step/forward.ts'
 import { specializeForGpu } from '../runtime/gpu/specialize.ts'
 import { lowerForGpu } from '../compiler/passes/gpu-lowering.ts'
 import { EMPTY_METADATA } from '../onnx/exporter-metadata.ts'
@@ -70,7 +71,8 @@ export async function runGraph(given: GraphCase): Promise<GraphRun> {
   const found = [...gradients].map(([name, value]) => [name, builder.add('Identity', [value])] as const)
   const state = [...forward.newState.values()]
   const outputs = [...names, ...found.map(([, value]) => value), ...state].map((name) => ({ name }))
-  const results = await run(await loadSession(prune(builder, outputs), given.device), feeds)
+  const isLarge = usesLargeImageForms(prepared, discovered)
+  const results = await run(await loadSession(prune(builder, outputs), given.device, isLarge), feeds)
   return {
     outputs: new Map(names.map((name) => [name, read(results, name)])),
     gradients: new Map(found.map(([name, value]) => [name, Array.from(read(results, value).data, Number)])),
@@ -79,7 +81,11 @@ export async function runGraph(given: GraphCase): Promise<GraphRun> {
 }
 
 /** Loads the graph with the same device-specific rewrites that the trainer applies. */
-async function loadSession(graph: Graph, device: GraphCase['device']): Promise<InferenceSession> {
+async function loadSession(
+  graph: Graph,
+  device: GraphCase['device'],
+  isLarge: boolean,
+): Promise<InferenceSession> {
   if (device === 'GPU') {
     const lowered = lowerForGpu(graph, await inferShapes(graph))
     const { file, options } = specializeForGpu(writeModel(lowered, 'test', COMPILED_OPSET), 1)
@@ -87,7 +93,8 @@ async function loadSession(graph: Graph, device: GraphCase['device']): Promise<I
   }
   const hasConvolution = graph.nodes.some(({ op }) => op === 'Conv')
   const values = hasConvolution ? listFeatureMaps(graph, await inferShapes(graph)) : []
-  const file = await specializeForCpu(writeModel({ ...graph, values }, 'test', COMPILED_OPSET))
+  const written = writeModel({ ...graph, values }, 'test', COMPILED_OPSET)
+  const file = await specializeForCpu(isLarge ? markLargeImages(written) : written)
   return InferenceSession.create(file, { intraOpNumThreads: 1, logSeverityLevel: 3 })
 }
 

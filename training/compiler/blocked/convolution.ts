@@ -8,12 +8,11 @@ import type { Shape } from '../../graph/builder.ts'
 import { int } from '../../graph/graph.ts'
 import { writeAttributes } from '../../onnx/proto/graph-proto.ts'
 import { elementCount } from '../../manifest.ts'
-import { hasLargeImages } from './large-images.ts'
 import { BLOCKED_DOMAIN, collectNames, GraphRewriter } from './rewriting.ts'
 
 /** Rewrites the graph and its subgraphs in place. Returns false if no convolution qualifies. */
-export function blockConvolutions(graph: GraphProto, block: number): boolean {
-  return rewrite(graph, { block, padsChannels: hasLargeImages(graph) }, new Set(collectNames(graph)))
+export function blockConvolutions(graph: GraphProto, layout: Layout): boolean {
+  return rewrite(graph, layout, new Set(collectNames(graph)))
 }
 
 interface Layout {

@@ -9,6 +9,7 @@ import { type GraphProto, ModelProtoSchema, OperatorSetIdProtoSchema } from 'onn
 import { serializeModel } from '../../onnx/proto/serialize.ts'
 import { getChannelBlockSize } from './block-size.ts'
 import { blockConvolutions } from './convolution.ts'
+import { hasLargeImages } from './large-images.ts'
 import { BLOCKED_DOMAIN } from './rewriting.ts'
 
 /** Returns the ONNX file specialized for this CPU, or the same array if nothing was rewritten. */
@@ -16,7 +17,8 @@ export async function specializeForCpu(file: Uint8Array): Promise<Uint8Array> {
   const model = fromBinary(ModelProtoSchema, file)
   if (!model.graph || !hasConvolution(model.graph)) return file
   const block = await getChannelBlockSize()
-  if (block === undefined || !blockConvolutions(model.graph, block)) return file
+  const padsChannels = hasLargeImages(model)
+  if (block === undefined || !blockConvolutions(model.graph, { block, padsChannels })) return file
   model.opsetImport.push(create(OperatorSetIdProtoSchema, { domain: BLOCKED_DOMAIN, version: 1n }))
   return serializeModel(model)
 }

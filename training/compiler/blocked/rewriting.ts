@@ -116,13 +116,8 @@ function collectShapes({ input, output, valueInfo, initializer }: GraphProto): M
 }
 
 /** Returns undefined if the shape is not declared or has a dynamic dimension. */
-function getStaticShape(info: ValueInfoProto): Shape | undefined {
-  const sizes = getDeclaredShape(info)
-  return sizes?.includes(-1) ? undefined : sizes
-}
-
-/** A dynamic dimension is -1. */
-export function getDeclaredShape({ type }: ValueInfoProto): Shape | undefined {
+function getStaticShape({ type }: ValueInfoProto): Shape | undefined {
   const dimensions = type?.value.case === 'tensorType' ? type.value.value.shape?.dim : undefined
-  return dimensions?.map(({ value }) => (value.case === 'dimValue' ? Number(value.value) : -1))
+  const sizes = dimensions?.map(({ value }) => (value.case === 'dimValue' ? Number(value.value) : -1))
+  return sizes?.includes(-1) ? undefined : sizes
 }

@@ -41,7 +41,7 @@ export interface PreparedModel {
   /** The output's class axis, for classification losses. */
   classAxis?: number
   supervision?: Supervision
-  /** Disables the faster forms for large images, which can need more memory. */
+  /** Disables the faster forms for large images, which round differently and can need more memory. */
   plainForms?: boolean
 }
 

@@ -104,6 +104,11 @@ function createGather(builder: GraphBuilder, { shards }: Discovered): Emitter['g
   }
 }
 
+export function usesLargeImageForms({ plainForms, nodes }: PreparedModel, { shapes }: Discovered): boolean {
+  if (plainForms) return false
+  return nodes.some(({ op, inputs: [x = ''] }) => op === 'Conv' && isLargeImage(shapes.get(x) ?? []))
+}
+
 function createEmitter(prepared: PreparedModel, discovered: Discovered, forward: Forward): Emitter {
   const { builder, mode, batchSize, sampleWeight } = forward
   const states = new Set(prepared.parameters.filter(({ trainable }) => !trainable).map(({ name }) => name))
@@ -113,11 +118,7 @@ function createEmitter(prepared: PreparedModel, discovered: Discovered, forward:
     mode,
     batchSize,
     gather: forward.gather,
-    hasLargeImages:
-      !prepared.plainForms &&
-      prepared.nodes.some(
-        ({ op, inputs: [x = ''] }) => op === 'Conv' && isLargeImage(discovered.shapes.get(x) ?? []),
-      ),
+    hasLargeImages: usesLargeImageForms(prepared, discovered),
     shape: (name) => builder.shape(name),
     type: (name) => getType(discovered, name),
     constant: (name) => discovered.constants.get(name),

@@ -120,8 +120,8 @@ export function listPositions(kernel: Shape): number[][] {
 }
 
 /**
- * True if a convolution's input has at least 128 × 128 positions. Faster forms that round differently apply only to
- * models with such an input, so that all other models keep the results of earlier releases.
+ * True if a convolution's input has at least 128 × 128 positions. The faster forms apply only to models with such an
+ * input.
  */
 export function isLargeImage(x: Shape): boolean {
   return x.length === 4 && at(x, 2) * at(x, 3) >= 128 * 128

@@ -1,7 +1,10 @@
 /* The faster forms for models with large images must give the values and gradients of the plain forms. */
 import { describe, expect, it } from 'vitest'
 
+import { getChannelBlockSize } from '../../compiler/blocked/block-size.ts'
+import { specializeForCpu } from '../../compiler/blocked/index.ts'
 import { compileTraining } from '../../compiler/compile.ts'
+import { applyDataSettings } from '../../data/data.ts'
 import { type Attributes, floatTensor, int, ints, type TensorValue } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import { readModel } from '../../onnx/read.ts'
@@ -46,18 +49,36 @@ const strides = ints([2, 2])
 
 describe('a model with large images', () => {
   it.each([
-    ['uses the faster forms', 128, undefined, false],
-    ['keeps the plain forms under a memory limit', 128, 2 ** 30, true],
-    ['keeps the plain forms if its images are one pixel smaller', 127, undefined, true],
-  ])('%s', async (_, side, memoryLimitBytes, hasIm2col) => {
+    ['uses the faster forms', 128, true, false],
+    ['keeps the plain forms without an image input', 128, false, true],
+    ['keeps the plain forms if its images are one pixel smaller', 127, true, true],
+  ])('%s', async (_, side, isImage, hasIm2col) => {
     const file = modelBytes({
       inputs: [input('batch', 1, side, side)],
       nodes: [node('Conv', ['x', 'w'], 'y', { strides: ints([8, 8]) })],
       initializers: { w: random(8, 1, 5, 5) },
     })
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 2 } as const
-    const { report } = await compileTraining(readModel(file), { ...settings, memoryLimitBytes })
+    const model = readModel(isImage ? applyDataSettings(file, '{"image":{}}') : file)
+    const { report } = await compileTraining(model, settings)
     expect(JSON.stringify(report).includes('ConvolutionAsProduct')).toBe(hasIm2col)
+  })
+
+  it.each([true, false])('has depthwise channels padded at load time: %s', async (isImage) => {
+    const file = modelBytes({
+      inputs: [input('batch', 1, 128, 128)],
+      nodes: [
+        node('Conv', ['x', 'w'], 'h', { strides: ints([32, 32]) }),
+        node('Conv', ['h', 'depthwise'], 'y', { group: int(12) }),
+      ],
+      initializers: { w: random(12, 1, 1, 1), depthwise: random(12, 1, 3, 3) },
+    })
+    const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 2 } as const
+    const model = readModel(isImage ? applyDataSettings(file, '{"image":{}}') : file)
+    const { trainingStep, evaluation } = await compileTraining(model, settings)
+    const isPadded = isImage && (await getChannelBlockSize()) !== undefined
+    for (const graph of [trainingStep, evaluation])
+      expect((await specializeForCpu(graph)) !== graph).toBe(isPadded)
   })
 
   it.each<[string, number[], number[], Attributes]>([

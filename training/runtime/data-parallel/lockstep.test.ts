@@ -44,6 +44,7 @@ async function compile(file: Uint8Array, settings: Settings = {}): Promise<Compi
     batchSize: 8,
     threads: 2,
     update: 'Host',
+    fasterForms: true,
     ...settings,
   })
 }
@@ -140,6 +141,7 @@ describe('training in lockstep', () => {
   })
 
   it.each<[string, Uint8Array, Settings]>([
+    ['the input is neither an image nor audio', buildMlp(), { fasterForms: undefined }],
     ['there is one thread', buildMlp(), { threads: 1 }],
     ['steps are short', buildMlp(), { update: undefined }],
     ['gradients are clipped', buildMlp(), { gradientClipping: { type: 'Norm', maximum: 1 } }],
