@@ -5,6 +5,8 @@ import { join } from 'node:path'
 
 import { expect, it } from 'vitest'
 
+import { FileIndex } from '#datasets/folders/file-index.ts'
+import { FileStore } from '#datasets/folders/file-store.ts'
 import { InitialEvaluationFile } from '#edge-agent/trainer/participant/initial-evaluation.ts'
 import { ClosedRecord } from '#federation/coordinator/store/results.ts'
 import { StatisticsFiles } from '#federation/coordinator/store/statistics-files.ts'
@@ -41,4 +43,18 @@ it('treats a newer initial.json as absent', async () => {
   expect(await file.exists()).toBe(true)
   await writeFile(path, (await readFile(path, 'utf8')).replace('"formatVersion":1', '"formatVersion":2'))
   expect(await file.take(1)).toBeUndefined()
+})
+
+it('treats a newer files.index and trained.index as absent', async () => {
+  await using dir = await createDirectory()
+  const open = () => new FileStore({ stateDir: dir.path })
+  const count = async () => [(await open().loadIndex('source'))?.count, (await open().loadTrained()).length]
+  await open().saveIndex(FileIndex.create('source', 2))
+  await open().saveTrained(Float64Array.of(1, 2, 3))
+  expect(await count()).toEqual([2, 3])
+  for (const path of ['files.index', 'trained.index'].map((name) => join(dir.path, name))) {
+    const text = await readFile(path, 'latin1')
+    await writeFile(path, text.replace('"formatVersion":1', '"formatVersion":2'), 'latin1')
+  }
+  expect(await count()).toEqual([undefined, 0])
 })

@@ -1,6 +1,7 @@
 // Gives the programs of a release features that they lack. Each must work, or the status must say why it does not.
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 
+import { plainPng } from '#edge-agent/testing/media-models.ts'
 import {
   type CampaignPlan,
   HoldoutSplit,
@@ -104,6 +105,39 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       expect(outcome).toMatchObject({ accepted: false, why: expect.stringContaining(`"${key}"`) as unknown })
     })
 
+    it.each([
+      { image: {} },
+      { audio: { sampleRate: 8000 } },
+      { labels: { type: 'Folder' } },
+      { frames: true },
+    ])('has pods that reject a data set with %j', async (settings) => {
+      const outcome = await observeDataFile(released, { content: 'a,label\n1,2\n', settings })
+      const key = `"${Object.keys(settings).join()}"`
+      expect(outcome).toMatchObject({ accepted: false, why: expect.stringContaining(key) as unknown })
+    })
+
+    it('has agents that serve an image model with raw pixels, and report no threads', async () => {
+      const onnx = MODELS['convolution']?.onnx ?? new Uint8Array()
+      const data = JSON.stringify({
+        image: { layout: 'ChannelsFirst', mean: [0.5], std: [0.25] },
+        classes: ['dark', 'bright'],
+      })
+      await admit({ storageUri: site.addModel('image', onnx), data, threads: 2 })
+      const pixels = Array.from({ length: 9 }, (_, index) => 30 * index)
+      const inputs = [{ name: 'x', datatype: 'FP32', shape: [1, 1, 3, 3], data: pixels }]
+      const port = await findStablePort()
+      await site.startAgent(released, port)
+      await site.waitForAgent(1)
+      expect((await site.model()).agents.map(({ threads }) => threads)).toEqual([undefined])
+      const request = { path: '/v2/models/traffic/infer', body: JSON.stringify({ inputs }) }
+      expect(await observeRequest(port, request)).toMatchObject({
+        result: { outputs: [{ name: 'y', shape: [1, 2] }] },
+      })
+      expect(await observeRequest(port, { ...request, body: plainPng('red') })).toMatchObject({
+        accepted: false,
+      })
+    })
+
     it('fails a pod that cannot run a task', async () => {
       await admit()
       await site.apply({
@@ -144,9 +178,11 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
     it('has a hub that does not claim to support them', async () => {
       await site.startHub(released)
       expect((await site.model()).supportsLabelSettings).toBeUndefined()
+      expect((await site.model()).supportsThreads).toBeUndefined()
       expect((await site.campaign()).supportsTasks).toBeUndefined()
       await site.startHub(PRESENT)
       expect((await site.model()).supportsLabelSettings).toBe(true)
+      expect((await site.model()).supportsThreads).toBe(true)
       expect((await site.campaign()).supportsTasks).toBe(true)
     })
   },

@@ -1,6 +1,6 @@
 /*
  * Nodes receive a model's frozen weights as one file: the base weights, followed by the backbone's ONNX file. Edge
- * controllers of any release pass that file on, whereas they would drop a field that they do not know.
+ * controllers since 0.2.0 pass that file on, whereas they would drop a field that they do not know.
  */
 import { open } from 'node:fs/promises'
 

@@ -15,6 +15,15 @@ const withColumn = (...cells: string[]): DataCase =>
 const counting = (first: number, step: number, length = 6): string[] =>
   Array.from({ length }, (_, row) => String(first + row * step))
 
+/** Two devices take turns, newest row first. */
+function inWindows(window: object, length: number): DataCase {
+  const rows = Array.from({ length }, (_, n) => `${1_772_434_800 + n},d${n % 2},${n},${-n},${n % 3}\n`)
+  return {
+    content: `time,device,a,b,label\n${rows.reverse().join('')}`,
+    settings: { time: { column: 'time' }, groupBy: ['device'], window },
+  }
+}
+
 /** Prefixes of the first column's name. Each resembles a comment marker or another format's magic bytes. */
 const PREFIXES = ['{', '{"', '[', 'PAR1', 'BZh', 'BZh91AY&SY', 'PK', 'SQLite format 3', 'NUMPY', 'ARROW1']
 const MORE_PREFIXES = ['ORC', 'Obj', '<', '<?xml', '%PDF', '#', '# ', '//', '%', ';', 'sep=', '7z', 'Rar!']
@@ -95,6 +104,9 @@ export const DATA_FILES: Readonly<Record<string, DataCase>> = {
     content: `time,a,label\n${[3, 1, 2, 4].map((n) => `2026-03-01T00:0${n}:00Z,${n},${n % 2}\n`).join('')}`,
     settings: { time: { column: 'time' }, window: { rows: 2, order: 'RowsFirst' }, ahead: 1 },
   },
+  'windows by column, of two devices': inWindows({ rows: 3, order: 'ColumnsFirst' }, 12),
+  'windows by row, of two devices': inWindows({ rows: 3, order: 'RowsFirst' }, 12),
+  'long windows that overlap less': inWindows({ rows: 32, order: 'RowsFirst', everySeconds: 8 }, 90),
   'JSON lines': {
     content: '{"a":1.5,"inner":{"b":2},"label":0}\n{"a":-3,"inner":{"b":0.25},"label":1}\n',
     file: 'samples.jsonl',
