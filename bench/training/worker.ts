@@ -31,8 +31,8 @@ async function prepare({ model, file, optimizer, batch, steps }: MeasureRequest)
     optimizer: { type: optimizer },
     batchSize: batch,
     threads,
-    // These files declare no input kind, so compile them as an EdgeModel with `image` would be.
-    fasterForms: true,
+    // These two files declare no input kind, so compile them as an EdgeModel with `image` would be.
+    fasterForms: model === 'resnet-18' || model === 'mobilenet-v3',
     device: onGpu ? 'GPU' : 'CPU',
     ...(model === 'adapters' && { adapters: LORA }),
   })
