@@ -5,20 +5,25 @@
 import type { Metadata } from 'sharp'
 
 import { MediaError } from './errors.ts'
-import { readJpegFrame } from './jpeg.ts'
+import { isUnfinishedJpeg, readJpegFrame } from './jpeg.ts'
 import { convertCmyk, type Pixels } from './pixels.ts'
 import { findChunk } from './png.ts'
 import { loadSharp } from './sharp.ts'
 import { requireFormat } from './sniff.ts'
+import { checkTiff } from './tiff.ts'
 
 /** Bounds the buffer between the two passes of a resize. */
 const MAX_SIDE = 32_768
-/** The default of `failOn` rejects a JPEG with stray bytes between its segments, which cameras write. */
-const OPTIONS = { ignoreIcc: true, failOn: 'truncated', autoOrient: true, limitInputPixels: false } as const
+/**
+ * The default of `failOn` rejects a JPEG with stray bytes between its segments, which cameras write. With 'truncated',
+ * the parts of a TIFF that cannot be decoded become black.
+ */
+const OPTIONS = { ignoreIcc: true, failOn: 'error', autoOrient: true, limitInputPixels: false } as const
 const COLOR_SPACES: Record<string, readonly string[]> = {
   uchar: ['srgb', 'b-w', 'cmyk'],
   ushort: ['rgb16', 'grey16'],
 }
+const COLOR_CHANNELS: Record<string, number> = { 'b-w': 1, grey16: 1, cmyk: 4 }
 
 interface Expected {
   readonly maxPixels: number
@@ -31,14 +36,18 @@ type Header = Pick<Metadata, 'height' | 'width' | 'space' | 'depth' | 'hasAlpha'
   readonly pages?: number | undefined
 }
 
-function rejectAsCorrupt(format: string): () => never {
-  return () => {
-    throw new MediaError('Corrupt', `truncated or corrupt ${format}`)
+const corrupt = (format: string): MediaError => new MediaError('Corrupt', `truncated or corrupt ${format}`)
+
+function rejectAs(format: string): (error: unknown) => never {
+  return (error) => {
+    if (!String(error).includes('compression support is not configured')) throw corrupt(format)
+    throw new MediaError('UnsupportedFormat', `${format} with an unsupported compression; use LZW or Deflate`)
   }
 }
 
 async function readMetadata(bytes: Uint8Array, format: string): Promise<Metadata> {
-  return await (await loadSharp())(bytes, OPTIONS).metadata().catch(rejectAsCorrupt(format))
+  if (format === 'TIFF') checkTiff(bytes)
+  return await (await loadSharp())(bytes, OPTIONS).metadata().catch(rejectAs(format))
 }
 
 async function readHeader(bytes: Uint8Array, format: string): Promise<Header> {
@@ -71,6 +80,7 @@ export async function decodeImage(bytes: Uint8Array, expected: Expected): Promis
   const format = requireFormat(bytes, 'image')
   const header = await readHeader(bytes, format)
   checkHeader(header, bytes, format, expected)
+  if (format === 'JPEG' && isUnfinishedJpeg(bytes)) throw corrupt(format)
   // The limit holds even if the decoder reads another size than readJpegFrame.
   const image = (await loadSharp())(bytes, { ...OPTIONS, limitInputPixels: expected.maxPixels })
   const { space, depth, hasAlpha } = header
@@ -80,7 +90,7 @@ export async function decodeImage(bytes: Uint8Array, expected: Expected): Promis
   const { data, info } = await image
     .raw({ depth })
     .toBuffer({ resolveWithObject: true })
-    .catch(rejectAsCorrupt(format))
+    .catch(rejectAs(format))
   return toPixels(data, info, header)
 }
 
@@ -121,7 +131,7 @@ function checkSamples(
       'BitDepth',
       `${format} with signed, 32-bit or float pixels; convert it to 8 or 16 bits`,
     )
-  if (!spaces.includes(space) || channels - Number(hasAlpha) > (space === 'cmyk' ? 4 : 3))
+  if (!spaces.includes(space) || channels - Number(hasAlpha) > (COLOR_CHANNELS[space] ?? 3))
     throw new MediaError(
       'UnsupportedFormat',
       `${format} that is not grayscale, RGB or 8-bit CMYK; convert it`,

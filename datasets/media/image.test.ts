@@ -121,7 +121,47 @@ describe('an image', () => {
     return Buffer.concat([png.subarray(0, start), writeChunk('IHDR', header), png.subarray(end)])
   }
 
+  /** A gray TIFF of 2 x 2 pixels. Unlike those of libtiff, it has its directory before its pixels. */
+  function writeTiff(compression: number, pixels: number[], more: Record<number, number> = {}): Buffer {
+    const tags = {
+      256: 2,
+      257: 2,
+      258: 8,
+      259: compression,
+      262: 1,
+      273: 110,
+      277: 1,
+      279: pixels.length,
+      ...more,
+    }
+    const entries = Object.entries(tags).flatMap(([tag, value]) => [Number(tag), 3, 1, 0, value, 0])
+    const header = Uint16Array.of(0x4949, 42, 8, 0, 8, ...entries, 0, 0)
+    return Buffer.concat([Buffer.from(header.buffer), Buffer.from(pixels)])
+  }
+
+  it('may be a TIFF that ends with its pixels', async () => {
+    const preprocessor = createPreprocessor({ image: anImage({ height: 2, width: 2, channels: 1 }) })
+    expect(await load(preprocessor, writeTiff(1, [1, 2, 3, 4]))).toEqual([1, 2, 3, 4])
+  })
+
+  const TWELVE = new Array<number>(12).fill(1)
+  const START = Buffer.from('ffd8', 'hex')
+  const THUMBNAIL = Buffer.from('ffe10006ffd8ffd9', 'hex')
+  const ZEROED = Buffer.concat([START, THUMBNAIL, cut('exif6.jpg').subarray(2), Buffer.alloc(4000)])
+
   it.each([
+    ['a JPEG that ends in zeros', ZEROED, 'Corrupt', 'truncated or corrupt JPEG'],
+    [
+      'a TIFF without its last row',
+      writeTiff(1, [1, 2, 3, 4]).subarray(0, -2),
+      'Corrupt',
+      'truncated or corrupt TIFF',
+    ],
+    ['a TIFF with damaged LZW', writeTiff(5, [255, 255, 255, 255]), 'Corrupt', 'truncated or corrupt TIFF'],
+    ['a TIFF with Zstandard', writeTiff(50_000, [1, 2, 3, 4]), 'UnsupportedFormat', 'use LZW or Deflate'],
+    ['a YCbCr TIFF', writeTiff(1, TWELVE, { 262: 6, 277: 3 }), 'UnsupportedFormat', 'YCbCr TIFF'],
+    ['a TIFF with three gray bands', writeTiff(1, TWELVE, { 277: 3 }), 'UnsupportedFormat', 'not grayscale'],
+    ['a TIFF of 12 bits', writeTiff(1, TWELVE, { 258: 12 }), 'BitDepth', '9 to 15 bits'],
     ['an empty file', Buffer.alloc(0), 'NotMedia', 'not a JPEG, PNG, WebP or TIFF file'],
     ['Thumbs.db', Buffer.from('d0cf11e0a1b11ae1', 'hex'), 'NotMedia', 'not a JPEG'],
     ['SVG', Buffer.from('<?xml version="1.0"?>\n<svg/>'), 'UnsupportedFormat', 'SVG is not supported'],

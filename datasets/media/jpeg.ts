@@ -8,6 +8,7 @@ const TABLES = new Set([0xc4, 0xdb, 0xdd, 0xfe])
 const APPLICATION = 0xe0
 /** A frame's marker, length, precision, height, width and number of components. */
 const FRAME_BYTES = 10
+const END_OF_IMAGE = Uint8Array.of(0xff, 0xd9)
 
 export interface JpegFrame extends Size {
   readonly channels: 1 | 3
@@ -16,9 +17,22 @@ export interface JpegFrame extends Size {
 /** Returns undefined unless the file is 8-bit gray or color, with nothing unusual before its frame. */
 export function readJpegFrame(jpeg: Uint8Array): JpegFrame | undefined {
   const view = new DataView(jpeg.buffer, jpeg.byteOffset, jpeg.length)
+  const at = findFrame(jpeg)
+  return at === undefined ? undefined : parseFrame(view, at + 4)
+}
+
+/** After a power cut, a file may have its full size but end in zeros. The decoder takes those for pixels. */
+export function isUnfinishedJpeg(jpeg: Uint8Array): boolean {
+  // An end marker before the frame belongs to a thumbnail.
+  const end = Buffer.from(jpeg.buffer, jpeg.byteOffset, jpeg.length).lastIndexOf(END_OF_IMAGE)
+  return end < (findFrame(jpeg) ?? 0)
+}
+
+function findFrame(jpeg: Uint8Array): number | undefined {
+  const view = new DataView(jpeg.buffer, jpeg.byteOffset, jpeg.length)
   for (let at = 2; at + FRAME_BYTES <= jpeg.length && jpeg[at] === 0xff; at += 2 + view.getUint16(at + 2)) {
     const marker = view.getUint8(at + 1)
-    if (FRAMES.has(marker)) return parseFrame(view, at + 4)
+    if (FRAMES.has(marker)) return at
     if (!TABLES.has(marker) && (marker & 0xf0) !== APPLICATION) break
   }
   return undefined

@@ -37,7 +37,7 @@ const SIGNATURES: readonly (readonly [name: string, kind: MediaKind, signature: 
   ['MP3', 'audio', /^(ID3[\x02-\x04]|\xff[\xe2\xe3\xf2\xf3\xfa\xfb])/],
   ['NIST SPHERE', 'audio', /^NIST_1A/],
 ]
-/* eslint-enable no-control-regex */
+/* eslint-enable no-control-regex -- the signatures end here */
 
 const SUPPORTED = new Set(['JPEG', 'PNG', 'WebP', 'TIFF', 'WAV'])
 const EXPECTED = { image: 'JPEG, PNG, WebP or TIFF', audio: 'WAV' }
