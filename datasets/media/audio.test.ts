@@ -72,6 +72,15 @@ describe('a WAV file', () => {
         chunk('LIST', Buffer.alloc(5)),
       ),
     ],
+    [
+      'a chunk of odd length without its padding',
+      riff(format(), chunk('LIST', Buffer.alloc(5)).subarray(0, -1), chunk('data', toBytes(PCM16))),
+    ],
+    [
+      'padding that is not zero',
+      riff(format(), chunk('LIST', Buffer.from('abcdef'), 5), chunk('data', toBytes(PCM16))),
+    ],
+    ['a data size of 0 in a finished file', withSize(0)],
     ["ffmpeg's streamed size", withSize(0xffffffff)],
     ["SoX's streamed size", withSize(0x7ffff000)],
     ['the sizes of an unfinished file', Buffer.concat([wav({}, new Uint8Array()), toBytes(PCM16)])],
@@ -121,6 +130,7 @@ describe('a WAV file', () => {
     ['float16', wav({ tag: 3 }, PCM16), 'neither PCM of 8 to 32 bits nor float'],
     ['truncated data', withSize(8), 'truncated or corrupt WAV'],
     ['no channels', wav({ channels: 0 }, PCM16), 'truncated or corrupt WAV'],
+    ['a wrong block size', wav({ bits: 12, channels: 2 }, PCM16), 'block size contradicts'],
     ['a rate of 0', wav({ rate: 0 }, PCM16), 'truncated or corrupt WAV'],
     ['a huge rate', wav({ rate: 1e9 }, PCM16), 'more than 384000 Hz'],
     ['no samples', riff(format(), chunk('data', Buffer.alloc(0)), chunk('LIST', PCM24)), 'without samples'],

@@ -69,14 +69,22 @@ function findChunks(file: Buffer): { format: Buffer; data: Buffer } {
     if (name === DATA && format) return { format, data: sliceData(file, start, longSize ?? size) }
     if (name === FORMAT) format = file.subarray(start, start + size)
     if (name === SIZES && start + 16 <= file.length) longSize = Number(file.readBigUInt64LE(start + 8))
-    at = start + size + (size % 2)
+    // Some writers omit the zero that pads a chunk of odd size.
+    at = start + size + Number(size % 2 === 1 && !isChunk(file, start + size))
   }
   throw corrupt()
 }
 
+/** Whether a chunk's printable name is at this offset, and no other starts one byte later. */
+function isChunk(file: Buffer, at: number): boolean {
+  const text = file.toString('latin1', at, at + 8)
+  if (text.length < 8 || !/^[!-~][ -~]{3}/.test(text) || /^.(data|fmt )/.test(text)) return false
+  return text.startsWith('data') || at + 8 + file.readUInt32LE(at + 4) <= file.length
+}
+
 function sliceData(file: Buffer, start: number, size: number): Buffer {
-  // A recorder that was interrupted leaves the sizes of an empty file.
-  const isUnfinished = size === 0 && file.readUInt32LE(4) + 8 !== file.length
+  // A recorder that was interrupted leaves a size of 0, with samples instead of another chunk after it.
+  const isUnfinished = size === 0 && (file.readUInt32LE(4) + 8 !== file.length || !isChunk(file, start))
   if (isUnfinished || size >= STREAMED_SIZE) return file.subarray(start)
   if (start + size > file.length) throw corrupt()
   return file.subarray(start, start + size)
@@ -88,7 +96,9 @@ function parseFormat(format: Buffer) {
   const [frameBytes, sampleBytes] = [format.readUInt16LE(12), Math.ceil(format.readUInt16LE(14) / 8)]
   const encoding = tag === EXTENSIBLE && format.length >= 26 ? format.readUInt16LE(24) : tag
   const read = findReader(encoding, sampleBytes)
-  if (channels === 0 || sampleRate === 0 || frameBytes !== channels * sampleBytes) throw corrupt()
+  if (channels === 0 || sampleRate === 0) throw corrupt()
+  if (frameBytes !== channels * sampleBytes)
+    throw new MediaError('Corrupt', 'WAV whose block size contradicts its channels and bits; convert it')
   if (sampleRate > MAX_SAMPLE_RATE)
     throw new MediaError('UnsupportedFormat', `WAV of more than ${MAX_SAMPLE_RATE} Hz; resample it`)
   return { sampleRate, channels, sampleBytes, read }
