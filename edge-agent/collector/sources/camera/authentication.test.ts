@@ -38,6 +38,15 @@ describe('createAuthorizer', () => {
     expect(answer(header)).toContain(`response="${response}"`)
   })
 
+  it.each([
+    ['Digest realm="r", nonce="n", qop=""', 'Digest realm="r", nonce="n"'],
+    ['Digest realm=IP Camera, nonce=n qop=auth', 'Digest realm="IP Camera", nonce="n", qop="auth"'],
+    ['Digest realm="r", qop=auth,auth-int, nonce="n"', 'Digest realm="r", qop="auth", nonce="n"'],
+  ])('reads %s as %s', (sloppy, correct) => {
+    expect(answer(sloppy)).toBe(answer(correct))
+    expect(answer(sloppy)).toBeDefined()
+  })
+
   it('counts the requests of a nonce', () => {
     const authorize = createAuthorizer(challenge('MD5'), MUFASA)
     authorize?.('/')

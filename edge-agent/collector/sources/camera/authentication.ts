@@ -21,8 +21,10 @@ const ALGORITHMS = [
   ['SHA-256', 'sha256'],
   ['MD5', 'md5'],
 ] as const
-/** A scheme, or a parameter with a quoted or bare value. */
-const ITEM = /([^\s,="]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,]*)))?/g
+/** A scheme, or a parameter with a quoted or bare value. Cameras leave even a realm with spaces bare. */
+const ITEM = /([^\s,="]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,]*(?: [^\s,="]+(?![^\s,]))*)))?/g
+/** The rest of a bare list, as in `qop=auth,auth-int`. */
+const QOP = /^auth(-int)?$/i
 
 /**
  * Returns undefined if no challenge is supported.
@@ -42,19 +44,24 @@ export function createAuthorizer(
   return () => `Basic ${Buffer.from(`${credentials.username}:${credentials.password}`).toString('base64')}`
 }
 
+/** Whether the server says that the credentials were right, and only their nonce had expired. */
+export function isStale(header: string): boolean {
+  return parseChallenges(header).some(({ parameters }) => parameters.get('stale')?.toLowerCase() === 'true')
+}
+
 function parseChallenges(header: string): Challenge[] {
   const challenges: Challenge[] = []
   for (const [, name = '', quoted, bare] of header.matchAll(ITEM)) {
     const value = quoted?.replaceAll(/\\(.)/g, '$1') ?? bare
-    if (value === undefined) challenges.push({ scheme: name.toLowerCase(), parameters: new Map() })
-    else challenges.at(-1)?.parameters.set(name.toLowerCase(), value)
+    if (value !== undefined) challenges.at(-1)?.parameters.set(name.toLowerCase(), value)
+    else if (!QOP.test(name)) challenges.push({ scheme: name.toLowerCase(), parameters: new Map() })
   }
   return challenges
 }
 
 function isDigest({ scheme, parameters }: Challenge, algorithm: string): boolean {
   const offered = (parameters.get('algorithm') ?? 'MD5').toUpperCase().replace(/-SESS$/, '')
-  const hasQop = !parameters.has('qop') || chooseQop(parameters) !== undefined
+  const hasQop = !parameters.get('qop') || chooseQop(parameters) !== undefined
   return scheme === 'digest' && offered === algorithm && parameters.has('nonce') && hasQop
 }
 

@@ -118,9 +118,63 @@ describe('a camera', () => {
     expect(getProblem()).toBeUndefined()
   })
 
-  it('may end header lines with a bare line feed', async () => {
+  it.each([
+    ['bare line feeds', 'Content-Type: image/jpeg\n\n'],
+    ['a date without a name', 'Tue, 12 Jun 2012 01:56:34 GMT\r\n\r\n'],
+    ['a second status line', 'HTTP/1.0 200 OK\r\nContent-Type: multipart/x-mixed-replace\r\n\r\n--b\r\n\r\n'],
+    ['Content-Length twice', `${`Content-Length: ${FRAME.length}\r\n`.repeat(2)}\r\n`],
+    ['too high a Content-Length', `Content-Length: ${FRAME.length + 2}\r\n\r\n`],
+  ])('may send headers with %s', async (_, headers) => {
     using camera = await startCamera(({ socket }) => {
-      socket.end(Buffer.concat([Buffer.from('HTTP/1.0 200 OK\nContent-Type: image/jpeg\n\n'), FRAME]))
+      socket.end(Buffer.concat([Buffer.from(`HTTP/1.0 200 OK\n${headers}`), FRAME]))
+    })
+    const { frames, log } = watch(camera.origin)
+    await expect.poll(() => frames.slice(0, 2)).toEqual([FRAME, FRAME])
+    expect(log.join()).not.toContain('failed')
+  })
+
+  it('is disconnected at the timeout after its headers were repaired, also over TLS', async () => {
+    const { certificate: cert, key } = await testCertificate('camera.example')
+    await writeSecret({ 'ca.crt': cert })
+    let closed = 0
+    const stall: RequestListener = ({ socket }) => {
+      socket.on('close', () => closed++).write('HTTP/1.0 200 OK\r\nno name\r\n\r\n')
+    }
+    using camera = await startCamera(stall, { tls: { cert, key } })
+    await expect
+      .poll(watch(camera.origin, { timeoutSeconds: 0.5 }).getProblem)
+      .toContain('sent no JPEG frame')
+    await expect.poll(() => closed).toBeGreaterThan(1)
+  })
+
+  it.each([
+    ['a snapshot', ''],
+    ['a stream that is not declared as multipart', '--ffmpeg\r\nContent-type: image/jpeg\r\n\r\n'],
+  ])('delivers %s without waiting for the end of the response', async (_, start) => {
+    using camera = await startCamera((_, response) =>
+      response.write(Buffer.concat([Buffer.from(start), FRAME])),
+    )
+    const { frames } = watch(camera.origin)
+    await expect.poll(() => frames[0]).toEqual(FRAME)
+  })
+
+  it('keeps its connection between snapshots', async () => {
+    const sockets = new Set()
+    using camera = await startCamera(({ socket }, response) => {
+      sockets.add(socket)
+      response.end(FRAME)
+    })
+    const { frames } = watch(camera.origin)
+    await expect.poll(() => frames.length).toBeGreaterThan(2)
+    expect(sockets.size).toBe(1)
+  })
+
+  it('gets another login at once if the nonce was stale, even with a cut-off challenge', async () => {
+    using camera = await startCamera(({ headers, socket }, response) => {
+      const count = camera.requests.length
+      const challenge = `WWW-Authenticate: Digest realm="r", nonce="n${count}", stale=${count > 1}`
+      if (headers.authorization?.includes('"n2"')) response.end(FRAME)
+      else socket.end(`HTTP/1.1 401 No\r\n${challenge}\r\nContent-Length: 99\r\n\r\nlog in`)
     })
     const { frames } = watch(camera.origin)
     await expect.poll(() => frames[0]).toEqual(FRAME)
@@ -136,6 +190,7 @@ describe('a camera', () => {
   it.each<[string, RequestListener]>([
     ['responded with status 404', ({ url }, response) => response.writeHead(404, url).end(url)],
     ['neither a JPEG nor an MJPEG stream', ({ url }, response) => response.end(`<html>${url}`)],
+    ['neither a JPEG nor an MJPEG stream', (_, response) => response.end()],
     ['closed the connection', ({ socket }) => socket.destroy()],
     ['does not speak HTTP', ({ socket, url }) => socket.end(`SSH-2.0 ${url}\r\n`)],
     ['redirects more than 3 times', ({ url }, response) => response.writeHead(307, { location: url }).end()],

@@ -1,12 +1,13 @@
 // Reads frames from a camera over HTTP. A multipart response is an MJPEG stream; any other is a snapshot, and is polled.
 // Logs and problems show only the server's origin, because path and query may contain credentials.
+import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 
 import { Backoff } from '#lib/backoff.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 
 import type { Sensor } from '../../configuration.ts'
-import { isJpeg } from '../../frames/jpeg.ts'
+import { JpegScanner, isJpeg } from '../../frames/jpeg.ts'
 import { describeFrameLimit, getFrameLimit } from '../../frames/settings.ts'
 import { type ConnectionsOptions, toReconnectOptions } from '../options.ts'
 import { ReconnectingClient, type ReconnectOptions } from '../reconnecting-client.ts'
@@ -86,8 +87,7 @@ class CameraConnection extends ReconnectingClient<CameraOptions> {
     signal.addEventListener('abort', abort)
     try {
       const response = await client.get(controller.signal)
-      if (/^multipart\//i.test(response.headers['content-type'] ?? ''))
-        await this.#readStream(response, timer)
+      if (await isMultipart(response, controller.signal)) await this.#readStream(response, timer)
       else await this.#readSnapshot(response)
     } catch (error) {
       if (!controller.signal.aborted) throw error
@@ -102,17 +102,11 @@ class CameraConnection extends ReconnectingClient<CameraOptions> {
 
   async #readSnapshot(response: IncomingMessage): Promise<void> {
     const { maxFrameBytes, sink } = this.options
-    const chunks: Buffer[] = []
-    let length = 0
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      chunks.push(chunk)
-      length += chunk.length
-      if (length > maxFrameBytes) break
-    }
-    const body = Buffer.concat(chunks)
+    const body = await readImage(response, maxFrameBytes)
     if (isJpeg(body)) {
       this.#noteFrame()
-      return this.#deliver(body)
+      this.#deliver(body)
+      return
     }
     const detail = 'response is neither a JPEG nor an MJPEG stream: check the path and the login'
     sink.skip('notJpeg', detail)
@@ -156,4 +150,28 @@ class CameraConnection extends ReconnectingClient<CameraOptions> {
   #deliver(payload: Buffer): void {
     this.options.sink.take({ topic: '', payload, arrivedMs: this.options.now() })
   }
+}
+
+/** Also looks at the first byte, because FFmpeg serves its stream as application/octet-stream. */
+async function isMultipart(response: IncomingMessage, signal: AbortSignal): Promise<boolean> {
+  if (/^multipart\//i.test(response.headers['content-type'] ?? '')) return true
+  if (!response.complete) await once(response, 'readable', { signal })
+  const start = response.read() as Buffer | null
+  if (!start) return false
+  response.unshift(start)
+  return /^\s*-/.test(start.toString('latin1', 0, 8))
+}
+
+/** Stops at the end of a JPEG. Some cameras keep the response open, and the frame would be old by the timeout. */
+async function readImage(response: IncomingMessage, maxBytes: number): Promise<Buffer> {
+  const scanner = new JpegScanner()
+  let [buffer, length] = [Buffer.alloc(0), 0]
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    if (length + chunk.length > buffer.length) buffer = Buffer.concat([buffer], 2 * (length + chunk.length))
+    length += chunk.copy(buffer, length)
+    // Reading a complete response to its end keeps the connection.
+    const isDone = !response.complete && scanner.advance(buffer.subarray(0, length)) === 'complete'
+    if (isDone || length > maxBytes) break
+  }
+  return buffer.subarray(0, length)
 }

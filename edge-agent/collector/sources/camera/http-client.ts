@@ -8,7 +8,8 @@ import { checkServerIdentity } from 'node:tls'
 import { redactError } from '#lib/redact-errors.ts'
 
 import type { Secret } from '../secret.ts'
-import { type Authorizer, createAuthorizer, encodeStrictly } from './authentication.ts'
+import { type Authorizer, createAuthorizer, encodeStrictly, isStale } from './authentication.ts'
+import { repairHeaders } from './repair-headers.ts'
 
 /** The message is safe to log and to report. */
 export class CameraError extends Error {
@@ -19,11 +20,13 @@ export class LoginError extends CameraError {}
 
 const MAX_REDIRECTS = 3
 const REDIRECTS = new Set([301, 302, 303, 307, 308])
+const INVALID_HEADERS = new Set(['HPE_INVALID_HEADER_TOKEN', 'HPE_UNEXPECTED_CONTENT_LENGTH'])
 
 export class CameraHttpClient implements Disposable {
   readonly #url: URL
   readonly #secret: Secret
-  readonly #agent: Agent
+  #agent: Agent
+  #repairsHeaders = false
   /** Answers the last challenge, so that a snapshot usually takes one request. */
   #authorize: Authorizer | undefined
 
@@ -31,7 +34,7 @@ export class CameraHttpClient implements Disposable {
   constructor(address: string, secret: Secret) {
     this.#url = expandAddress(address, secret)
     this.#secret = secret
-    this.#agent = this.#url.protocol === 'https:' ? createTlsAgent(secret) : new Agent({ keepAlive: true })
+    this.#agent = this.#createAgent(true)
   }
 
   /** Resolves with a response of status 200. The signal also ends its body. */
@@ -52,13 +55,26 @@ export class CameraHttpClient implements Disposable {
     this.#agent.destroy()
   }
 
-  /** Answers one challenge per call, which also renews an expired nonce. */
+  #createAgent(keepAlive: boolean): Agent {
+    return this.#url.protocol === 'https:'
+      ? createTlsAgent(this.#secret, keepAlive)
+      : new Agent({ keepAlive })
+  }
+
+  /** Answers one challenge, which also renews an expired nonce. Answers a second only if it is marked as stale. */
   async #getAuthenticated(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
     const response = await this.#send(url, signal)
     if (response.statusCode !== 401) return response
+    const second = await this.#answer(response, url, signal)
+    const isExpired = second.statusCode === 401 && isStale(second.headers['www-authenticate'] ?? '')
+    return isExpired ? await this.#answer(second, url, signal) : second
+  }
+
+  async #answer(response: IncomingMessage, url: URL, signal: AbortSignal): Promise<IncomingMessage> {
     // Some cameras tie a nonce to its connection, so read the body instead of closing the connection.
     if (response.headers['content-length'] === undefined) response.destroy()
-    else await once(response.resume(), 'end')
+    // The body does not matter, so it may be shorter than declared.
+    else await once(response.resume(), 'end').catch(() => {})
     const { username, password = '' } = this.#secret
     if (username === undefined)
       throw new CameraError('requires a login: put username and password in the Secret of secretRef')
@@ -84,16 +100,20 @@ export class CameraHttpClient implements Disposable {
     } catch (error) {
       // The camera closed an idle connection just as it was reused.
       if (outgoing.reusedSocket && getCode(error) === 'ECONNRESET') return await this.#send(url, signal)
-      throw error
+      if (this.#repairsHeaders || !INVALID_HEADERS.has(getCode(error))) throw error
+      this.#repairsHeaders = true
+      this.#agent.destroy()
+      this.#agent = repairHeaders(this.#createAgent(false))
+      return await this.#send(url, signal)
     }
   }
 }
 
 /** A camera's certificate rarely names its address, so one that is itself in `ca.crt` is accepted for any host. */
-function createTlsAgent({ authority: ca, certificate: cert, key }: Secret): Agent {
+function createTlsAgent({ authority: ca, certificate: cert, key }: Secret, keepAlive: boolean): Agent {
   const trusted = ca?.replaceAll(/\s/g, '') ?? ''
   return new TlsAgent({
-    ...{ keepAlive: true, ca, cert, key, allowPartialTrustChain: true },
+    ...{ keepAlive, ca, cert, key, allowPartialTrustChain: true },
     checkServerIdentity: (host, peer) =>
       trusted.includes(`-${peer.raw.toString('base64')}-`) ? undefined : checkServerIdentity(host, peer),
   })
