@@ -66,8 +66,10 @@ function splitFiles(bytes: Uint8Array, count: number, name: string): Buffer[] {
   throw new InvalidTensorError(`input ${name}: ${given} files given, ${count} expected for its shape`)
 }
 
+/** Clients of TensorFlow Serving and of KServe's first protocol wrap the text as {"b64": …}. */
 function fromJsonElement(element: unknown, index: number, name: string): Buffer {
-  const file = typeof element === 'string' ? fromBase64(element) : undefined
+  const text = typeof element === 'object' && element !== null && 'b64' in element ? element.b64 : element
+  const file = typeof text === 'string' ? fromBase64(text) : undefined
   if (file) return file
   throw new InvalidTensorError(
     `input ${name}: element ${index} is not base64; expected a file's bytes in base64`,

@@ -32,7 +32,7 @@ async function send(model: string, { query = '', ...init }: Sent) {
   const response = await served.app.request(`/v2/models/${model}/infer${query}`, {
     method: 'POST',
     ...init,
-  } as RequestInit)
+  })
   const body = (await response.json()) as {
     id: string
     error?: string
@@ -102,6 +102,7 @@ describe('images', () => {
       ...asJson([RED.toString('base64'), BLUE.toString('base64url')]),
       want: ['red', 'blue'],
     },
+    { name: 'base64 in an object', ...asJson([{ b64: RED.toString('base64') }]), want: ['red'] },
     {
       name: 'a data URI',
       ...asJson([[`data:image/png;base64,${RED.toString('base64')}`]], [1, 1]),
