@@ -5,6 +5,8 @@ import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import { loadModelBytes } from '#simulation/model-bytes.ts'
+import { warnAboutNormalization } from '#training/data/normalization-warnings.ts'
+import { readModel } from '#training/index.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
 import { compileCampaign, getHoldout } from '#simulation/compile.ts'
 
@@ -12,7 +14,7 @@ export interface Training {
   readonly spec: FederatedRoundSpec
   readonly manifest: TrainingManifest
   readonly holdout: ReturnType<typeof getHoldout>
-  /** Warnings about the model's source. */
+  /** Warnings about the model's source and its normalization. */
   readonly warnings: readonly string[]
 }
 
@@ -27,7 +29,8 @@ export async function compileForInspection(
     const bytes = await loadModelBytes(sources, model)
     const { manifest } = await compileCampaign(spec, bytes)
     const all = getTaskType(spec) === 'Evaluation' && { fraction: 1 }
-    return { spec, manifest, holdout: { ...getHoldout(spec), ...all }, warnings: sources.warnings }
+    const warnings = [...sources.warnings, ...warnAboutNormalization(readModel(bytes))]
+    return { spec, manifest, holdout: { ...getHoldout(spec), ...all }, warnings }
   } catch (error) {
     return { problem: getErrorMessage(error) }
   }

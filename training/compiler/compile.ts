@@ -13,6 +13,7 @@ import { readConfiguration, type TrainingConfigurationInput } from '../configura
 import { chooseShardCount } from './sharding.ts'
 import { discover } from './frontend/discover.ts'
 import { buildEvaluation, type CompiledEvaluation, shrinkEvaluation } from './evaluation/sizing.ts'
+import { warnAboutNormalization } from '../data/normalization-warnings.ts'
 import { ModelError } from '../errors.ts'
 import { collectWarnings, describeBuffers } from './hints.ts'
 import { withDivergenceNote } from '../onnx/divergence-note.ts'
@@ -62,7 +63,11 @@ export async function compileTraining(
     ...(await analyzeModel({ ...head, plainForms }, settings)),
     backboneBytes: backbone?.memoryBytes,
   }
-  const hints = [...warnAboutLossWeights(plain), ...collectWarnings(model, plain, whole.parameters)]
+  const hints = [
+    ...warnAboutNormalization(given),
+    ...warnAboutLossWeights(plain),
+    ...collectWarnings(model, plain, whole.parameters),
+  ]
   const warnings = [...warnAboutUnusedLoss(given, settings), ...analyzed.warnings, ...uncached, ...hints]
   const { prepared, discovered } = analyzed
   const unsharded = await compileWithinLimit(settings.memoryLimitBytes, analyzed)

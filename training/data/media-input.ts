@@ -23,7 +23,7 @@ import { readConstant } from './stored-scales.ts'
 
 const FIELD = 'spec.inputs[0].image'
 const NORMALIZATION = ['divideBy', 'mean', 'std'] as const
-type Normalization = Record<(typeof NORMALIZATION)[number], readonly number[]>
+export type Normalization = Record<(typeof NORMALIZATION)[number], readonly number[]>
 
 /**
  * @param extend adds nodes to the model once its input has a fixed size. Those that read the input get it normalized.
@@ -136,7 +136,7 @@ function withNormalization(
   })
 }
 
-function readNormalization(model: Model): Normalization | undefined {
+export function readNormalization(model: Model): Normalization | undefined {
   const read = (name: string, absent: number[]): number[] => {
     const values = Array.from(readConstant(model, name), Number)
     return values.length > 0 ? values : absent
