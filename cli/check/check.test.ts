@@ -46,3 +46,32 @@ it("warns if a campaign's local model needs more memory than its pods have", asy
     '',
   ])
 })
+
+it('warns about image settings and frozen patterns that do not fit the local model', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
+  onTestFinished(async () => await rm(folder, { recursive: true }))
+  await copyFile(join(import.meta.dirname, '../../examples/lights/model.onnx'), join(folder, 'model.onnx'))
+  const pair = (name: string, image: object, frozenParameters?: string[]) => {
+    const training = {
+      loss: { type: 'SoftmaxCrossEntropy' },
+      optimizer: { type: 'SGD', learningRate: 0.1 },
+      frozenParameters,
+    }
+    return [minimalModel({ inputs: [{ image }] }, name), minimalRound({ modelRef: { name }, training }, name)]
+  }
+  const objects = [
+    ...pair('size', { resize: 256, crop: 224 }),
+    ...pair('units', { mean: [128], std: [64] }),
+    ...pair('frozen', {}, ['absent.*']),
+  ]
+  await writeFile(join(folder, 'all.yaml'), objects.map((object) => JSON.stringify(object)).join('\n---\n'))
+  const main = join(import.meta.dirname, '../main.ts')
+  const { stdout } = await promisify(execFile)(process.execPath, [main, 'check', folder])
+  expect(stdout.split('\n')).toEqual([
+    expect.stringMatching(/"size": warning: .*crop is 224/),
+    expect.stringMatching(/"units": warning: .*set divideBy: 1/),
+    expect.stringMatching(/"frozen": warning: .*matches no initializer/),
+    '6 valid, 0 skipped (other API groups)',
+    '',
+  ])
+})

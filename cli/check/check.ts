@@ -61,7 +61,7 @@ function toManifest(object: Fields): Manifest<EdgeModelSpec> {
   }
 }
 
-/** Warns about the memory of each campaign whose EdgeModel is among the objects. Prefers one in the same directory. */
+/** Warns about the model and memory of each campaign whose EdgeModel is among the objects. Prefers one in the same directory. */
 async function checkCampaigns(valid: readonly Checked[], others: readonly Fields[]): Promise<string[]> {
   const models = Map.groupBy(
     valid.filter(({ object }) => object['kind'] === 'EdgeModel'),
@@ -77,7 +77,7 @@ async function checkCampaigns(valid: readonly Checked[], others: readonly Fields
     const model = named.find((each) => dirname(each.file) === dirname(file)) ?? named[0]
     if (!model) continue
     const local = { manifest: toManifest(model.object), others, dirs: listModelDirs(model.file) }
-    for (const message of await (await import('./memory.ts')).listMemoryWarnings(spec, local))
+    for (const message of await (await import('./memory.ts')).listModelWarnings(spec, local))
       warnings.push(escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`))
   }
   return warnings

@@ -1,4 +1,5 @@
-// Compiles a campaign's local model as the hub would, and reports what the campaign's status would say about memory.
+// Compiles a campaign's local model as the hub would, and reports what the campaign's status would say about memory
+// and, for images and audio, about settings that do not fit the model.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
@@ -15,12 +16,15 @@ import {
   type PodModel,
   PodMemoryError,
 } from '#training/compiler/memory/pod.ts'
+import { warnAboutNormalization } from '#training/data/normalization-warnings.ts'
+import { ModelError } from '#training/errors.ts'
 import {
   compileEvaluation,
   Personalization,
   readModel,
   type TrainingConfigurationInput,
 } from '#training/index.ts'
+import type { Model } from '#training/onnx/read.ts'
 
 export interface LocalModel {
   readonly manifest: Manifest<EdgeModelSpec>
@@ -30,25 +34,28 @@ export interface LocalModel {
   readonly dirs: readonly string[]
 }
 
-/** Returns nothing if the model's file is not here or cannot be trained. `run` and `model inspect` explain those cases. */
-export async function listMemoryWarnings(spec: FederatedRoundSpec, local: LocalModel): Promise<string[]> {
+/** Returns nothing if the model's file is not here, or takes a table and cannot be trained. `run` explains those cases. */
+export async function listModelWarnings(spec: FederatedRoundSpec, local: LocalModel): Promise<string[]> {
   const { manifest, others, dirs } = local
   try {
     const bytes = await loadModelBytes(await readModelSources([manifest], others, dirs), manifest)
-    const { podBytes, slowdown } = await compile(spec, manifest.spec, bytes)
+    const model = readModel(bytes)
+    const { podBytes, slowdown } = await compile(spec, manifest.spec, model)
     const warning = checkMemory(spec, { podBytes, servedBytes: manifest.spec.serving && bytes.length })
-    return [slowdown, warning?.message].filter((message) => message !== undefined)
+    return [...warnAboutNormalization(model), slowdown, warning?.message].filter(
+      (message) => message !== undefined,
+    )
   } catch (error) {
-    return error instanceof PodMemoryError ? [error.message] : []
+    const takesFiles = manifest.spec.inputs?.some(({ image, audio }) => image ?? audio)
+    return error instanceof (takesFiles ? ModelError : PodMemoryError) ? [error.message] : []
   }
 }
 
 async function compile(
   spec: FederatedRoundSpec,
   modelSpec: EdgeModelSpec,
-  bytes: Uint8Array,
+  model: Model,
 ): Promise<Pick<PodModel, 'podBytes' | 'slowdown'>> {
-  const model = readModel(bytes)
   // Class weights come from a survey, and take no memory.
   const { classWeights: _surveyed, ...configuration } = buildTrainingConfig(
     spec,
