@@ -88,9 +88,16 @@ function planSets(sets: readonly Found[], input: MediaSettings, device: string |
     targets,
     notes: [
       'there are no manifests, so the labels are guessed and the samples are not checked against a model',
+      ...describeOtherColumns(best),
     ],
     suggestion: formatSuggestion(described, input, suggestOutput(best.labels, classes)),
   }
+}
+
+function describeOtherColumns({ otherColumns }: Layout): string[] {
+  if (!otherColumns) return []
+  const names = otherColumns.map((name) => JSON.stringify(name)).join(', ')
+  return [`check labelColumns: no column has a name such as label or class, and the table also has ${names}`]
 }
 
 /** Returns the directory itself, or its subdirectories if each is a data set. */

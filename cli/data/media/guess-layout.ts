@@ -7,6 +7,8 @@ import { readBounded } from '#lib/files/bounded.ts'
 export interface Layout {
   readonly labels: NonNullable<FileDataset['labels']>
   readonly labelColumns?: string[]
+  /** Columns that could hold the label too. Absent if a column's name decided. */
+  readonly otherColumns?: string[]
   /** Absent if the labels are numbers or masks. */
   readonly classes?: string[]
 }
@@ -32,20 +34,30 @@ export async function guessLayout(dir: string, { media, tables }: Names): Promis
     const layout = await guessTable(dir, file, media)
     if (layout) return layout
   }
-  const parents = media.flatMap((name) => name.split('/').at(-2) ?? [])
+  // A few deeper files are albums within a class.
+  const isDeep = isMostlyNested(media)
+  const parents = media.flatMap(
+    (name) =>
+      name
+        .split('/')
+        .slice(0, -1)
+        .at(isDeep ? -1 : 0) ?? [],
+  )
   const classes = toClasses(parents)
   if (!classes || 2 * parents.length < media.length) return { labels: { type: 'None' } }
-  return { labels: { type: 'Folder', ...(media.some(isNested) && { level: -1 }) }, classes }
+  return { labels: { type: 'Folder', ...(isDeep && { level: -1 }) }, classes }
 }
 
 /** Whether each subdirectory looks like a data set of its own, as with one directory per device. */
 export function hasSeveralSets({ labels }: Layout, { media, tables }: Names): boolean {
   if (labels.type === 'Table' || labels.directory !== undefined) return false
   const hasInnerTables = tables.some((name) => name.split('/').length === 2)
-  return hasInnerTables || media.length === 0 || 2 * media.filter(isNested).length > media.length
+  return hasInnerTables || media.length === 0 || isMostlyNested(media)
 }
 
-const isNested = (name: string): boolean => name.split('/').length > 2
+function isMostlyNested(names: readonly string[]): boolean {
+  return 2 * names.filter((name) => name.split('/').length > 2).length > names.length
+}
 
 /** Returns the text that the pattern matches in a quarter to three quarters of the names. */
 function findShared(names: readonly string[], pattern: RegExp): string | undefined {
@@ -57,18 +69,39 @@ function findShared(names: readonly string[], pattern: RegExp): string | undefin
 /** Splits lines naively. The real reader then reads the table, and reports what this guess got wrong. */
 async function guessTable(dir: string, file: string, media: readonly string[]): Promise<Layout | undefined> {
   const bytes = await readBounded(join(dir, file), MAX_TABLE_BYTES).catch(() => undefined)
-  const lines = new TextDecoder().decode(bytes).split(/\r?\n/)
-  const [header = [], ...rows] = lines
-    .filter((line) => line.trim() !== '')
-    .map((line) => line.split(/[,;\t]/).map((cell) => cell.trim().replace(/^"(.*)"$/, '$1')))
+  const [header = [], ...rows] = splitTable(new TextDecoder().decode(bytes))
   const stems = new Set(media.map(toStem))
   const fileColumn = header.find((_, column) => rows.some((row) => stems.has(toStem(row[column] ?? ''))))
   const others = header.filter((name) => name !== fileColumn)
-  const label = others.find((name) => LABEL_COLUMN.test(name)) ?? others.at(-1)
+  const getValues = (name: string): string[] => {
+    const column = header.indexOf(name)
+    return rows.map((row) => row[column] ?? '').filter((value) => value !== '')
+  }
+  const named = others.find((name) => LABEL_COLUMN.test(name))
+  const label = named ?? others.findLast((name) => looksLikeClasses(getValues(name))) ?? others.at(-1)
   if (fileColumn === undefined || label === undefined) return undefined
-  const values = rows.map((row) => row[header.indexOf(label)] ?? '').filter((value) => value !== '')
-  const classes = values.every((value) => Number.isFinite(Number(value))) ? undefined : toClasses(values)
-  return { labels: { type: 'Table', file, fileColumn }, labelColumns: [label], ...(classes && { classes }) }
+  const values = getValues(label)
+  const classes = values.every(isNumber) ? undefined : toClasses(values)
+  const otherColumns = others.filter((name) => named === undefined && name !== label)
+  return {
+    labels: { type: 'Table', file, fileColumn },
+    labelColumns: [label],
+    ...(otherColumns.length > 0 && { otherColumns }),
+    ...(classes && { classes }),
+  }
+}
+
+/** The header decides the delimiter, because cells may have decimal commas. */
+function splitTable(text: string): string[][] {
+  const lines = text.split(/\r?\n/).filter((line) => line.trim() !== '')
+  const delimiter = ['\t', ';'].find((candidate) => lines[0]?.includes(candidate)) ?? ','
+  return lines.map((line) => line.split(delimiter).map((cell) => cell.trim().replace(/^"(.*)"$/, '$1')))
+}
+
+const isNumber = (cell: string): boolean => Number.isFinite(Number(cell.replace(',', '.')))
+
+function looksLikeClasses(values: readonly string[]): boolean {
+  return !values.every(isNumber) && 2 * new Set(values).size <= values.length
 }
 
 function toStem(path: string): string {
