@@ -9,10 +9,13 @@ import type { Folder, LabeledFiles } from './labeled-files.ts'
 import { SkipLog, formatCount, noteCount } from '../skip-log.ts'
 import { walkFolder } from '../walk.ts'
 
-export function isMask(name: string, { labels }: DatasetConfiguration): boolean {
+export function isMask(name: string, configuration: DatasetConfiguration): boolean {
+  return /\.png$/i.test(name) && isNamedAsMask(name.slice(0, -'.png'.length), configuration)
+}
+
+function isNamedAsMask(stem: string, { labels }: DatasetConfiguration): boolean {
   const { directory, suffix = '' } = labels ?? {}
-  const isInside = directory === undefined || name.startsWith(`${directory}/`)
-  return isInside && /\.png$/i.test(name) && name.slice(0, -'.png'.length).endsWith(suffix)
+  return (directory === undefined || stem.startsWith(`${directory}/`)) && stem.endsWith(suffix)
 }
 
 export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
@@ -25,6 +28,12 @@ export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
     if (partners[index] === -1) log.addUnlabeled(files.getName(index), 'noMask')
     return partners[index] !== -1
   })
+  const misnamed = listIndices(
+    files.count,
+    (index) =>
+      partners[index] === -1 && isNamedAsMask(removeMediaExtension(files.getName(index)), configuration),
+  )
+  log.notes.push(...noteCount(misnamed.length, 'masks that are not named .png', 'convert them to PNG'))
   if (indices.length === 0) {
     const example = `${directory ?? 'images'}/a${suffix}.png`
     throw new MismatchError(

@@ -24,6 +24,8 @@ const FILE_COLUMNS = [
 ]
 const LABEL_COLUMNS = ['label', 'labels', 'class', 'classname', 'category', 'target']
 const [NO_ROW, CONFLICT] = [-1, -2]
+/** The match of an empty cell. Spreadsheets export their unused rows with empty cells. */
+const NO_NAME = -3
 
 interface Columns {
   readonly file: string
@@ -31,7 +33,7 @@ interface Columns {
 }
 
 interface LabelTable extends Rows {
-  /** For each row: the index of its file, NO_FILE or SEVERAL_FILES. */
+  /** For each row: the index of its file, NO_FILE, SEVERAL_FILES, or NO_NAME if the row is blank. */
   readonly matches: Float64Array
 }
 
@@ -40,9 +42,9 @@ export async function labelByTable(folder: Folder): Promise<LabeledFiles> {
   const table = await readLabelTable(folder).catch((error: unknown) => {
     const title = `labels.file ${configuration.labels?.file}`
     if (error instanceof MismatchError) throw new MismatchError(`${title}: ${error.message}`)
-    throw new UnreadableError(
-      `${title}: ${error instanceof UnreadableError ? error.message : redactError(error)}`,
-    )
+    const problem = error instanceof UnreadableError ? error.message : redactError(error)
+    const hint = problem.includes('ENOENT') ? '; the path is relative to hostPath, and case matters' : ''
+    throw new UnreadableError(`${title}: ${problem}${hint}`)
   })
   Object.assign(log.skipped, sumSkipped([log.skipped, table.skipped]))
   const rows = assignRows(folder, table)
@@ -87,13 +89,17 @@ async function readMatches(
   match: (cell: string) => number,
 ): Promise<LabelTable> {
   const { labelClasses, ignoredLabels = [] } = folder.configuration
-  const key = createKeyColumn(file, match)
+  const key = createKeyColumn(file, (cell) => (cell === '' ? NO_NAME : match(cell)))
   const categories = labelClasses && [...labelClasses, ...ignoredLabels.map(String)]
   const rows = await readColumns(folder, {
     ...{ featureColumns: labels, optionalColumns: labels, extraKeys: [key], otherCategory: true },
     featureCategories: categories && Object.fromEntries(labels.map((name) => [name, categories])),
   })
-  return { ...rows, matches: key.values(rows.rows) }
+  const hasLabel = (row: number): boolean => !getRow(rows, row).every(Number.isNaN)
+  const matches = key
+    .values(rows.rows)
+    .map((found, row) => (found === NO_NAME && hasLabel(row) ? NO_FILE : found))
+  return { ...rows, matches }
 }
 
 async function readColumns({ root, configuration }: Folder, columns: Partial<ModelColumns>): Promise<Rows> {
@@ -138,6 +144,7 @@ function assignRows({ files, log }: Folder, table: LabelTable): Int32Array {
   const rows = new Int32Array(files.count).fill(NO_ROW)
   for (const [row, file] of table.matches.entries()) {
     const known = rows[file] ?? NO_ROW
+    if (file === NO_NAME) continue
     if (file < 0) countSkipped(log.skipped, 'unknownFile')
     else if (known === NO_ROW) rows[file] = row
     else if (known !== CONFLICT) {
