@@ -129,6 +129,11 @@ describe('model validation', () => {
       want: /value "r" is defined twice/,
     },
     {
+      name: 'with a value that is named like a buffer',
+      bytes: modelBytes({ nodes: [node('Relu', ['x'], 'y')], initializers: { y: weight(3) } }),
+      want: /value "y" is defined twice .*; rename the buffer or parameter/,
+    },
+    {
       name: 'with a duplicate initializer name',
       bytes: mutateModel((_, graph) => graph.initializer.push(...graph.initializer.slice(0, 1))),
       want: /initializer "w1" occurs twice/,

@@ -203,7 +203,11 @@ function checkNames(model: Model, limits: ModelLimits): void {
   const defined = new Set<string>(model.initializers.keys())
   const define = (name: string, what: string): void => {
     checkName(name, what, limits)
-    if (defined.has(name)) throw new ModelError(`value ${quote(name)} is defined twice (again by ${what})`)
+    if (defined.has(name)) {
+      // PyTorch names a value after its operator, such as mean, even if a buffer has that name.
+      const remedy = model.initializers.has(name) ? '; rename the buffer or parameter, and export again' : ''
+      throw new ModelError(`value ${quote(name)} is defined twice (again by ${what})${remedy}`)
+    }
     defined.add(name)
   }
   for (const { name } of model.inputs) define(name, 'a graph input')
