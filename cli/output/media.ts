@@ -17,5 +17,5 @@ function formatImage({ height, width, channels, resize, interpolation, bitDepth 
       ? `stretched to ${size}`
       : `shorter side resized to ${resize}, center crop of ${size}`
   const colors = channels === 1 ? 'grayscale' : 'RGB'
-  return `${colors}, ${fit}, ${interpolation.toLowerCase()}; values 0 to ${2 ** bitDepth - 1}`
+  return `${colors}, ${fit}, ${interpolation.toLowerCase()}; values 0 to ${2 ** bitDepth - 1} before normalization`
 }
