@@ -37,7 +37,7 @@ import {
 import { hashText } from './hash.ts'
 import { SampleCodec } from './sample-codec.ts'
 import { type Scan, type ScanOptions, scanFiles } from './scan.ts'
-import { SkipLog, noteCount } from './skip-log.ts'
+import { SkipLog, noteCount, suggestReadAccess } from './skip-log.ts'
 import { addTrained } from './name-split.ts'
 
 export interface FileSetOptions extends Pick<ScanOptions, 'onDecode' | 'onProgress'> {
@@ -156,13 +156,17 @@ export class FileSet implements SampleSet {
   }
 
   getReport(): DataReport {
-    const { count, skipped, notes } = this.#files
+    const { count, notes, times } = this.#files
     const { samples = { length: count }, source = { lost: 0 } } = this.#prepared ?? {}
+    const skipped = sumSkipped([this.#files.skipped, this.#log.skipped, { deletedFile: source.lost }])
+    // Only camera frames have times. They are rows of a database, which have no permissions.
+    const access =
+      (skipped.unreadableFile ?? 0) > 0 && !times ? [`some files cannot be read; ${suggestReadAccess()}`] : []
     return {
       rows: count,
       samples: samples.length - source.lost,
-      skipped: sumSkipped([skipped, this.#log.skipped, { deletedFile: source.lost }]),
-      notes: [...this.#noteStorage(), ...notes, ...this.#log.notes, ...this.#splitNotes],
+      skipped,
+      notes: [...this.#noteStorage(), ...access, ...notes, ...this.#log.notes, ...this.#splitNotes],
     }
   }
 

@@ -14,7 +14,7 @@ import type { EncodedFiles, OnSkip } from './encoded-files.ts'
 import { hashText } from './hash.ts'
 import type { Folder, LabeledFiles } from './labels/labeled-files.ts'
 import { isMask, labelByMasks } from './labels/mask-labels.ts'
-import { SkipLog } from './skip-log.ts'
+import { SkipLog, suggestReadAccess } from './skip-log.ts'
 import { labelByTable } from './labels/table-labels.ts'
 import { walkFolder } from './walk.ts'
 
@@ -110,6 +110,9 @@ function toFailure(error: unknown, path: string, { skipped, notes }: SkipLog): T
   const isMismatch = error instanceof MismatchError
   const problem = isMismatch || error instanceof UnreadableError ? error.message : redactError(error)
   const counts = formatCounts(skipped)
+  const isDenied =
+    (error as NodeJS.ErrnoException | undefined)?.code === 'EACCES' || skipped.unreadableFile !== undefined
   const message = [`data set ${path}: ${problem}`, ...(counts ? [`skipped: ${counts}`] : []), ...notes]
+  if (isDenied) message.push(suggestReadAccess())
   return new TrainingFailure(isMismatch ? 'DatasetMismatch' : 'DatasetUnreadable', message.join('; '))
 }

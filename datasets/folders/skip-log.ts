@@ -26,6 +26,10 @@ export class SkipLog {
   }
 }
 
+/** The remedy for a denied read. A training pod does not run as the files' owner. */
+export const suggestReadAccess = (): string =>
+  `let user ${process.getuid?.() ?? 'of this process'} read the files and enter their directories`
+
 export const formatCount = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`
 

@@ -7,7 +7,7 @@ import { UnreadableError } from '../table/errors.ts'
 import { FileList, type RawPath, decodePath, isAbsent, toBytes, toRawPath } from './file-list.ts'
 import { hasStrayExtension, isAuxiliary } from './file-names.ts'
 import { hashText } from './hash.ts'
-import { type SkipLog, noteCount } from './skip-log.ts'
+import { type SkipLog, noteCount, suggestReadAccess } from './skip-log.ts'
 
 const [MAX_FILES, MAX_DIRECTORIES, MAX_DEPTH] = [5_000_000, 1_000_000, 32]
 /** The walk blocks, which is several times faster. It yields after this many entries, so that it can be aborted. */
@@ -59,9 +59,8 @@ class Walk {
   async run(): Promise<FileList> {
     await this.#visit({ prefix: '', real: this.#root, depth: 0, steps: this.#expandGlobstars([0]) })
     for (const dir of this.#linked) await this.#visit(dir)
-    const remedy = 'let the training user read them'
     this.#options.log.notes.push(
-      ...noteCount(this.#unreadableDirs, 'directories that cannot be read', remedy),
+      ...noteCount(this.#unreadableDirs, 'directories that cannot be read', suggestReadAccess()),
     )
     return this.#files
   }
