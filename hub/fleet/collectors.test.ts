@@ -51,13 +51,26 @@ describe('Collectors', () => {
 
   it.each([
     { name: 'more readings', next: { ...unreachable, rows: 9 }, want: false },
-    { name: 'a reworded problem', next: { ...unreachable, problemMessage: 'refused' }, want: false },
+    { name: 'another cause', next: { ...unreachable, problemMessage: 'refused' }, want: true },
+    {
+      name: 'other numbers',
+      next: { ...unreachable, problemMessage: 'mqtts://10.0.0.16:8883 does not answer' },
+      want: false,
+    },
     { name: 'a new device', next: { ...unreachable, devices: 1 }, want: true },
     { name: 'a resolved problem', next: {}, want: true },
   ])('returns whether the operator must be notified (expected: $want, case: $name)', ({ next, want }) => {
     const { says: sendReport } = setUp()
     expect(sendReport('a', collectorReport(unreachable))).toBe(true)
     expect(sendReport('a', collectorReport(next))).toBe(want)
+  })
+
+  it('does not notify the operator when a problem of another reason is reworded', () => {
+    const { says: sendReport } = setUp()
+    const notified = ['late 5', 'invalidValue 9, late 6'].map((problemMessage) =>
+      sendReport('a', collectorReport({ problemReason: 'ReadingsDropped', problemMessage })),
+    )
+    expect(notified).toEqual([true, false])
   })
 
   it('sums the counts by reason', () => {

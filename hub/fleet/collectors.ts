@@ -130,7 +130,12 @@ function sumReasons(all: readonly Partial<ByReason>[]): ByReason {
   return { skipped: sum('skipped'), guessed: sum('guessed'), ignored: sum('ignored') }
 }
 
-/** A change in this key notifies the operator. The key ignores message text and changes when a counter doubles. */
+/** Only SourceUnreachable has causes with different remedies. Numbers in a message may change with every report. */
+function getCause({ reason, message }: ReportSummary['problems'][number]): string {
+  return reason === 'SourceUnreachable' ? message.replaceAll(/\d+/g, '') : ''
+}
+
+/** A change in this key notifies the operator. The key changes with a problem's cause, and when a counter doubles. */
 function getChangeKey({ devices, failSafeDevices, problems, reasons }: ReportSummary): string {
   const magnitudes = Object.values(reasons).map((counts) =>
     Object.entries(counts).map(([reason, count]) => [reason, Math.floor(Math.log2(count))]),
@@ -138,7 +143,7 @@ function getChangeKey({ devices, failSafeDevices, problems, reasons }: ReportSum
   return JSON.stringify([
     devices,
     failSafeDevices,
-    problems.map(({ source, reason }) => [source, reason]),
+    problems.map((problem) => [problem.source, problem.reason, getCause(problem)]),
     magnitudes,
   ])
 }
