@@ -7,7 +7,7 @@ import { STABLE_STREAM_MS } from '#federation/wire/stream.ts'
 import { describeDataFreeError } from '#lib/redact-errors.ts'
 import { sleep } from '#lib/sleep.ts'
 import type { Problem } from '../problems.ts'
-import { type Secret, readSecret } from './secret.ts'
+import { SECRET_KEYS, type Secret, readSecret } from './secret.ts'
 
 export interface ReconnectOptions {
   readonly address: string
@@ -66,7 +66,7 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     }
     return {
       reason: 'SecretNotFound',
-      message: `${address}: its Secret is missing or has none of the expected keys`,
+      message: `${address}: its Secret is missing or has none of the expected keys: ${SECRET_KEYS.join(', ')}`,
     }
   }
 }

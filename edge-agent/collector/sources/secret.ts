@@ -11,10 +11,11 @@ export interface Secret {
   readonly key?: string | undefined
 }
 
+export const SECRET_KEYS = ['username', 'password', 'ca.crt', 'tls.crt', 'tls.key']
+
 /** Returns undefined if the directory has none of the keys, which means that the Secret is missing. */
 export async function readSecret(dir: string): Promise<Secret | undefined> {
-  const keys = ['username', 'password', 'ca.crt', 'tls.crt', 'tls.key']
-  const texts = await Promise.all(keys.map(async (key) => await readOptional(join(dir, key))))
+  const texts = await Promise.all(SECRET_KEYS.map(async (key) => await readOptional(join(dir, key))))
   if (texts.every((text) => text === undefined)) return undefined
   const [username, password, authority, certificate, key] = texts
   // Secrets created from files usually end with a newline.
