@@ -108,7 +108,7 @@ function checkPods(nodes: readonly NodeView[], { pods }: CollectionView): Condit
   return falseVerdict('CollectorsFailing', formatList(details, '; '))
 }
 
-/** The condition gets the most frequently reported reason. */
+/** The condition gets the most frequently reported reason, and its message counts the others. */
 function checkReportedProblems({
   problems,
   troubled,
@@ -117,13 +117,15 @@ function checkReportedProblems({
   const [first] = problems
   if (!first) return undefined
   const counts = Map.groupBy(problems, ({ reason }) => reason)
-  const [topReason = first.reason] =
-    [...counts].sort(([, one], [, other]) => other.length - one.length)[0] ?? []
+  const [top, ...others] = [...counts].sort(([, one], [, other]) => other.length - one.length)
+  const [topReason = first.reason] = top ?? []
   const details = problems
     .filter(({ reason }) => reason === topReason)
     .map(({ node, source, message }) => `${node}: ${source}: ${message}`)
   const known = REPORTED_REASONS.find((reason) => reason === topReason)
-  const text = `${troubled} of ${collectors} collectors: ${formatList(details, '; ')}`
+  const rest = others.map(([reason, { length }]) => `${reason} ${length}`)
+  const more = rest.length > 0 ? `; other problems: ${formatList(rest)}` : ''
+  const text = `${troubled} of ${collectors} collectors: ${formatList(details, '; ')}${more}`
   return falseVerdict(known ?? 'CollectorsFailing', known ? text : `${topReason}: ${text}`)
 }
 

@@ -131,7 +131,11 @@ describe('DeviceProfile collectors', () => {
         problem('b', 'SecretNotFound'),
         problem('c', 'SecretNotFound'),
       ),
-      want: ['False', 'SecretNotFound', '3 of 9 collectors: b: segments: no answer; c: segments: no answer'],
+      want: [
+        'False',
+        'SecretNotFound',
+        '3 of 9 collectors: b: segments: no answer; c: segments: no answer; other problems: DiskFull 1',
+      ],
     },
     {
       change: reports(problem('a', 'OfTomorrow')),
