@@ -13,7 +13,7 @@ import { Pacer } from '#federation/wire/transfer/pacer.ts'
 import { VerifiedFiles } from '#federation/wire/verified-files.ts'
 
 import { reclaimCachesOnFullDisk, removeCaches } from '../state-dir/cache-dir.ts'
-import { logDataRead } from './data/data-log.ts'
+import { createDataLog } from './data/data-log.ts'
 import { type HandoverSettings, HandoverState } from './handover/handover.ts'
 import { ClientState } from './outbox/client-state.ts'
 import { JournaledTrainer } from './thread/journaled-trainer.ts'
@@ -122,9 +122,7 @@ function createThread(options: TrainOptions): TrainerThread {
   const samplesFile = join(options.workFolder, 'samples.json')
   const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
   return new TrainerThread(options.threadEntry, settings, {
-    onRead: (read) => {
-      logDataRead(log, read)
-    },
+    onRead: createDataLog(log),
     onDecode: (progress) => {
       log.info(progress, "decoding the data set's files")
     },

@@ -6,7 +6,13 @@ import { type DataReport, describeData } from '#federation/wire/reports/data-rep
 /** Message of the log line whose `data` field is a DataReport. */
 export const DATA_READ = 'the data set has been read'
 
-export function logDataRead(log: Logger, data: DataReport): void {
-  log.info({ rows: data.samples, data }, DATA_READ)
-  for (const warning of describeData(data)) log.warn({ warning }, 'data set warning')
+/** Returns a function that logs each read. Data may be reread in every round, so unchanged warnings are left out. */
+export function createDataLog(log: Logger): (data: DataReport) => void {
+  let previous: readonly string[] = []
+  return (data) => {
+    log.info({ rows: data.samples, data }, DATA_READ)
+    const warnings = describeData(data)
+    for (const warning of warnings) if (!previous.includes(warning)) log.warn({ warning }, 'data set warning')
+    previous = warnings
+  }
 }
