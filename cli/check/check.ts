@@ -93,6 +93,6 @@ async function checkModelSize(file: string, object: Fields): Promise<string[]> {
       .map((place) => join(place, source.key))
       .find(existsSync)
   if (model === undefined) return []
-  const warning = await (await import('#local/folder/model-files.ts')).describeOversizedModel(model)
+  const warning = await (await import('#local/folder/model-size.ts')).describeOversizedModel(model)
   return warning ? [escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${warning}`)] : []
 }

@@ -6,12 +6,12 @@
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import { computeFileDigest } from '#lib/digest.ts'
-import { readBounded, withFileErrors } from '#lib/files/bounded.ts'
+import { readBounded } from '#lib/files/bounded.ts'
 import type { ConfigMap } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
 import { InvalidFolderError } from './errors.ts'
+import { describeOversizedModel, describeTooLarge, MAX_CONFIG_MAP_BYTES } from './model-size.ts'
 
 type Model = KubeObject & { spec: EdgeModelSpec }
 
@@ -23,8 +23,6 @@ export interface ModelFiles {
   /** One message per model that is too large for its ConfigMap, with the source that a cluster needs instead. */
   readonly warnings: readonly string[]
 }
-
-const MAX_CONFIG_MAP_BYTES = 2 ** 20
 
 /** `given` are the ConfigMaps that the folder defines. Throws InvalidFolderError or FileError. */
 export async function findModelFiles(
@@ -55,21 +53,6 @@ export async function findModelFiles(
     }
   }
   return { configMaps: [...given, ...generated.values()], downloads, warnings }
-}
-
-/** Returns what a cluster needs instead of a ConfigMap for this model file, or undefined if the file fits into one. */
-export async function describeOversizedModel(file: string): Promise<string | undefined> {
-  const { size } = statSync(file)
-  if (size <= MAX_CONFIG_MAP_BYTES) return undefined
-  if (size > DEFAULT_LIMITS.bytes) return describeTooLarge(file, size)
-  const digest = await withFileErrors(file, 'read', () => computeFileDigest(file))
-  const source = `{ storageUri: "https://HOST/${basename(file)}", digest: "${digest}" }`
-  const problem = `${file} has ${size} bytes, but a ConfigMap holds at most 1 MiB, so this source works only locally`
-  return `spec.source.storageUri: ${problem}; for a cluster, put the file on an HTTPS server and set spec.source to ${source}`
-}
-
-function describeTooLarge(file: string, size: number): string {
-  return `${file} has ${size} bytes, but a model may have at most ${DEFAULT_LIMITS.bytes}; use a smaller model`
 }
 
 function findModelFile({ metadata, spec }: Model, key: string, searchDirs: readonly string[]): string {

@@ -1,0 +1,23 @@
+// Describes a model file that is too large. `check` loads this module, so it must not import the operator.
+import { statSync } from 'node:fs'
+import { basename } from 'node:path'
+import { computeFileDigest } from '#lib/digest.ts'
+import { withFileErrors } from '#lib/files/bounded.ts'
+import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
+
+export const MAX_CONFIG_MAP_BYTES = 2 ** 20
+
+/** Returns what a cluster needs instead of a ConfigMap for this model file, or undefined if the file fits into one. */
+export async function describeOversizedModel(file: string): Promise<string | undefined> {
+  const { size } = statSync(file)
+  if (size <= MAX_CONFIG_MAP_BYTES) return undefined
+  if (size > DEFAULT_LIMITS.bytes) return describeTooLarge(file, size)
+  const digest = await withFileErrors(file, 'read', () => computeFileDigest(file))
+  const source = `{ storageUri: "https://HOST/${basename(file)}", digest: "${digest}" }`
+  const problem = `${file} has ${size} bytes, but a ConfigMap holds at most 1 MiB, so this source works only locally`
+  return `spec.source.storageUri: ${problem}; for a cluster, put the file on an HTTPS server and set spec.source to ${source}`
+}
+
+export function describeTooLarge(file: string, size: number): string {
+  return `${file} has ${size} bytes, but a model may have at most ${DEFAULT_LIMITS.bytes}; use a smaller model`
+}
