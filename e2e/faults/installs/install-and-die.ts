@@ -41,6 +41,7 @@ const { restoreModels } = await import('#edge-agent/server/install/restore.ts')
 // A stub thread is enough, because this process serves no requests. The parent process loads the models later.
 const thread = {
   alive: true,
+  threads: 1,
   retire: async () => Promise.resolve(),
   terminate: async () => Promise.resolve(),
 }
