@@ -16,6 +16,7 @@ import { reclaimCachesOnFullDisk, removeCaches } from '../state-dir/cache-dir.ts
 import { createDataLog } from './data/data-log.ts'
 import { type HandoverSettings, HandoverState } from './handover/handover.ts'
 import { ClientState } from './outbox/client-state.ts'
+import { chooseHeapLimits } from './thread/heap-limits.ts'
 import { JournaledTrainer } from './thread/journaled-trainer.ts'
 import { UpdateResender } from './outbox/update-resender.ts'
 import { JsonFile } from '#lib/json-file.ts'
@@ -122,6 +123,7 @@ function createThread(options: TrainOptions): TrainerThread {
   const samplesFile = join(options.workFolder, 'samples.json')
   const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
   return new TrainerThread(options.threadEntry, settings, {
+    limits: chooseHeapLimits(dataset),
     onRead: createDataLog(log),
     onDecode: (progress) => {
       log.info(progress, "decoding the data set's files")

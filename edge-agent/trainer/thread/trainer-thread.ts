@@ -30,7 +30,7 @@ import type {
 const CANCEL_TIMEOUT_MS = 5_000
 
 interface TrainerThreadOptions {
-  readonly limits?: ResourceLimits
+  readonly limits?: ResourceLimits | undefined
   readonly onRead?: (data: DataReport) => void
   readonly onDecode?: (progress: DecodeProgress) => void
 }

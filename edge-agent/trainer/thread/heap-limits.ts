@@ -1,0 +1,19 @@
+// Chooses the V8 heap limits of a pod's training thread.
+import type { ResourceLimits } from 'node:worker_threads'
+
+import { z } from 'zod'
+
+const TakesFiles = z.union([z.object({ image: z.object({}) }), z.object({ audio: z.object({}) })])
+
+/**
+ * Streaming files allocates steadily, so V8 would grow its young generation by over 100 MB in a long epoch. Tables keep
+ * the default.
+ * @param dataset the value of TRIBUTARY_DATASET; the thread reports it if it is invalid
+ */
+export function chooseHeapLimits(dataset: string): ResourceLimits | undefined {
+  try {
+    return TakesFiles.safeParse(JSON.parse(dataset)).success ? { maxYoungGenerationSizeMb: 24 } : undefined
+  } catch {
+    return undefined
+  }
+}
