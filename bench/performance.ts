@@ -7,14 +7,14 @@ export const PERFORMANCE: Page = {
   folder: 'bench',
   intro:
     'Compared systems run on the same machine; Tributary’s figure comes first. Tributary is slower in ' +
-    'parts of [training](#training), [aggregation](#aggregation) and [reading](#reading), whose tables ' +
+    'parts of [training](#training), [images](#images), [aggregation](#aggregation) and [reading](#reading), whose tables ' +
     'include the worst case. GPU training is not measured. [performance.json](performance.json) has all ' +
     'rows, full notes and the project’s goals.',
   parts: {
     training: {
       text:
         'Best of up to nine runs: CPU time with one thread, elapsed time with two. `cnn` is McMahan’s CNN. ' +
-        'Models with BatchNormalization (ResNet, MobileNet) cannot split a batch across threads, so they use ' +
+        '`resnet` and `mobilenet` take arrays, so their BatchNormalization prevents splitting a batch across threads: they use ' +
         '1.4 to 1.6 cores where PyTorch uses 2. Small CNN batches also leave threads partly idle. ' +
         'Matrix products dominate the 2NN and cost both sides the same.',
       show: /^2nn, SGD, batch 10, 1.*eager|^cnn, SGD, batch 10.*eager|^lstm-96, SGD, batch 10, 1|^transformer, SGD, batch 10, 1.*eager|memory, cnn, SGD/,
@@ -55,6 +55,17 @@ export const PERFORMANCE: Page = {
         'peer trains the same model on all rows, in PyTorch or scikit-learn; pandas and SciPy check the tasks. Both ' +
         'models are scored on new rows from the middle node’s distribution. The recipes were tuned on seed 1. ' +
         'The one-step forecast misses the goal of 5 % narrowly, with an error 5.4 % above the peer’s.',
+    },
+    images: {
+      text:
+        'Fine-tuning uses 500 generated JPEGs of 500 × 375 pixels on one node, cropped to 224². It compares all CPU ' +
+        'time of the training pod with PyTorch’s on one thread, without its start. The folders of 5,000 and 50,000 ' +
+        'images train a small CNN at 64². Full steps at 224² are timed as in [training](#training).',
+    },
+    serving: {
+      text:
+        'CPU time of the whole server process per request, from one client on loopback, after a warm-up. KServe ' +
+        'runs ONNX Runtime in a Python model, with its per-request logs turned off. ResNet-18 has random weights.',
     },
     asynchronous: { text: 'Both strategies are Tributary’s.' },
     idle: { text: 'Resident memory; Node.js alone uses 57 MB.' },

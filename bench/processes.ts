@@ -34,10 +34,19 @@ export function readMemoryUsage(roots: readonly number[]): Memory {
 
 /** Highest peak RSS, in MB, among the processes in `root`'s process tree that were started with `argument`. */
 export function readPeakMegabytes(root: number, argument: string): number {
-  const found = listProcessTree([root]).filter(({ pid }) =>
+  const found = findProcesses(root, argument)
+  return Math.max(0, ...found.map(({ pid }) => megabytes(read(`/proc/${pid}/status`), 'VmHWM')))
+}
+
+/** CPU seconds of the processes in `root`'s process tree that were started with `argument`. */
+export function readCpuSeconds(root: number, argument: string): number {
+  return findProcesses(root, argument).reduce((sum, { seconds }) => sum + seconds, 0)
+}
+
+function findProcesses(root: number, argument: string): Stat[] {
+  return listProcessTree([root]).filter(({ pid }) =>
     read(`/proc/${pid}/cmdline`).split('\0').includes(argument),
   )
-  return Math.max(0, ...found.map(({ pid }) => megabytes(read(`/proc/${pid}/status`), 'VmHWM')))
 }
 
 export async function killTree(child: ChildProcess): Promise<void> {

@@ -24,7 +24,7 @@ const STEPS: Readonly<Record<string, number>> = {
   tcn: 60,
   transformer: 60,
 }
-/** Steps per epoch of the image models at 224 × 224. They run only with SGD and batch size 8. */
+/** Steps per epoch of the image models at 224 × 224. bench/images runs them, with SGD and batch size 8. */
 const IMAGE_STEPS: Readonly<Record<string, number>> = { 'resnet-18': 2, 'mobilenet-v3': 6 }
 const IMAGE_BATCH = 8
 const IMAGE_SECONDS = 25
@@ -43,7 +43,7 @@ const MIN_SECONDS = 1
 
 const { values: options } = parseArgs({
   options: {
-    models: { type: 'string', default: MODELS.join() },
+    models: { type: 'string', default: Object.keys(STEPS).join() },
     rounds: { type: 'string', default: '9' },
     seconds: { type: 'string', default: '330' },
     threads: { type: 'string', default: '1,2' },
