@@ -17,6 +17,7 @@ import { warnAboutNormalization } from '../data/normalization-warnings.ts'
 import { ModelError } from '../errors.ts'
 import { collectWarnings, describeBuffers } from './hints.ts'
 import { withDivergenceNote } from '../onnx/divergence-note.ts'
+import { checkClassCount } from './labels/class-count.ts'
 import { warnAboutLossWeights, warnAboutUnusedLoss } from './labels/own-loss.ts'
 import { prepareSupervised } from './labels/resolve.ts'
 import { compileLockstep } from './lockstep/compile.ts'
@@ -80,6 +81,7 @@ export async function compileTraining(
     { ...describeGraphs(analyzed, graphs), ...(gpu && { gpu: gpu.described }) },
     backbone,
   )
+  warnings.unshift(...checkClassCount(given, manifest))
   return {
     ...writeFiles(analyzed, graphs, lockstep, describeBuffers(model, whole.parameters)),
     ...(manifest.base && { base: writeBase(prepared.base) }),

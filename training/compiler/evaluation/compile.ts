@@ -15,6 +15,7 @@ import { analyzeModel, type AnalyzedModel } from '../analyze.ts'
 import { hasMediaInput } from '../backbone/split.ts'
 import { BatchSizeError } from '../batch-size.ts'
 import type { CompiledModel } from '../compile.ts'
+import { checkClassCount } from '../labels/class-count.ts'
 import { prepareSupervised, readDataSettings } from '../labels/resolve.ts'
 import type { EvaluationGraph } from './graph.ts'
 import { buildEvaluation, shrinkEvaluation } from './sizing.ts'
@@ -56,13 +57,14 @@ export async function compileEvaluation(
   const { settings: final, warnings } = analyzed
   const baseline = await buildEvaluation(analyzed, final.batchSize)
   const evaluation = await shrinkEvaluation(final.memoryLimitBytes ?? Infinity, baseline, analyzed)
+  const manifest = describe(final, evaluation)
   return {
     trainingStep: writeStub(),
     evaluation: evaluation.bytes,
     arenaBytes: evaluation.arenaBytes,
-    manifest: describe(final, evaluation),
+    manifest,
     initialParameters: new Uint8Array(Float32Array.BYTES_PER_ELEMENT),
-    warnings,
+    warnings: [...checkClassCount(model, manifest), ...warnings],
   }
 }
 
