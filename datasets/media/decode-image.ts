@@ -6,8 +6,10 @@ import type { Metadata } from 'sharp'
 
 import { MediaError } from './errors.ts'
 import { isUnfinishedJpeg, readJpegFrame } from './jpeg.ts'
+import { MemoryGate } from './memory-gate.ts'
 import { convertCmyk, type Pixels } from './pixels.ts'
 import { findChunk } from './png.ts'
+import { MAX_PIXELS } from './preprocessor.ts'
 import { loadSharp } from './sharp.ts'
 import { requireFormat } from './sniff.ts'
 import { checkTiff } from './tiff.ts'
@@ -24,9 +26,12 @@ const COLOR_SPACES: Record<string, readonly string[]> = {
   ushort: ['rgb16', 'grey16'],
 }
 const COLOR_CHANNELS: Record<string, number> = { 'b-w': 1, grey16: 1, cmyk: 4 }
+/** A rotated progressive JPEG needs the most memory: this many times its pixels. */
+const MAX_COPIES = 4
+
+const gate = new MemoryGate()
 
 interface Expected {
-  readonly maxPixels: number
   /** Default: 8 or 16. */
   readonly bitDepth?: 8 | 16
 }
@@ -57,7 +62,7 @@ async function readHeader(bytes: Uint8Array, format: string): Promise<Header> {
 }
 
 function checkHeader(header: Header, bytes: Uint8Array, format: string, expected: Expected): void {
-  checkSize(header, expected.maxPixels)
+  checkSize(header)
   if ((header.pages ?? 1) > 1 || (format === 'PNG' && isAnimated(bytes)))
     throw new MediaError('MultipleFrames', `${format} with several frames or pages; store one in each file`)
   checkSamples(header, format, expected)
@@ -68,29 +73,32 @@ export async function measureImage(bytes: Uint8Array, expected: Expected, side: 
   const format = requireFormat(bytes, 'image')
   const header = await readMetadata(bytes, format)
   checkHeader(header, bytes, format, expected)
-  const { height, width, channels, depth, isProgressive, orientation = 1 } = header
-  const pixelBytes = Math.max(channels, 3) * (depth === 'ushort' ? 2 : 1)
+  const { height, width, isProgressive, orientation = 1 } = header
   // Some decoders hold the whole image beside their output: a progressive JPEG as 16-bit coefficients.
   const held = isProgressive || format === 'WebP' || format === 'TIFF' ? 2 : 0
   const copies = 1 + held + Number(orientation > 1)
-  return height * width * (pixelBytes * copies + 1) + 4 * Math.max(height, width) * side
+  return height * width * (getPixelBytes(header) * copies + 1) + 4 * Math.max(height, width) * side
 }
 
-export async function decodeImage(bytes: Uint8Array, expected: Expected): Promise<Pixels> {
+function getPixelBytes({ channels, depth }: Header): number {
+  return Math.max(channels, 3) * (depth === 'ushort' ? 2 : 1)
+}
+
+export async function decodeImage(bytes: Uint8Array, expected: Expected = {}): Promise<Pixels> {
   const format = requireFormat(bytes, 'image')
   const header = await readHeader(bytes, format)
   checkHeader(header, bytes, format, expected)
   if (format === 'JPEG' && isUnfinishedJpeg(bytes)) throw corrupt(format)
   // The limit holds even if the decoder reads another size than readJpegFrame.
-  const image = (await loadSharp())(bytes, { ...OPTIONS, limitInputPixels: expected.maxPixels })
+  const image = (await loadSharp())(bytes, { ...OPTIONS, limitInputPixels: MAX_PIXELS })
   const { space, depth, hasAlpha } = header
   if (hasAlpha) image.removeAlpha()
   // Keeping the file's color space prevents every conversion, including that of 16 bits to 8.
   if (space !== 'srgb') image.pipelineColourspace(space).toColourspace(space)
-  const { data, info } = await image
-    .raw({ depth })
-    .toBuffer({ resolveWithObject: true })
-    .catch(rejectAs(format))
+  const { data, info } = await gate.run(
+    MAX_COPIES * header.height * header.width * getPixelBytes(header),
+    () => image.raw({ depth }).toBuffer({ resolveWithObject: true }).catch(rejectAs(format)),
+  )
   return toPixels(data, info, header)
 }
 
@@ -113,9 +121,9 @@ export function toWords(bytes: Uint8Array): Uint16Array {
   return new Uint16Array(buffer, byteOffset, bytes.length / 2)
 }
 
-function checkSize({ height, width }: Header, maxPixels: number): void {
-  if (height * width > maxPixels)
-    throw new MediaError('TooLarge', `image of more than ${maxPixels} pixels; scale it down`)
+function checkSize({ height, width }: Header): void {
+  if (height * width > MAX_PIXELS)
+    throw new MediaError('TooLarge', `image of more than ${MAX_PIXELS} pixels; scale it down`)
   if (Math.max(height, width) > MAX_SIDE)
     throw new MediaError('TooLarge', `image with a side of more than ${MAX_SIDE} pixels; scale it down`)
 }

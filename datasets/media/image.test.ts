@@ -193,11 +193,11 @@ describe('an image', () => {
     await expect(decoding).rejects.toMatchObject({ reason: 'BitDepth' })
   })
 
-  it('is measured from its header, within the given pixel limit', async () => {
-    const measure = (maxPixels: number) =>
-      createPreprocessor({ image: anImage() }, {}, { maxPixels }).measure(declareSize(1000, 1000))
-    expect((await measure(1e6)).workingBytes).toBeGreaterThan(3e6)
-    await expect(measure(1e6 - 1)).rejects.toMatchObject({ reason: 'TooLarge' })
+  it('is measured from its header, within the pixel limit', async () => {
+    const measure = (height: number) =>
+      createPreprocessor({ image: anImage() }).measure(declareSize(10_000, height))
+    expect((await measure(5200)).workingBytes).toBeGreaterThan(3 * 52e6)
+    await expect(measure(5201)).rejects.toMatchObject({ reason: 'TooLarge' })
   })
 
   it('has an id that changes with everything that changes its record', () => {

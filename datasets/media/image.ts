@@ -10,7 +10,6 @@ import { resize } from './resize.ts'
 export function createImagePreprocessor(
   image: ImageDescription,
   augmentation: Augmentation,
-  maxPixels: number,
 ): InputPreprocessor {
   const { height, width, channels, layout, interpolation, bitDepth } = image
   const margin = augmentation.randomCropPixels ?? 0
@@ -22,7 +21,7 @@ export function createImagePreprocessor(
     recordBytes,
     values,
     async decode(bytes) {
-      const decoded = await decodeImage(bytes, { maxPixels, bitDepth })
+      const decoded = await decodeImage(bytes, { bitDepth })
       const source = decoded.channels > channels ? toGray(decoded) : decoded
       const { buffer } = resize(source, planAxes(source, image, margin), image)
       return { record: new Uint8Array(buffer), size: { height: source.height, width: source.width } }
@@ -30,8 +29,7 @@ export function createImagePreprocessor(
     async measure(bytes) {
       return {
         workingBytes:
-          recordBytes +
-          (await measureImage(bytes, { maxPixels, bitDepth }, Math.max(height, width) + 2 * margin)),
+          recordBytes + (await measureImage(bytes, { bitDepth }, Math.max(height, width) + 2 * margin)),
       }
     },
     toInput(record, into, draw) {

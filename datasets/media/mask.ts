@@ -5,7 +5,7 @@ import { decodeImage } from './decode-image.ts'
 import { MediaError } from './errors.ts'
 import type { Pixels } from './pixels.ts'
 import { findChunk, withIndexPalette } from './png.ts'
-import { MAX_PIXELS, type Preprocessor } from './preprocessor.ts'
+import type { Preprocessor } from './preprocessor.ts'
 import { type Axes, findNearest, planAxes } from './resize-axis.ts'
 import { requireFormat } from './sniff.ts'
 
@@ -23,7 +23,7 @@ export function createMaskPreprocessor(
     async decode(bytes) {
       const format = requireFormat(bytes, 'image')
       if (format !== 'PNG') throw new MediaError('InvalidMask', `${format} mask; store masks as PNG`)
-      const source = await decodeImage(withIndexPalette(bytes), { maxPixels: MAX_PIXELS })
+      const source = await decodeImage(withIndexPalette(bytes))
       const record = pickClasses(source, planAxes(source, image, margin), getGrayStep(bytes))
       return { record, size: { height: source.height, width: source.width } }
     },

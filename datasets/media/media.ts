@@ -2,7 +2,7 @@
 import type { Augmentation, MediaDescription } from '#training/data/media.ts'
 import { createAudioPreprocessor } from './audio.ts'
 import { createImagePreprocessor } from './image.ts'
-import { type DecodeLimits, type InputPreprocessor, MAX_PIXELS } from './preprocessor.ts'
+import type { InputPreprocessor } from './preprocessor.ts'
 
 export { createMaskPreprocessor } from './mask.ts'
 
@@ -10,9 +10,8 @@ export { createMaskPreprocessor } from './mask.ts'
 export function createPreprocessor(
   { image, audio }: MediaDescription,
   augmentation: Augmentation = {},
-  { maxPixels = MAX_PIXELS }: DecodeLimits = {},
 ): InputPreprocessor {
-  if (image) return createImagePreprocessor(image, augmentation, maxPixels)
+  if (image) return createImagePreprocessor(image, augmentation)
   if (audio) return createAudioPreprocessor(audio, augmentation)
   throw new TypeError('the description has neither image nor audio')
 }

@@ -46,11 +46,6 @@ export interface InputPreprocessor extends Preprocessor {
   measure(bytes: Uint8Array): Promise<Measurement>
 }
 
-export interface DecodeLimits {
-  /** Checked against the header, before any pixel is decoded. Default: MAX_PIXELS. */
-  readonly maxPixels?: number
-}
-
 /** Admits a photograph of 50 megapixels, which takes 150 MB once decoded. */
 export const MAX_PIXELS = 52_000_000
 /** Callers should read no larger file into memory. */
