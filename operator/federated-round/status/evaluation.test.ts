@@ -35,6 +35,19 @@ describe('toEvaluationStatus', () => {
     })
   })
 
+  it.each([
+    [
+      'that no evaluated sample has',
+      2,
+      [expect.stringContaining('no evaluated sample has class c1, c2, so')],
+    ],
+    ['only if a node sent statistics', 0, undefined],
+  ])('notes declared classes %s', (_, length, notes) => {
+    const classes = Array.from({ length }, (__, index) => ({ index, support: 1 - index }))
+    const summary = EvaluationSummary.fromPartial({ details: { classes } })
+    expect(toEvaluationStatus(summary, ['c0', 'c1', 'c2']).notes).toEqual(notes)
+  })
+
   it('stays within the bounds of the schema', () => {
     const details = {
       classes: Array.from({ length: 200 }, (_, index) => ({ index, support: 1 })),

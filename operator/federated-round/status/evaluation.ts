@@ -16,6 +16,8 @@ import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
 import { findBestRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
 
+const MAX_NAMED_CLASSES = 5
+
 type Results = Pick<FederatedRoundStatus, 'evaluation' | 'initial' | 'best' | 'outliers' | 'statistics'>
 
 export function buildResults(observed: Observation, state: CampaignState): Results {
@@ -65,7 +67,8 @@ export function toEvaluationStatus(
   { round, evaluations, metrics, details = EvaluationDetails.fromPartial({}) }: EvaluationSummary,
   classNames: readonly string[] = [],
 ): EvaluationStatus {
-  const { nodes, samples, withheld, baseline, anomalyThreshold, notes } = details
+  const { nodes, samples, withheld, baseline, anomalyThreshold } = details
+  const notes = [...details.notes, ...noteAbsentClasses(details, classNames)]
   return {
     ...{ round, evaluations, metrics: toStatusMetrics(metrics), nodes, samples },
     ...(Object.keys(withheld).length > 0 && { withheld: toStatusMetrics(withheld) }),
@@ -75,6 +78,24 @@ export function toEvaluationStatus(
     ...(anomalyThreshold !== undefined && { anomalyThreshold: roundValue(anomalyThreshold) }),
     ...(notes.length > 0 && { notes: notes.slice(0, MAX_NOTES).map((note) => truncate(note, 512)) }),
   }
+}
+
+/** One node may lack a class. If all do, it is often misspelled. A full list may have left out rare classes. */
+function noteAbsentClasses(
+  { classes, confusion }: EvaluationDetails,
+  classNames: readonly string[],
+): string[] {
+  if (classes.length === 0 || classes.length >= MAX_CLASSES) return []
+  // Several binary labels have no confusion matrix, and are listed by column rather than by class.
+  if (classNames.length === 2 && confusion.length === 0) return []
+  const present = new Set(classes.filter(({ support }) => support > 0).map(({ index }) => index))
+  const absent = classNames.filter((_, index) => !present.has(index))
+  if (absent.length === 0) return []
+  const more = absent.length > MAX_NAMED_CLASSES ? ` and ${absent.length - MAX_NAMED_CLASSES} more` : ''
+  return [
+    `no evaluated sample has class ${absent.slice(0, MAX_NAMED_CLASSES).join(', ')}${more}, so the model may not ` +
+      "have learned it; compare the EdgeModel's classes with the labels in the data",
+  ]
 }
 
 function buildClasses(
