@@ -9,7 +9,7 @@ import type { DatasetConfiguration } from '../configuration.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { encodeLabels } from '../windows/encode-labels.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
-import { labelByDirectory } from './labels/directory-labels.ts'
+import { labelByDirectory, matchUndeclared } from './labels/directory-labels.ts'
 import type { EncodedFiles, OnSkip } from './encoded-files.ts'
 import { hashText } from './hash.ts'
 import type { Folder, LabeledFiles } from './labels/labeled-files.ts'
@@ -21,6 +21,8 @@ import { walkFolder } from './walk.ts'
 export interface ListOptions {
   readonly signal?: AbortSignal | undefined
   readonly onSkip?: OnSkip | undefined
+  /** Called before the listing fails because the data set has no file at all. */
+  readonly onEmpty?: (() => Promise<void>) | undefined
 }
 
 const LABELERS = { Folder: labelByDirectory, Table: labelByTable, Masks: labelByMasks, None: labelNothing }
@@ -28,15 +30,19 @@ const LABELERS = { Folder: labelByDirectory, Table: labelByTable, Masks: labelBy
 /** Throws a TrainingFailure if no file has a label. */
 export async function listFolder(
   configuration: DatasetConfiguration,
-  { signal, onSkip }: ListOptions = {},
+  { signal, onSkip, onEmpty }: ListOptions = {},
 ): Promise<EncodedFiles> {
   const log = new SkipLog(onSkip)
   try {
     const { root, pattern } = splitPath(configuration)
     const { type = 'None', file } = configuration.labels ?? {}
     const isExcluded = (name: string) => name === file || (type === 'Masks' && isMask(name, configuration))
-    const files = await walkFolder(root, pattern, { log, signal, isExcluded })
-    if (files.count === 0) throw noFilesError(pattern)
+    const isLastResort = matchUndeclared(configuration, pattern)
+    const files = await walkFolder(root, pattern, { log, signal, isExcluded, isLastResort })
+    if (files.count === 0) {
+      await onEmpty?.()
+      throw noFilesError(pattern)
+    }
     const folder = { root, pattern, files, configuration, log, signal }
     return toEncodedFiles(folder, encode(folder, await label(folder, type)))
   } catch (error) {

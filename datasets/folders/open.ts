@@ -19,5 +19,6 @@ export async function listFiles(
   return await listFrames(
     configuration,
     extent?.source === getSourceId(configuration) ? extent.ends : undefined,
+    options.onEmpty,
   )
 }

@@ -3,9 +3,11 @@
 import { type Stats, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 
+import type { SkipReason } from '#federation/wire/reports/skipped.ts'
+
 import { UnreadableError } from '../table/errors.ts'
 import { FileList, type RawPath, decodePath, isAbsent, toBytes, toRawPath } from './file-list.ts'
-import { hasStrayExtension, isAuxiliary } from './file-names.ts'
+import { hasMediaExtension, hasStrayExtension, isAuxiliary } from './file-names.ts'
 import { hashText } from './hash.ts'
 import { type SkipLog, noteCount, suggestReadAccess } from './skip-log.ts'
 
@@ -19,6 +21,8 @@ export interface WalkOptions {
   readonly signal?: AbortSignal | undefined
   /** Whether a file is not a sample and not worth counting, such as the label table. */
   readonly isExcluded?: (name: string) => boolean
+  /** Whether a directory is read last, so that a symlink to it can give its files a better path. */
+  readonly isLastResort?: ((path: string) => boolean) | undefined
 }
 
 interface Directory {
@@ -41,10 +45,12 @@ class Walk {
   readonly #options: WalkOptions
   readonly #files: FileList
   readonly #visited = new Set<number>()
-  /** Visited last, so that a directory is read under its real name. */
+  /** Visited after the others, so that a directory is read under its real name. */
   readonly #linked: Directory[] = []
+  readonly #lastResorts: Directory[] = []
   #entries = 0
   #unreadableDirs = 0
+  #brokenDirLinks = 0
 
   constructor(root: string, pattern: string, options: WalkOptions) {
     this.#root = resolveLinks(toRawPath(root))
@@ -58,9 +64,17 @@ class Walk {
 
   async run(): Promise<FileList> {
     await this.#visit({ prefix: '', real: this.#root, depth: 0, steps: this.#expandGlobstars([0]) })
-    for (const dir of this.#linked) await this.#visit(dir)
+    while (this.#linked.length + this.#lastResorts.length > 0) {
+      const postponed = this.#linked.length > 0 ? this.#linked : this.#lastResorts
+      for (const dir of postponed.splice(0)) await this.#visit(dir)
+    }
     this.#options.log.notes.push(
       ...noteCount(this.#unreadableDirs, 'directories that cannot be read', suggestReadAccess()),
+      ...noteCount(
+        this.#brokenDirLinks,
+        'symlinks that may be directories, and are not followed',
+        'use relative links that stay within hostPath',
+      ),
     )
     return this.#files
   }
@@ -103,17 +117,23 @@ class Walk {
     const steps = this.#stepInto(dir, name)
     if (!isMatch && steps.length === 0) return undefined
     const found = isAuxiliary(name) ? 'auxiliaryFile' : this.#inspect(`${dir.real}/${entry}`)
-    if (typeof found === 'string') this.#options.log.add(decodePath(path), found)
+    if (typeof found === 'string') this.#skip(decodePath(path), found, steps.length > 0)
     else if (found.stats.isDirectory())
       return this.#enter({ prefix: `${path}/`, real: found.real, depth: dir.depth + 1, steps }, found.isLink)
     else if (isMatch) this.#addFile(path, found.stats)
     return undefined
   }
 
+  #skip(name: string, reason: SkipReason, mayBeDirectory: boolean): void {
+    this.#options.log.add(name, reason)
+    if (reason === 'brokenLink' && mayBeDirectory && !hasMediaExtension(name)) this.#brokenDirLinks += 1
+  }
+
   #enter(dir: Directory, isLink: boolean): Directory | undefined {
     if (dir.steps.length === 0) return undefined
-    if (!isLink) return dir
-    this.#linked.push(dir)
+    if (this.#options.isLastResort?.(decodePath(dir.prefix))) this.#lastResorts.push(dir)
+    else if (isLink) this.#linked.push(dir)
+    else return dir
     return undefined
   }
 

@@ -25,9 +25,10 @@ type Selection = Pick<EncodedFiles, 'labelColumns' | 'labels' | 'skipped' | 'not
 export async function listFrames(
   configuration: DatasetConfiguration,
   ends?: EncodedFiles['ends'],
+  onEmpty?: () => Promise<void>,
 ): Promise<EncodedFiles> {
   try {
-    return await listLabeledFrames(configuration, ends)
+    return await listLabeledFrames(configuration, ends, onEmpty)
   } catch (error) {
     const isMismatch = error instanceof MismatchError
     const text = isMismatch || error instanceof UnreadableError ? error.message : redactError(error)
@@ -39,11 +40,15 @@ export async function listFrames(
 async function listLabeledFrames(
   configuration: DatasetConfiguration,
   ends: EncodedFiles['ends'],
+  onEmpty: (() => Promise<void>) | undefined,
 ): Promise<EncodedFiles> {
   const { path, maximumRows } = configuration
   const maxFrames = Math.min(MAX_FRAMES, maximumRows)
   const { frames: all, lastRow, omitted } = await listStoredFrames(path, { lastRow: ends?.rows, maxFrames })
-  if (all.length === 0) throw new UnreadableError('this node has no frames of the camera yet')
+  if (all.length === 0) {
+    await onEmpty?.()
+    throw new UnreadableError('this node has no frames of the camera yet')
+  }
   const labeled = needsLabels(configuration) ? await labelFrames(all, configuration, ends?.labels) : undefined
   const { frames, notes, ...selection } = selectLabeled(all, labeled, configuration)
   const at = (index: number) => frames[index] as StoredFrame

@@ -1,4 +1,5 @@
 // Labels each file with the name of one of its directories. Names that are not classes are counted, never quoted.
+import type { DatasetConfiguration } from '../../configuration.ts'
 import { Classes } from '../../table/classes.ts'
 import { quote } from '../../table/diagnosis.ts'
 import { MismatchError } from '../../table/errors.ts'
@@ -31,6 +32,20 @@ export function labelByDirectory(folder: Folder): LabeledFiles {
   if (indices.length === 0) throw noClassesError(folder, level, hint)
   log.notes.push(...noteCount(undeclared.size, 'directories skipped because they are not classes', hint))
   return { indices, labelColumns: ['directory'], labels: pickRows(labels, files.count, indices) }
+}
+
+/** Returns a test for the path, with a final slash, of a directory that is at the classes' level but is no class. */
+export function matchUndeclared(
+  { labels, labelClasses, ignoredLabels }: DatasetConfiguration,
+  pattern: string,
+): ((path: string) => boolean) | undefined {
+  if (labels?.type !== 'Folder' || !labelClasses) return undefined
+  const level = labels.level ?? findDefaultLevel(pattern)
+  const classes = new Classes(labelClasses, ignoredLabels)
+  return (path) => {
+    const directories = listDirectories(path)
+    return directories.length === level && classes.get(directories.at(-1) ?? '') === undefined
+  }
 }
 
 /** The first directory that a wildcard matches. If only the file name has one, the file's own directory. */

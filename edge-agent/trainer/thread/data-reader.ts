@@ -8,7 +8,7 @@ import { FileStore } from '#datasets/folders/file-store.ts'
 import { isFileDataset, listFiles } from '#datasets/folders/open.ts'
 import { RecordCache } from '#lib/cache/record-cache.ts'
 
-import { getCacheDir } from '../../state-dir/cache-dir.ts'
+import { getCacheDir, removeCaches } from '../../state-dir/cache-dir.ts'
 import type { ReadData } from '../data/campaign-samples.ts'
 import type { DecodeProgress, ThreadSettings } from '../jobs.ts'
 
@@ -24,12 +24,22 @@ export function createDataReader(
   return async (_device, extent, signal) => {
     const configuration = readDatasetConfiguration(settings.dataset, settings.dataFolder)
     if (!isFileDataset(configuration)) return await readDataset(configuration, extent)
-    const { dir, maximumBytes } = locateCache(settings, 'samples')
-    const cache = maximumBytes > 0 && !store ? new RecordCache(dir, { maximumBytes }) : undefined
-    store ??= new FileStore({ stateDir: dirname(settings.samplesFile), cache })
-    const files = await listFiles(configuration, { extent, signal })
+    store ??= openStore(settings)
+    // Without files there is no scan, which would purge their copies.
+    const onEmpty = () => removeCaches(dirname(settings.samplesFile))
+    const files = await listFiles(configuration, { extent, signal, onEmpty })
     return new FileSet(files, configuration, { store, onProgress: throttle(onProgress) })
   }
+}
+
+function openStore(settings: Settings): FileStore {
+  const { dir, maximumBytes } = locateCache(settings, 'samples')
+  // Opening deletes the records beyond the limit, so a cache that was turned off is opened too.
+  const cache = new RecordCache(dir, { maximumBytes })
+  return new FileStore({
+    stateDir: dirname(settings.samplesFile),
+    cache: maximumBytes > 0 ? cache : undefined,
+  })
 }
 
 /** An invalid configuration turns the cache off. It fails the first job, which can report it. */
