@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 
 import { type RecordCache, getStoredBytes } from '#lib/cache/record-cache.ts'
+import { collectGarbage } from '#lib/process/memory.ts'
 
 import type { Decoded } from '../media/preprocessor.ts'
 import type { EncodedFiles } from './encoded-files.ts'
@@ -12,6 +13,8 @@ import type { SampleCodec, Verdict } from './sample-codec.ts'
 /** One file decodes in a library thread while another is resized. More would only add memory. */
 const CONCURRENCY = 2
 const CODEC_KEY_BYTES = 8
+/** V8 does not see the native memory of finished decoders, and would let it pile up over a long pass. */
+const FILES_PER_COLLECTION = 1024
 
 export interface RecordOptions {
   readonly codec: SampleCodec
@@ -28,6 +31,7 @@ export class Records {
   /** A digest, and then a hash of the codec. */
   readonly #key = Buffer.alloc(DIGEST_BYTES + CODEC_KEY_BYTES)
   readonly #record: Uint8Array
+  #loads = 0
 
   constructor(files: EncodedFiles, index: FileIndex, options: RecordOptions) {
     this.files = files
@@ -51,6 +55,7 @@ export class Records {
   /** Reads the file. If it is usable, sets its digest and passes its record to `use`, which must not keep it. */
   async load(file: number, use?: (record: Uint8Array) => void): Promise<Verdict> {
     const { codec, cache, onDecode } = this.#options
+    if (++this.#loads % FILES_PER_COLLECTION === 0) collectGarbage()
     const content = await this.files.read(file)
     if (typeof content === 'string') return { reason: content }
     const digest = computeFileDigest(content)
