@@ -83,4 +83,16 @@ describe('round retry', () => {
     expect(failed).toMatchObject({ status: 'True', reason: 'QuorumNotReached' })
     expect(failed?.message).toMatch(/after 3 attempts; b TrainingDiverged: the loss is not finite$/)
   })
+
+  it.each(['Ready', 'Progressing'])("includes a node's reported failure in %s between attempts", (type) => {
+    const failure = { failureReason: 'DatasetUnreadable', failureMessage: 'no such file' }
+    const hub = aHubState({
+      current: aRoundState({ phase: Phase.SHORT, attempt: 1, closedUnixMs: T0 }),
+      participants: [aParticipant('a', failure), aParticipant('b', failure)],
+    })
+    const { status } = decide(anObservation({ hub, now: T0 + SECOND }))
+    const found = status?.conditions?.find((each) => each.type === type)
+    expect(found).toMatchObject({ status: 'True', reason: 'RetryingRound' })
+    expect(found?.message).toMatch(/; retrying at \S+Z; a DatasetUnreadable: no such file$/)
+  })
 })

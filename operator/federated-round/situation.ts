@@ -246,7 +246,7 @@ function checkEnoughNodes(observed: Observation): Situation | undefined {
 }
 
 /** Formats the first node failure, or else the pod rejection, as a message suffix. */
-function formatNodeFailure(observed: Observation): string {
+export function formatNodeFailure(observed: Observation): string {
   const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
   const cause = failing
     ? `${failing.node} ${failing.failureReason}: ${failing.failureMessage}`

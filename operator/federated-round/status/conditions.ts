@@ -6,7 +6,7 @@ import type { ConditionInput, ConditionState } from '#operator/runtime/condition
 import { hubUnreachable, formatTimestamp, buildKstatusConditions } from '#operator/runtime/conditions.ts'
 import type { Observation } from '../types.ts'
 import { isBuffered } from '../plan.ts'
-import { formatBlocker } from '../situation.ts'
+import { formatBlocker, formatNodeFailure } from '../situation.ts'
 import type { Situation } from '../situation.ts'
 import { buildControllerConditions } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
@@ -54,7 +54,8 @@ function buildPrerequisiteConditions(
   ]
 }
 
-function evaluateProgressing({ campaign: { spec }, hub }: Observation, situation: Situation): ConditionState {
+function evaluateProgressing(observed: Observation, situation: Situation): ConditionState {
+  const { spec } = observed.campaign
   switch (situation.kind) {
     case 'ended':
       return { status: 'False', reason: getFinalReason(situation), message: situation.message }
@@ -75,7 +76,7 @@ function evaluateProgressing({ campaign: { spec }, hub }: Observation, situation
       return {
         status: 'True',
         reason: 'RetryingRound',
-        message: `round ${round.round}, attempt ${round.attempt} received ${round.received} of ${round.minimumUpdates} required updates${formatBlocker(round)}; retrying at ${formatTimestamp(until)}`,
+        message: `round ${round.round}, attempt ${round.attempt} received ${round.received} of ${round.minimumUpdates} required updates${formatBlocker(round)}; retrying at ${formatTimestamp(until)}${formatNodeFailure(observed)}`,
       }
     }
     case 'running':
@@ -100,7 +101,7 @@ function evaluateProgressing({ campaign: { spec }, hub }: Observation, situation
         message: situation.message,
       }
     case 'planning':
-      return { status: 'True', reason: 'RoundPlanned', message: describePlan(situation.plan, hub) }
+      return { status: 'True', reason: 'RoundPlanned', message: describePlan(situation.plan, observed.hub) }
   }
 }
 
