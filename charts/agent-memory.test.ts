@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 
 import { parseQuantity } from '#crds/common/quantity.ts'
-import { DEFAULT_AGENT_BYTES } from '#operator/federated-round/memory.ts'
+import { DEFAULT_AGENT_BYTES } from '#operator/runtime/agent-memory.ts'
 import { Values } from './values.ts'
 
 it('gives agents the memory limit that local runs assume', () => {

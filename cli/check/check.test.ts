@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { copyFile, mkdtemp, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -45,6 +45,22 @@ it("warns if a campaign's local model needs more memory than its pods have", asy
     '5 valid, 0 skipped (other API groups)',
     '',
   ])
+})
+
+it('warns if a served model is too large for the agents, even without a campaign', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
+  onTestFinished(async () => await rm(folder, { recursive: true }))
+  await writeFile(join(folder, 'large.onnx'), '')
+  await truncate(join(folder, 'large.onnx'), 100 * 2 ** 20)
+  const source = { storageUri: 'https://models.example/large.onnx', digest: `sha256:${'0'.repeat(64)}` }
+  const objects = [
+    minimalModel({ source, serving: { nodeSelector: {} } }, 'served'),
+    minimalModel({ source, serving: undefined }, 'idle'),
+  ]
+  await writeFile(join(folder, 'all.yaml'), objects.map((object) => JSON.stringify(object)).join('\n---\n'))
+  const main = join(import.meta.dirname, '../main.ts')
+  const { stdout } = await promisify(execFile)(process.execPath, [main, 'check', folder])
+  expect(stdout).toMatch(/^.*EdgeModel "served": warning: agents need about 640Mi .*\n2 valid/)
 })
 
 it('warns about image settings and frozen patterns that do not fit the local model', async () => {

@@ -9,6 +9,7 @@ import type { Fields } from '#crds/validation/schema.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import { findManifests, formatKindAndName, MANIFESTS_DIR, readAndValidate } from '#local/folder/manifests.ts'
+import { checkAgentMemory } from '#operator/runtime/agent-memory.ts'
 
 const SKIPPED_WARNING = `warning: skipped because of its API group; did you mean apiVersion: ${API_VERSION}?`
 
@@ -83,16 +84,20 @@ async function checkCampaigns(valid: readonly Checked[], others: readonly Fields
   return warnings
 }
 
-/** Warns if the model file that a local run would use does not fit into the EdgeModel's ConfigMap. */
+/** Warns if the model file that a local run would use is too large for the EdgeModel's ConfigMap or for the agents. */
 async function checkModelSize(file: string, object: Fields): Promise<string[]> {
   if (object['kind'] !== 'EdgeModel') return []
-  const source = parseConfigMapUri((object['spec'] as EdgeModelSpec).source.storageUri)
-  const model =
-    source &&
-    listModelDirs(file)
-      .map((place) => join(place, source.key))
-      .find(existsSync)
+  const { source, serving } = object['spec'] as EdgeModelSpec
+  const { describeOversizedModel, findLocalDownload } = await import('#local/folder/model-size.ts')
+  const [inConfigMap, dirs] = [parseConfigMapUri(source.storageUri), listModelDirs(file)]
+  const model = inConfigMap
+    ? dirs.map((place) => join(place, inConfigMap.key)).find(existsSync)
+    : findLocalDownload(source.storageUri, dirs)
   if (model === undefined) return []
-  const warning = await (await import('#local/folder/model-size.ts')).describeOversizedModel(model)
-  return warning ? [escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${warning}`)] : []
+  return [
+    inConfigMap && (await describeOversizedModel(model)),
+    serving && checkAgentMemory(statSync(model).size),
+  ]
+    .filter((warning) => warning !== undefined)
+    .map((warning) => escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${warning}`))
 }

@@ -41,7 +41,8 @@ export async function listModelWarnings(spec: FederatedRoundSpec, local: LocalMo
     const bytes = await loadModelBytes(await readModelSources([manifest], others, dirs), manifest)
     const model = readModel(bytes)
     const { podBytes, slowdown } = await compile(spec, manifest.spec, model)
-    const warning = checkMemory(spec, { podBytes, servedBytes: manifest.spec.serving && bytes.length })
+    // The agents' memory is checked with the EdgeModel.
+    const warning = checkMemory(spec, { podBytes })
     return [...warnAboutNormalization(model), slowdown, warning?.message].filter(
       (message) => message !== undefined,
     )

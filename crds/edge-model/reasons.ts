@@ -33,6 +33,11 @@ export const MODEL_REASONS = {
     conditions: ['Admitted', 'RolledOut', 'Published', 'Drifted'],
     meaning: 'The hub does not respond: see [operations.md](../guides/operations.md).',
   },
+  AgentMemoryLow: {
+    conditions: ['FitsMemory'],
+    meaning:
+      "The newest version is too large for the chart's `agent.resources.limits.memory`. The message gives the limit that agents need. This warning does not affect `Ready`.",
+  },
   ThreadsDiffer: {
     conditions: ['ThreadsApplied'],
     meaning:

@@ -4,14 +4,19 @@
  * if it exists.
  */
 import { existsSync, statSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { readBounded } from '#lib/files/bounded.ts'
 import type { ConfigMap } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
 import { InvalidFolderError } from './errors.ts'
-import { describeOversizedModel, describeTooLarge, MAX_CONFIG_MAP_BYTES } from './model-size.ts'
+import {
+  describeOversizedModel,
+  describeTooLarge,
+  findLocalDownload,
+  MAX_CONFIG_MAP_BYTES,
+} from './model-size.ts'
 
 type Model = KubeObject & { spec: EdgeModelSpec }
 
@@ -70,9 +75,7 @@ function findModelFile({ metadata, spec }: Model, key: string, searchDirs: reado
 function findLocalDownloads(models: readonly Model[], searchDirs: readonly string[]): Map<string, string> {
   return new Map(
     models.flatMap(({ spec: { source } }) => {
-      if (!source.storageUri.startsWith('https://')) return []
-      const name = basename(new URL(source.storageUri).pathname)
-      const file = searchDirs.map((dir) => join(dir, name)).find((path) => name !== '' && existsSync(path))
+      const file = findLocalDownload(source.storageUri, searchDirs)
       return file === undefined ? [] : [[source.storageUri, file] as const]
     }),
   )

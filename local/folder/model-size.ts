@@ -1,11 +1,18 @@
-// Describes a model file that is too large. `check` loads this module, so it must not import the operator.
-import { statSync } from 'node:fs'
-import { basename } from 'node:path'
+// Finds a model's local file, and describes one that is too large. `check` loads this module, so it must not import the operator.
+import { existsSync, statSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { computeFileDigest } from '#lib/digest.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
 
 export const MAX_CONFIG_MAP_BYTES = 2 ** 20
+
+/** Returns the local file that replaces an HTTPS URL, if there is one. */
+export function findLocalDownload(storageUri: string, searchDirs: readonly string[]): string | undefined {
+  if (!storageUri.startsWith('https://') || !URL.canParse(storageUri)) return undefined
+  const name = basename(new URL(storageUri).pathname)
+  return searchDirs.map((dir) => join(dir, name)).find((path) => name !== '' && existsSync(path))
+}
 
 /** Returns what a cluster needs instead of a ConfigMap for this model file, or undefined if the file fits into one. */
 export async function describeOversizedModel(file: string): Promise<string | undefined> {

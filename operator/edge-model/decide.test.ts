@@ -276,3 +276,31 @@ describe('settings that an older hub would ignore', () => {
     expect(actions).toMatchObject([{ kind: 'applyModel', plan: { data: '{"reconstruct":true}' } }])
   })
 })
+
+describe('the condition FitsMemory of an EdgeModel', () => {
+  const MIB = 2 ** 20
+  const large = { ...V1, size: 100 * MIB }
+  const served = { phase: Phase.READY, versions: [large], agents: [loaded('a', large), loaded('b', large)] }
+  const find = ({ status }: ReturnType<typeof decide>) =>
+    status?.conditions?.find(({ type }) => type === 'FitsMemory')
+
+  it.each([
+    { name: 'the version fits', state: { ...served, versions: [{ ...V1, size: 82 * MIB }] }, changes: {} },
+    { name: 'agents have more memory', state: served, changes: { agentLimitBytes: 1024 * MIB } },
+    { name: 'the model is not served', state: served, changes: { model: aModel({}, 'nowhere') } },
+  ])('is absent if $name', ({ state, changes }) => {
+    expect(find(decide(anObservation(state, changes)))).toBeUndefined()
+  })
+
+  it('warns without a campaign, leaves the model ready, and outlasts an outage of the hub', () => {
+    const decision = decide(anObservation(served))
+    const { status = {} } = decision
+    expect(status.phase).toBe('Ready')
+    expect(find(decision)).toMatchObject({ status: 'False', reason: 'AgentMemoryLow' })
+    expect(find(decision)?.message).toMatch(/about 640Mi .* of 100Mi.* is 512Mi: raise it$/)
+    expect(deriveEvents(undefined, status)).toContainEqual(
+      expect.objectContaining({ type: 'Warning', reason: 'AgentMemoryLow' }),
+    )
+    expect(find(decide(anObservation('silent', { model: aModel({ status }) })))).toEqual(find(decision))
+  })
+})

@@ -19,6 +19,8 @@ export interface Sources {
   nodes: ReadonlyCache<Node>
   ownPods: ReadonlyCache<Pod>
   hub: HubClient
+  /** The agents' memory limit. Default: that of the chart. */
+  agentLimitBytes?: number | undefined
   now: () => number
 }
 
@@ -41,6 +43,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     personalizedCampaigns: listPersonalizedCampaigns(sources, model),
     conflictingModels,
     agentPods: indexAgentPods(sources.ownPods),
+    agentLimitBytes: sources.agentLimitBytes,
     hub,
   }
 }

@@ -1,7 +1,8 @@
 // Builds an EdgeModel's status (admission result, versions, rollout progress) and the events for its changes.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { ModelState, ModelVersion, RolloutState } from '#federation/wire/generated/tributary.ts'
-import { buildCommonStatus, formatTimestamp } from '../runtime/conditions.ts'
+import { checkAgentMemory } from '../runtime/agent-memory.ts'
+import { buildCommonStatus, type ConditionInput, formatTimestamp } from '../runtime/conditions.ts'
 import type { StatusEvent } from '../runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '../runtime/status-events.ts'
 import type { NodeView } from '../runtime/types.ts'
@@ -39,6 +40,7 @@ export function buildStatus(
     ...buildConditions(observed, rollout),
     ...buildNameConflictConditions(observed, serving),
     ...buildThreadsConditions(observed, serving),
+    ...buildMemoryConditions(observed, state),
     ...(retraining?.facts ?? []),
   ]
   return {
@@ -53,6 +55,20 @@ export function buildStatus(
     ...buildCommonStatus(model, conditions, now),
     phase: derivePhase(conditions),
   }
+}
+
+/** The warning never affects Ready. It is kept while the hub's state is missing, so that its event is not repeated. */
+function buildMemoryConditions(
+  { model, agentLimitBytes }: Observation,
+  state: ModelState | undefined,
+): ConditionInput[] {
+  if (!model.spec.serving) return []
+  const message = state
+    ? checkAgentMemory(state.versions[0]?.size ?? 0, agentLimitBytes)
+    : model.status?.conditions?.find(({ type }) => type === 'FitsMemory')?.message
+  return message === undefined
+    ? []
+    : [{ type: 'FitsMemory', status: 'False', reason: 'AgentMemoryLow', message }]
 }
 
 function isHubStarting(observed: Observation): boolean {
@@ -121,7 +137,7 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
         ThreadsApplied: ['HubOutdated'],
         Published: ['CredentialsMissing', 'PublishDenied', 'VersionTaken', 'PublishFailed', 'HubOutdated'],
       },
-      warnWhenFalse: ['RetrainingReady'],
+      warnWhenFalse: ['RetrainingReady', 'FitsMemory'],
       warnWhenTrue: ['ShortNameAmbiguous'],
     }),
     ...conditionEvents(

@@ -26,6 +26,8 @@ export interface Observation {
   /** Other EdgeModels whose serving name collides with this model's short or qualified name. */
   conflictingModels?: readonly EdgeModel[]
   agentPods: AgentPods
+  /** The agents' memory limit. Default: that of the chart. */
+  agentLimitBytes?: number | undefined
   hub: HubResult<ModelState>
 }
 

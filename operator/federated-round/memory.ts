@@ -3,14 +3,8 @@ import { parseQuantity } from '#crds/common/quantity.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { formatMemoryLimit, formatMemoryNeed } from '#lib/memory-quantity.ts'
+import { checkAgentMemory } from '../runtime/agent-memory.ts'
 import type { ModelDataConfig } from './training-pod/dataset-config.ts'
-
-const MIB = 2 ** 20
-/** The chart's default for agent.resources.limits.memory. */
-export const DEFAULT_AGENT_BYTES = 512 * MIB
-const AGENT_PROCESS_BYTES = 100 * MIB
-/** During an update, the served version takes twice its file's size, and the one being loaded three times. */
-const VERSION_COPIES = 5
 
 export interface MemoryNeeds {
   /** The estimated peak of a training pod. Absent until the model is compiled. */
@@ -61,13 +55,9 @@ function checkPods(spec: FederatedRoundSpec, { podBytes = 0 }: MemoryNeeds): str
 
 function checkAgents(
   spec: FederatedRoundSpec,
-  { servedBytes, agentLimitBytes: limit = DEFAULT_AGENT_BYTES }: MemoryNeeds,
+  { servedBytes, agentLimitBytes }: MemoryNeeds,
 ): string | undefined {
   if (servedBytes === undefined || !isTrainingSpec(spec) || spec.publish === 'Never') return undefined
-  const needed = AGENT_PROCESS_BYTES + VERSION_COPIES * servedBytes
-  if (needed <= limit) return undefined
-  return (
-    `agents need about ${formatMemoryNeed(needed)} to switch to a new version of ${formatMemoryLimit(servedBytes)}, but ` +
-    `the chart's agent.resources.limits.memory is ${formatMemoryLimit(limit)}: raise it before the campaign publishes`
-  )
+  const warning = checkAgentMemory(servedBytes, agentLimitBytes)
+  return warning && `${warning} before the campaign publishes`
 }
