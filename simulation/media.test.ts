@@ -210,15 +210,29 @@ describe('a test set of files', () => {
     expect(((await readTestSet(folder, camera, model.spec)).table as ListedFiles).rows).toBe(12)
   })
 
-  it('marks the anomalies of an autoencoder by their directory', async () => {
-    writeMediaFolder(folder, AUTOENCODER, { round: SQUARED_ERROR })
-    renameSync(join(folder, 'test/red'), join(folder, 'test/normal'))
-    renameSync(join(folder, 'test/green'), join(folder, 'test/anomaly'))
-    const loaded = await load()
-    const { table } = await readTestSet(folder, loaded.dataset, loaded.model.spec)
-    const { manifest } = await compileCampaign(loaded.round.spec, loaded.bytes)
-    const { anomalies } = await openTestSamples(table as ListedFiles, manifest, undefined)
-    expect(anomalies?.join('')).toBe('111111000000')
+  it.each([
+    { name: 'any layout', dataset: {} },
+    { name: 'no subdirectories', dataset: { files: '*.png' } },
+    { name: 'a hostPath named normal', dataset: { hostPath: '/srv/normal' } },
+  ])(
+    'marks the anomalies of an autoencoder by their directory if devices have $name',
+    async ({ dataset }) => {
+      writeMediaFolder(folder, AUTOENCODER, { round: SQUARED_ERROR, dataset })
+      renameSync(join(folder, 'test/red'), join(folder, 'test/normal'))
+      renameSync(join(folder, 'test/green'), join(folder, 'test/anomaly'))
+      const loaded = await load()
+      const { table } = await readTestSet(folder, loaded.dataset, loaded.model.spec)
+      const { manifest } = await compileCampaign(loaded.round.spec, loaded.bytes)
+      const { anomalies } = await openTestSamples(table as ListedFiles, manifest, undefined)
+      expect(anomalies?.join('')).toBe('111111000000')
+    },
+  )
+
+  it('has no masks among the samples of an autoencoder', async () => {
+    const job = { ...AUTOENCODER, labels: MASKS.labels, makeFiles: MASKS.makeFiles }
+    writeMediaFolder(folder, job, { round: SQUARED_ERROR })
+    const { dataset, model } = await load()
+    expect((await readTestSet(folder, dataset, model.spec)).table?.rows).toBe(6)
   })
 
   it('is never test.csv', async () => {

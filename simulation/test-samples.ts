@@ -17,7 +17,8 @@ export interface TestSamples {
   readonly report?: DataReport
 }
 
-const MARKS = ['normal', 'anomaly']
+/** The directories that mark an autoencoder's test files. */
+export const MARKS = ['normal', 'anomaly']
 
 /** Throws a TrainingFailure if the samples do not fit the model. */
 export async function openTestSamples(

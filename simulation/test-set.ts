@@ -1,6 +1,6 @@
 // Reads a folder's test set with the settings of the devices' data set. No device trains on it.
 import { existsSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { basename, join, relative } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { toDataReport } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
@@ -14,11 +14,12 @@ import { findTestSet, getStandardTestName } from '#local/folder/test-set.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { listFolders } from './fleet/listed-files.ts'
 import { hasFiles, readSharedTable, type SharedData, toConfiguration } from './fleet/tables.ts'
+import { MARKS } from './test-samples.ts'
 
 /** The test set is evaluated after every round, so its size is capped. More rows would add little precision. */
 const MAX_TEST_ROWS = 5000
 const MARK_COLUMN = 'label'
-const TEST_DIR = 'test'
+export const TEST_DIR = 'test'
 
 export interface TestSet {
   /** Undefined if the folder has no test set. */
@@ -61,24 +62,46 @@ async function listTestFiles(folder: string, dataset: NodeDataset, model: EdgeMo
     const remedy = `the test set of images or audio is a directory ${TEST_DIR}/`
     return { table: undefined, warnings: unused ? [`${relative(folder, unused)}: not used; ${remedy}`] : [] }
   }
-  const settings = dataset.frames ? toClassFolders(dataset, model) : dataset
-  const { labels, ...configuration } = toConfiguration(resolveDatasetPath(dir, settings), settings)
-  // An autoencoder's test files may be in the directories normal and anomaly, whatever the devices have.
-  const own = { ...configuration, labels: dataset.unlabeled ? { type: 'None' as const } : labels }
-  const table = await listFolders([own], MAX_TEST_ROWS)
+  const settings = getTestSettings(dir, dataset, model)
+  const table = await listFolders(
+    [toConfiguration(resolveDatasetPath(dir, settings), settings)],
+    MAX_TEST_ROWS,
+  )
   const lines = describeData(table.report)
   if (table.selection)
     lines.push(`only ${table.rows} of ${table.report.rows} files are used, at even intervals`)
   return { table, warnings: lines.map((line) => `${TEST_DIR}/: ${line}`) }
 }
 
-/** A camera's test set has a directory of images for each class, even if the devices' labels are numbers. */
-function toClassFolders({ image, unlabeled, cacheBytes }: NodeDataset, model: EdgeModelSpec): NodeDataset {
-  const labelClasses = getClassNames(model)
+/** Returns the settings that read the images or recordings in the test directory `dir`. */
+export function getTestSettings(
+  dir: string,
+  dataset: NodeDataset,
+  model: EdgeModelSpec | undefined,
+): NodeDataset {
+  if (dataset.unlabeled && (dataset.frames ?? MARKS.some((mark) => existsSync(join(dir, mark)))))
+    return toMarkedFolders(dataset)
+  if (!dataset.frames) return dataset
+  // A camera's test set has a directory of images for each class, even if the devices' labels are numbers.
+  const labelClasses = model && getClassNames(model)
+  return { ...toAllFiles(dataset), labels: { type: 'Folder' }, ...(labelClasses && { labelClasses }) }
+}
+
+/** An autoencoder's test files may be in the directories normal and anomaly, whatever layout the devices have. */
+function toMarkedFolders(dataset: NodeDataset): NodeDataset {
+  const { labels } = dataset
+  // Masks must not become samples.
   return {
-    ...{ hostPath: '/', files: '**/*', labels: { type: 'Folder' }, labelColumns: [], image },
-    ...(labelClasses && { labelClasses }),
-    ...(unlabeled && { unlabeled }),
+    ...toAllFiles(dataset),
+    unlabeled: true,
+    labels: labels?.type === 'Masks' ? labels : { type: 'None' },
+  }
+}
+
+function toAllFiles({ image, audio, frames, files = '*', cacheBytes }: NodeDataset): NodeDataset {
+  return {
+    ...{ hostPath: '/', files: `**/${frames ? '*' : basename(files)}`, labelColumns: [] },
+    ...(audio ? { audio } : { image }),
     ...(cacheBytes !== undefined && { cacheBytes }),
   }
 }
