@@ -15,7 +15,7 @@ export function createDataCommand(): Command {
       '<folder>',
       'folder with manifests and data/<device>/; the model and a FederatedRound are optional, and so are manifests for images or audio',
     )
-    .option('--device <name>', 'inspect only this device')
+    .option('--device <name>', 'inspect only this device, or test/ for the test set of images or audio')
     .option('--samples <count>', 'number of samples to show', parseCount, DEFAULT_SAMPLES)
     .option('--sheet <file>', 'for images and audio: write a PNG contact sheet of what the model sees')
     .option('--json', 'print JSON')

@@ -1,5 +1,6 @@
 // Decides which device reads which data set for which model. FederatedRounds select devices as on a cluster; if there
 // are none, each device reads the data sets of its DeviceProfiles.
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
@@ -11,6 +12,7 @@ import {
   readFolderManifests,
 } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import { resolveDataset } from '#local/folder/dataset.ts'
 import { buildNodes } from '#local/folder/nodes.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
@@ -24,17 +26,20 @@ import { matchesSelector } from '#operator/runtime/selector.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
 import { findMismatches, getCandidates } from '#simulation/candidates.ts'
 import { hasFiles } from '#simulation/fleet/tables.ts'
+import { getTestSettings, TEST_DIR } from '#simulation/test-set.ts'
 import type { Training } from './model-manifest.ts'
 
 export interface Target {
   readonly device: string
-  /** The device's directory under data/. */
+  /** The device's directory under data/, or test/. */
   readonly folder: string
   readonly datasetName: string
   readonly dataset: NodeDataset
   readonly model: Manifest<EdgeModelSpec> | undefined
   /** Absent if the folder has no FederatedRound or no ONNX file. */
   readonly training?: Training
+  /** The test set is not split, and has no cache on a node. */
+  readonly isTest?: true
 }
 
 export interface Plan {
@@ -50,6 +55,13 @@ interface Folder extends FolderManifests {
   readonly nodes: readonly Node[]
 }
 
+interface FolderPlan extends Plan {
+  /** The settings that test/ would be read with. */
+  readonly tests: readonly Omit<Target, 'device' | 'folder'>[]
+}
+
+/** No node can have this name. */
+const TEST_SET = `${TEST_DIR}/`
 const UNCHECKED = "the samples are not checked against the model's shapes and classes"
 
 /** Builds the plan for `device`, or for all devices by default. Throws InvalidFolderError or FileError. */
@@ -61,8 +73,13 @@ export async function planInspection(path: string, device?: string): Promise<Pla
     errors.push(`${path}: no DeviceProfile has a data set; add one to spec.datasets`)
   if (errors.length === 0) errors.push(...found.rounds.flatMap((round) => findMismatches(found, round)))
   if (errors.length > 0) throw new InvalidFolderError(errors)
-  const folder = { ...manifests, path, nodes: findNodes(path, manifests, device) }
-  const { targets, notes } = found.rounds.length > 0 ? await planRounds(folder) : planProfiles(folder)
+  const folder = {
+    ...manifests,
+    path,
+    nodes: findNodes(path, manifests, device === TEST_SET ? undefined : device),
+  }
+  const { targets, tests, notes } = found.rounds.length > 0 ? await planRounds(folder) : planProfiles(folder)
+  if (device === TEST_SET) return { targets: requireTestSet(path, tests), notes }
   const reading = new Set(targets.map((target) => target.device))
   const idle = folder.nodes
     .filter(({ metadata }) => !reading.has(metadata.name))
@@ -73,9 +90,34 @@ export async function planInspection(path: string, device?: string): Promise<Pla
       `${path}: no label column is configured; name it in labelColumns of the DeviceProfile's data set or in outputs of an EdgeModel`,
     ])
   return {
-    targets: targets.toSorted((a, b) => a.device.localeCompare(b.device, 'en')),
+    targets: [
+      ...targets.toSorted((a, b) => a.device.localeCompare(b.device, 'en')),
+      ...(device === undefined ? planTestSet(path, tests) : []),
+    ],
     notes: [...notes, ...idle],
   }
+}
+
+/** Plans test/ once for each data set of images or audio and each model. */
+function planTestSet(path: string, tests: FolderPlan['tests']): Target[] {
+  const folder = join(path, TEST_DIR)
+  if (!existsSync(folder)) return []
+  const groups = Map.groupBy(
+    tests.filter(({ dataset }) => hasFiles(dataset)),
+    ({ datasetName, model }) => JSON.stringify([datasetName, model?.metadata]),
+  )
+  return [...groups.values()]
+    .flatMap((group) => group.slice(0, 1))
+    .map((test) => {
+      const { augmentation: _unused, ...dataset } = getTestSettings(folder, test.dataset, test.model?.spec)
+      return { ...test, device: TEST_SET, folder, dataset, isTest: true }
+    })
+}
+
+function requireTestSet(path: string, tests: FolderPlan['tests']): Target[] {
+  const targets = planTestSet(path, tests)
+  if (targets.length > 0) return targets
+  throw new InvalidFolderError([`--device ${TEST_SET}: ${path} has no test set of images or audio`])
 }
 
 function lacksLabelColumn({ dataset }: Target): boolean {
@@ -99,9 +141,10 @@ function findNodes(path: string, { found, others }: FolderManifests, device?: st
   throw new InvalidFolderError([`--device ${device}: unknown device; expected one of ${names.join(', ')}`])
 }
 
-async function planRounds(folder: Folder): Promise<Plan> {
+async function planRounds(folder: Folder): Promise<FolderPlan> {
   const { found, nodes, path } = folder
   const targets = new Map<string, Target>()
+  const tests: FolderPlan['tests'][number][] = []
   const notes = new Set<string>()
   for (const round of found.rounds) {
     const { spec } = round
@@ -111,6 +154,7 @@ async function planRounds(folder: Folder): Promise<Plan> {
       model && (await (await import('./model-manifest.ts')).compileForInspection(folder, model, spec))
     if (compiled) for (const note of listModelNotes(compiled)) notes.add(note)
     const training = compiled && 'manifest' in compiled && { training: compiled }
+    tests.push({ datasetName: spec.dataset, dataset: resolveDataset(found, round), model, ...training })
     for (const [device, { dataset }] of getCandidates({ ...found, nodes }, round)) {
       // Deduplicate campaigns that differ only in training settings, because such campaigns read the same data.
       const key = JSON.stringify([device, dataset, ...listDataSettings(spec, model)])
@@ -118,7 +162,7 @@ async function planRounds(folder: Folder): Promise<Plan> {
       targets.set(key, { ...place, datasetName: spec.dataset, dataset, model, ...training })
     }
   }
-  return { targets: [...targets.values()], notes: [...notes] }
+  return { targets: [...targets.values()], tests, notes: [...notes] }
 }
 
 function listModelNotes(compiled: Training | { readonly problem: string }): readonly string[] {
@@ -132,7 +176,7 @@ function listDataSettings(
   return [dataset, model?.metadata, evaluation, task?.type, training?.loss]
 }
 
-function planProfiles({ found, nodes, path }: Folder): Plan {
+function planProfiles({ found, nodes, path }: Folder): FolderPlan {
   const targets = found.profiles.flatMap((profile) => {
     const { datasets } = toDataProfile(profile).spec
     const models = found.models.filter(({ metadata }) => metadata.namespace === profile.metadata.namespace)
@@ -151,7 +195,7 @@ function planProfiles({ found, nodes, path }: Folder): Plan {
         pairs.map((pair) => ({ ...pair, device: name, folder: join(path, 'data', name) })),
       )
   })
-  return { targets, notes: [`${UNCHECKED}: there is no FederatedRound`] }
+  return { targets, tests: targets, notes: [`${UNCHECKED}: there is no FederatedRound`] }
 }
 
 /** Returns the model that has the same name as the data set. If there is none, returns all models. */

@@ -75,6 +75,25 @@ describe('data inspect with manifests', () => {
     expect((await inspect()).stdout).toContain(text)
   })
 
+  it('reads test/ after the devices, without a split, and selects it with --device', async () => {
+    writeMediaFolder(folder, IMAGES)
+    writeFiles(folder, { 'test/red/half.png': 'x' })
+    expect((await inspectAsJson()).devices).toMatchObject([
+      ...[{ name: 'a' }, { name: 'b' }],
+      { name: 'test/', samples: 12, heldOut: null, cache: null, skipped: { brokenFile: 1 }, error: null },
+    ])
+    expect((await inspect({ device: 'a' })).stdout).not.toContain('test/')
+    expect((await inspect({ device: 'test/' })).stdout).toMatch(/^test\/: [^]*brokenFile: red\/half\.png/)
+  })
+
+  it('exits with 1 if test/ is unusable, and with 2 if it is selected but absent', async () => {
+    writeMediaFolder(folder, IMAGES)
+    rmSync(join(folder, 'test'), { recursive: true })
+    expect((await inspect({ device: 'test/' })).status).toBe(2)
+    writeFiles(folder, { 'test/blue/1.png': 'x' })
+    expect((await inspect()).status).toBe(1)
+  })
+
   it('exits with 1 and names the files if a device has no usable one', async () => {
     writeMediaFolder(folder, IMAGES)
     writeFiles(folder, { 'data/c/red/1.png': 'x' })
@@ -141,6 +160,13 @@ describe('data inspect without manifests', () => {
     writeFiles(folder, { 'info.yaml': one.suggestion })
     const checked = await inspectAsJson()
     expect(checked.devices).toMatchObject(both.map((device) => ({ ...device, model: 'samples' })))
+  })
+
+  it('compares recordings with the assumed length, because there is no model', async () => {
+    writeFiles(folder, AUDIO.makeFiles(0))
+    const { stdout } = await inspect()
+    expect(stdout).toContain('shorter than the assumed length of 1 s, and are padded with silence: 12')
+    expect(stdout).not.toContain("the model's input")
   })
 
   it('asks for manifests if the folder has no images or recordings', async () => {

@@ -24,13 +24,13 @@ export interface FilesInspection extends FileFacts, DataReport {
   readonly model: string | null
   /** How a file becomes the model's input. Without a compiled model, the size is only assumed. */
   readonly input: MediaDescription | null
-  /** Null unless the folder has both a FederatedRound and a model. */
+  /** Null unless the folder has both a FederatedRound and a model, and for the test set. */
   readonly heldOut: number | null
   /** Null if the labels are not classes. */
   readonly classes: readonly FileClass[] | null
   /** Whether `classes` counts the pixels of masks, sampled on a grid, instead of files. */
   readonly hasMasks: boolean
-  /** Null without a compiled model. */
+  /** Null without a compiled model, and for the test set. */
   readonly cache: CacheNeed | null
   readonly error: string | null
   readonly examples: readonly FileExample[]
@@ -72,7 +72,7 @@ export async function inspectFiles(
   let set: FileSet | undefined
   const finish = (): FilesInspection => ({
     ...{ name, dataset, model: model?.metadata.name ?? null },
-    ...{ ...EMPTY, ...tally.facts, ...set?.getReport(), ...found },
+    ...{ ...EMPTY, ...tally.facts, ...(set && getReport(set, target)), ...found },
   })
   try {
     const configuration = toConfiguration(resolveDatasetPath(target.folder, target.dataset), target.dataset)
@@ -103,6 +103,14 @@ export async function inspectFiles(
   }
 }
 
+/** Notes on cut and padded recordings name the assumed length if no model gives one. */
+function getReport(set: FileSet, { dataset: { audio }, model, training }: Target): DataReport {
+  const report = set.getReport()
+  if (!audio || training || (model && audio.seconds !== undefined)) return report
+  const assumed = `the assumed length of ${audio.seconds ?? PREVIEW.seconds} s`
+  return { ...report, notes: report.notes.map((note) => note.replace("the model's input", assumed)) }
+}
+
 function assumeInput(configuration: DatasetConfiguration): MediaDescription {
   const { image, audio } = configuration
   try {
@@ -123,9 +131,9 @@ function assumeImage(image: ImageSettings): MediaDescription {
 async function splitFiles(
   set: FileSet,
   files: EncodedFiles,
-  { training }: Target,
+  { training, isTest }: Target,
 ): Promise<Uint32Array | undefined> {
-  if (training) {
+  if (training && !isTest) {
     const { spec, manifest, holdout } = training
     return (await set.divide(manifest, { ...holdout, seed: getSeed(spec) })).heldOut
   }
@@ -133,8 +141,11 @@ async function splitFiles(
   throw new TrainingFailure('DatasetUnreadable', `data set ${files.path}: none of its files can be used`)
 }
 
-function measureCaches({ files, codec, configuration }: OpenedFiles, { training }: Target): CacheNeed | null {
-  if (!training) return null
+function measureCaches(
+  { files, codec, configuration }: OpenedFiles,
+  { training, isTest }: Target,
+): CacheNeed | null {
+  if (!training || isTest) return null
   const { cacheBytes: limit = DEFAULT_CACHE_BYTES, augmentation } = configuration
   const shape = training.manifest.backbone?.features.shape
   const entry = shape ? getStoredBytes(Float32Array.BYTES_PER_ELEMENT * elementCount(shape.slice(1))) : 0
