@@ -133,6 +133,16 @@ describe('a camera', () => {
     expect(log.join()).not.toContain('failed')
   })
 
+  it('is disconnected after each snapshot with repaired headers, even if it keeps the connection', async () => {
+    let closed = 0
+    const head = Buffer.from(`HTTP/1.1 200 OK\r\nno name\r\nContent-Length: ${FRAME.length}\r\n\r\n`)
+    using camera = await startCamera(({ socket }) => {
+      socket.on('close', () => closed++).write(Buffer.concat([head, FRAME]))
+    })
+    const { frames } = watch(camera.origin)
+    await expect.poll(() => Math.min(closed, frames.length)).toBeGreaterThan(3)
+  })
+
   it('is disconnected at the timeout after its headers were repaired, also over TLS', async () => {
     const { certificate: cert, key } = await testCertificate('camera.example')
     await writeSecret({ 'ca.crt': cert })

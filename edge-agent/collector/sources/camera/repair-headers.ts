@@ -22,6 +22,8 @@ export function repairHeaders(agent: Agent): Agent {
         done(error)
       },
     })
+    // The client ends its side after the response. A camera may ignore `Connection: close`, so do not wait for it.
+    repaired.on('finish', () => repaired.destroy())
     readable.on('data', (chunk) => repaired.push(chunk) || readable.pause())
     readable.on('end', () => repaired.push(null))
     for (const stream of [socket, readable]) stream.on('error', (error) => repaired.destroy(error))
