@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 
 import { applyDataSettings } from '#training/data/data.ts'
 import { floatTensor } from '#training/graph/graph.ts'
-import { modelBytes, node } from '#training/testdata/models.ts'
+import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { colorModel, maskModel, plainPng } from '../../testing/media-models.ts'
 import { anomalyModel, scalingModel } from '../../testing/published-models.ts'
@@ -39,6 +39,10 @@ beforeAll(async () => {
   await served.add('untrained', anomalyModel(undefined))
   await served.add('color', colorModel())
   await served.add('mask', maskModel())
+  for (const [name, size] of Object.entries({ map: 2, large: 512 })) {
+    const [nodes, inputs] = [[node('Relu', ['x'], 'y')], [x('batch', 3, size, size)]]
+    await served.add(name, applyDataSettings(modelBytes({ nodes, initializers: {}, inputs }), '{"image":{}}'))
+  }
   server = createAdaptorServer({ fetch: served.app.fetch })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -137,12 +141,16 @@ it('sends no frame to an agent that does not announce images, as older agents do
   })
 })
 
+const mismatch = (text: string) => ({
+  reason: 'ModelMismatch',
+  message: expect.stringContaining(text) as string,
+})
+
 it.each([
   { model: 'color', want: { level: 2, name: 'blue' } },
-  {
-    model: 'mask',
-    want: { reason: 'ModelMismatch', message: expect.stringContaining('a class for each pixel') as string },
-  },
+  { model: 'mask', want: mismatch('a value for each pixel') },
+  { model: 'map', want: mismatch('a value for each pixel') },
+  { model: 'large', want: mismatch('an actuator reads at most 1048576') },
 ])('takes only one class per frame from the $model model', async ({ model, want }) => {
   const sample = [{ timeMs: 0, values: [], jpeg: plainPng('blue') }]
   expect(await agent.predict({ ...makeRequest(model), columns: [], sample })).toEqual(want)

@@ -1,4 +1,5 @@
 // Inference client for the node's agent. Never passes on the agent's error text, which may quote the sample.
+import type { IncomingMessage } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { z } from 'zod'
@@ -48,7 +49,7 @@ const ModelMetadata = z.object({
 const InferenceResponse = z.object({
   model_version: z.string(),
   parameters: z.object({ anomaly_threshold: z.number().optional() }).optional(),
-  outputs: z.array(z.object({ data: z.array(z.unknown()) })).min(1),
+  outputs: z.array(z.object({ shape: z.array(z.number()).default([]), data: z.array(z.unknown()) })).min(1),
 })
 
 /** Name of the output that contains the predicted class name. */
@@ -109,7 +110,7 @@ export class AgentClient {
     const answer = await this.#send(`${path}/infer${query}`, request, { body, signal })
     const result = InferenceResponse.parse(answer)
     if (result.model_version !== classes.version) this.#classes.delete(model)
-    if (query !== '') assertNoMask(model, result)
+    if (request.sample[0]?.jpeg) assertNoMask(model, result)
     return toPrediction(result, classes.names, request.output)
   }
 
@@ -127,6 +128,7 @@ export class AgentClient {
     { body, signal }: { body?: string | Uint8Array; signal: AbortSignal },
   ) {
     const response = await this.#connection.send(path, body, signal)
+    assertReadable(response, request.model)
     const text = await readStreamBounded(response, MAX_RESPONSE_BYTES)
     if (response.statusCode === 200) return JSON.parse(text.toString()) as unknown
     if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${request.model}`)
@@ -191,12 +193,23 @@ function assertClassifies(model: string, { version, parameters }: Classes): void
     )
 }
 
-/** For an image, `predict` is either a class name or a mask of class indices, which must not pass for scores. */
-function assertNoMask(model: string, { outputs: [first] }: z.infer<typeof InferenceResponse>): void {
-  if (typeof first?.data[0] === 'string') return
+/** A retry would get the same response, so its size is a fault of the model. */
+function assertReadable(response: IncomingMessage, model: string): void {
+  const bytes = Number(response.headers['content-length'] ?? 0)
+  if (response.statusCode !== 200 || bytes <= MAX_RESPONSE_BYTES) return
+  response.destroy()
   throw new PredictionError(
     'ModelMismatch',
-    `${model} predicts a class for each pixel, but an actuator needs one for the frame: use a classifier`,
+    `${model} returns ${bytes} bytes for a sample, but an actuator reads at most ${MAX_RESPONSE_BYTES}: use a model with one class or number per sample`,
+  )
+}
+
+/** Values for each pixel, such as a mask or a depth map, must not pass for class scores. */
+function assertNoMask(model: string, { outputs: [first] }: z.infer<typeof InferenceResponse>): void {
+  if (!first || first.shape.filter((size) => size > 1).length <= 1) return
+  throw new PredictionError(
+    'ModelMismatch',
+    `${model} predicts a value for each pixel, but an actuator needs one for the frame: use a classifier`,
   )
 }
 
