@@ -35,6 +35,8 @@ export interface ActuatorsOptions {
 
 /** The number of rows to scan at startup. It is enough to rebuild complete samples immediately. */
 const RECENT_ROWS = 100_000
+/** Frames only tell when each camera was last seen, and each may cost a read from disk. */
+const RECENT_FRAMES = 1_000
 
 interface RunningActuator {
   readonly sensor: string
@@ -108,7 +110,7 @@ function restoreRecentRows(
   { getDatabasePath, now }: ActuatorsOptions,
 ): void {
   const beforeMs = (failSafe?.afterSeconds ?? 0) * 1000
-  const limits = { rows: input?.rows ?? 1, among: RECENT_ROWS, beforeMs }
+  const limits = { rows: input?.rows ?? 1, among: sensor.frames ? RECENT_FRAMES : RECENT_ROWS, beforeMs }
   // A row's timestamp is the start of its sampling interval, but the row's age counts from the interval's end.
   const stepMs = (sensor.stepSeconds ?? 0) * 1000
   // Without `stepSeconds`, an OPC UA sensor stores only changes, so an old row may still have been valid.

@@ -29,8 +29,8 @@ export function readRecentRows(
   try {
     using database = new DatabaseSync(file)
     checkReadingsFormat(database)
-    // Old frames are of no use. Their index has the devices and times, so the images are not read.
-    const from = frames ? 'time, device FROM readings INDEXED BY frames' : '* FROM readings'
+    // Old frames are of no use. Their index is ordered by digest, so using it would sort all frames.
+    const from = frames ? 'time, device FROM readings NOT INDEXED' : '* FROM readings'
     const newest = database.prepare(`SELECT ${from} ORDER BY rowid DESC LIMIT ?`).iterate(MAX_ROWS)
     let [scanned, newestMs] = [0, -Infinity]
     for (const row of newest) {
