@@ -42,7 +42,9 @@ export async function listStoredFrames(
     if (!database.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'frames'").get()) return NO_FRAMES
     const last = Math.min(queryNumber(database, 'SELECT max(rowid) FROM readings'), lastRow)
     const beforeFirst = queryNumber(database, 'SELECT min(rowid) - 1 FROM readings')
-    const frames = database.prepare(LIST).all(last - maxFrames, last) as unknown as StoredFrame[]
+    const frames = copyFrames(
+      database.prepare(LIST).iterate(last - maxFrames, last) as Iterable<unknown> as Iterable<StoredFrame>,
+    )
     // The index is ordered by digest, and the sort is stable.
     frames.sort((one, other) => one.time - other.time || compareText(one.device, other.device))
     return { frames, lastRow: last, omitted: Math.max(0, last - maxFrames - beforeFirst) }
@@ -61,6 +63,21 @@ export async function readStoredFrame(path: string, digest: string): Promise<Enc
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'ENOENT' ? 'deletedFile' : 'unreadableFile'
   }
+}
+
+/** A row from SQLite is a hash table with its own copy of each text, which takes several times the memory. */
+function copyFrames(rows: Iterable<StoredFrame>): StoredFrame[] {
+  const texts = new Map<string, string>()
+  const share = (text: string) => {
+    if (!texts.has(text)) texts.set(text, text)
+    return texts.get(text) ?? text
+  }
+  return Array.from(rows, ({ time, device, label, digest }) => ({
+    time,
+    device: share(device),
+    label: label && share(label),
+    digest,
+  }))
 }
 
 async function isMissing(path: string): Promise<boolean> {
