@@ -174,7 +174,7 @@ function createContext(
       : log.warn({ reason }, 'model is running on the CPU')
   const gpu = options.gpu ? { onLoaded } : undefined
   const budget = new RequestBudget(memoryBytes)
-  const decoder = new MediaDecoder(entry)
+  const decoder = new MediaDecoder(entry, { log })
   const profileFolder = getProfileDir(options)
   const loader = new IsolatedLoader({
     entry,

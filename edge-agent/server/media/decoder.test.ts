@@ -90,6 +90,25 @@ it('rejects requests beyond the queue, and times out on a hung thread', async ()
   await hanging.close()
 })
 
+it('replaces a thread that is stuck on a file', async () => {
+  // A file of one byte blocks the thread for good. Until then, it rejects every file.
+  const script = `import { parentPort as port } from 'node:worker_threads';
+    port.on('message', ({ id, file }) => {
+      if (file.length === 1) port.removeAllListeners('message').on('message', () => {});
+      else port.postMessage({ id, kind: 'failed', reason: 'Broken', message: 'rejected' });
+    })`
+  const stuck = new MediaDecoder(new URL(`data:text/javascript,${encodeURIComponent(script)}`), {
+    stuckMs: 20,
+  })
+  const decode = async (file: Uint8Array) =>
+    await stuck.decode([file], INPUT, { memory: createBudget().open() }).catch(String)
+  expect(await Promise.all([decode(Uint8Array.of(0)), decode(RED)])).toEqual([
+    expect.stringContaining('stuck on a file'),
+    expect.stringContaining('input x: rejected'),
+  ])
+  await stuck.close()
+})
+
 it('decodes a file again for a shadow model that has other preprocessing', async () => {
   const versions = [colorModel(), colorModel({ resize: 4 })].map((model, index) =>
     publish({ version: index + 1, model }),

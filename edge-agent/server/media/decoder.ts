@@ -1,6 +1,8 @@
 // Turns the files of a request into a model's input, in one thread for all models. That thread decodes one file at a
 // time, after its header has passed the limits and its memory is reserved. It starts with the first file and is not
 // tied to a model, because terminating a thread inside libvips could abort the process.
+import type { Logger } from 'pino'
+
 import { getErrorMessage } from '#lib/errors.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
@@ -12,11 +14,18 @@ import type { TensorValue } from '../runtime/messages.ts'
 import { getMaxSeconds, type MediaInput } from './media-input.ts'
 import type { DecoderReply, DecoderRequest } from './messages.ts'
 
-export interface DecoderLimits {
+export interface DecoderOptions {
   /** For all files of a request, including the wait for those of other requests. */
   readonly timeoutMs: number
   readonly maximumPending: number
+  /** A thread that spends this long on one file is replaced. */
+  readonly stuckMs: number
+  readonly log?: Pick<Logger, 'error'>
 }
+
+const DEFAULT_OPTIONS: DecoderOptions = { timeoutMs: 10_000, maximumPending: 64, stuckMs: 60_000 }
+
+type DecoderWorker = RequestWorker<DecoderRequest, DecoderReply>
 
 export interface DecodeOptions {
   /** Grows by the size of the returned tensor. */
@@ -39,15 +48,16 @@ interface FileJob extends Required<DecodeOptions> {
 
 export class MediaDecoder {
   readonly #entry: URL
-  readonly #limits: DecoderLimits
+  readonly #options: DecoderOptions
   readonly #queue = new SerialQueue()
-  #worker: RequestWorker<DecoderRequest, DecoderReply> | undefined
+  #worker: DecoderWorker | undefined
+  #hasStuckWorker = false
   #pending = 0
 
   /** `entry` must run decoder-thread.ts for the role `decoder`. */
-  constructor(entry: URL, limits: DecoderLimits = { timeoutMs: 10_000, maximumPending: 64 }) {
+  constructor(entry: URL, options: Partial<DecoderOptions> = {}) {
     this.#entry = entry
-    this.#limits = limits
+    this.#options = { ...DEFAULT_OPTIONS, ...options }
   }
 
   /** Throws HttpError if a file is at fault, or if the agent is overloaded. */
@@ -56,7 +66,7 @@ export class MediaDecoder {
     input: MediaInput,
     options: DecodeOptions,
   ): Promise<DecodedFiles> {
-    const { maximumPending, timeoutMs } = this.#limits
+    const { maximumPending, timeoutMs } = this.#options
     if (this.#pending >= maximumPending)
       throw new HttpError(503, `${this.#pending} requests are already waiting for their files to be decoded`)
     const stop = new AbortController()
@@ -134,7 +144,37 @@ export class MediaDecoder {
     }
     // Sending a view would clone the whole body.
     const file = new Uint8Array(bytes)
-    return await this.#worker.request({ kind, media, type, file }, { transfer: [file.buffer] })
+    const worker = this.#worker
+    const reply = worker.request({ kind, media, type, file }, { transfer: [file.buffer] })
+    const stuck = Promise.withResolvers<never>()
+    const timer = setInterval(() => {
+      if (this.#abandon(worker)) stuck.reject(new HttpError(503, 'the decoder is stuck on a file'))
+    }, this.#options.stuckMs)
+    try {
+      return await Promise.race([reply, stuck.promise])
+    } finally {
+      clearInterval(timer)
+    }
+  }
+
+  /** Lets the thread finish unobserved. At most one is abandoned, because it blocks a thread of libuv's small pool. */
+  #abandon(worker: DecoderWorker): boolean {
+    const { stuckMs, log } = this.#options
+    if (this.#hasStuckWorker) {
+      log?.error({ stuckMs }, 'a second decoder thread is stuck; if this persists, restart the agent')
+      return false
+    }
+    log?.error({ stuckMs }, 'the decoder thread is stuck on a file; replacing it')
+    this.#hasStuckWorker = true
+    this.#worker = undefined
+    worker.unref()
+    const stop = async () => {
+      await worker.idle()
+      this.#hasStuckWorker = false
+      await worker.terminate()
+    }
+    stop().catch(() => undefined)
+    return true
   }
 }
 
