@@ -31,7 +31,7 @@ export async function installModels(
   for (const model of desired) {
     await storeThreads(context, model)
     complete = (await ensureInstalled(context, model, signal)) && complete
-    await applyThreads(context, model)
+    await applyThreads(context, model, signal)
   }
   return complete && (await prefetchUpcoming(context, desired, signal))
 }

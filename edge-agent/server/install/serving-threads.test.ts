@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { pino } from 'pino'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 
 import { KEYS, publish } from '../../testing/published-models.ts'
 import { DEFAULT_LIMITS, ModelThread } from '../runtime/model-thread.ts'
@@ -29,6 +29,7 @@ beforeEach(async () => {
   canLoad = true
 })
 afterEach(async () => {
+  vi.useRealTimers()
   for (const thread of loaded) await thread.terminate()
   await rm(folder, { recursive: true })
 })
@@ -73,6 +74,24 @@ it.skipIf(availableParallelism() < 2)(
     expect(loaded.map(({ threads }) => threads)).toEqual([1, 2, 2])
     canLoad = false
     expect(await sync(restarted)).toBe(2)
+  },
+)
+
+it.skipIf(availableParallelism() < 2)(
+  'loads no second session that fails its smoke test, and waits before it tries again',
+  async () => {
+    vi.useFakeTimers({ toFake: ['performance'] })
+    const context = start()
+    await installModels(context, [wanted], never)
+    const smokeTest = vi.spyOn(context.loader, 'smokeTest').mockRejectedValueOnce(new Error('out of memory'))
+    const sync = async () => {
+      await installModels(context, [{ ...wanted, threads: 2 }], never)
+      return [smokeTest.mock.calls.length, loaded.length]
+    }
+    expect(await sync()).toEqual([1, 1])
+    expect(await sync()).toEqual([1, 1])
+    vi.advanceTimersByTime(120_000)
+    expect(await sync()).toEqual([2, 2])
   },
 )
 
