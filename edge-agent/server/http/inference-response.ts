@@ -36,9 +36,14 @@ export function respond(
     pending += text
     if (pending.length >= FLUSH_CHARACTERS) flush()
   }
-  const head = { model_name: manifest.name, model_version: String(manifest.version), id: request.id }
   const parameters = anomalyThreshold === undefined ? undefined : { anomaly_threshold: anomalyThreshold }
-  write(`${toOpenJsonObject({ ...head, parameters })},"outputs":[`)
+  const head = {
+    model_name: manifest.name,
+    model_version: String(manifest.version),
+    id: request.id,
+    parameters,
+  }
+  write(`${toOpenJsonObject(head)},"outputs":[`)
   for (const [index, output] of outputs.entries()) {
     const { name, type, shape, data } = output
     write(`${index > 0 ? ',' : ''}${toOpenJsonObject({ name, datatype: DATATYPES[type], shape })}`)
@@ -51,19 +56,28 @@ export function respond(
     } else writeData(output, write)
   }
   write(']}')
+  if (json.length === 0 && binary.length === 0) {
+    memory.add(pending.length)
+    // Node.js sends a string in one write with the headers.
+    return toJsonResponse(pending)
+  }
   flush()
   const jsonBytes = sumLengths(json)
   const bodyBytes = jsonBytes + sumLengths(binary)
   memory.add(bodyBytes)
   const body = Buffer.concat([...json, ...binary])
   memory.shrinkTo(before + bodyBytes)
-  // c.body() would build a Headers object, which is slow. Hono still adds the request's warnings.
-  if (binary.length === 0) return new Response(body, { headers: { 'content-type': 'application/json' } })
+  if (binary.length === 0) return toJsonResponse(body)
   const headers = {
     'content-type': 'application/octet-stream',
     [JSON_LENGTH.toLowerCase()]: String(jsonBytes),
   }
   return new Response(body, { headers })
+}
+
+/** c.body() would build a Headers object, which is slow. Hono still adds the request's warnings. */
+function toJsonResponse(body: string | Buffer<ArrayBuffer>): Response {
+  return new Response(body, { headers: { 'content-type': 'application/json' } })
 }
 
 function writeData(output: TensorValue, write: (text: string) => void): void {

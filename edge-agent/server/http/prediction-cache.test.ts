@@ -36,3 +36,12 @@ it('keeps the latest prediction per request ID for a day', () => {
   now += 1
   expect(cache.find(manifest, 'a')).toBeUndefined()
 })
+
+it.each(['a', 'b', 'c'])('evicts in order after the feedback for %s', (scored) => {
+  const cache = new PredictionCache()
+  const ids = ['a', 'b', 'c', 'd', 'e']
+  for (const id of ids.slice(0, 3)) cache.add(id, prediction(300_000))
+  cache.forget(manifest, scored)
+  for (const id of ids.slice(3)) cache.add(id, prediction(300_000))
+  expect(ids.filter((id) => cache.find(manifest, id))).toEqual(ids.filter((id) => id !== scored).slice(1))
+})

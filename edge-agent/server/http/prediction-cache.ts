@@ -30,9 +30,13 @@ export function toCachedPrediction(
   return { manifest, classes, classOutput, predictions: toPredictions(outputs, data), ignore: data.ignore }
 }
 
-interface Entry extends CachedPrediction {
+interface Entry {
+  readonly key: string
+  readonly cached: CachedPrediction
   readonly size: number
   readonly cachedAtMs: number
+  older: Entry | undefined
+  newer: Entry | undefined
 }
 
 const MAX_ENTRIES = 10_000
@@ -41,9 +45,11 @@ const TTL_MS = 86_400_000
 const MAX_VALUES = 1_000_000
 
 export class PredictionCache {
-  /** Oldest first. */
   readonly #entries = new Map<string, Entry>()
   readonly #now: () => number
+  /** The entries form a list. To find a Map's first entry, V8 steps over the slots of thousands of deleted ones. */
+  #oldest: Entry | undefined
+  #newest: Entry | undefined
   #size = 0
 
   /** @param now monotonic clock, in milliseconds */
@@ -59,18 +65,21 @@ export class PredictionCache {
       (sum, prediction) => sum + estimateSize(prediction),
       key.length / 8,
     )
-    this.#entries.set(key, { ...cached, size, cachedAtMs: this.#now() })
+    const entry: Entry = { key, cached, size, cachedAtMs: this.#now(), older: this.#newest, newer: undefined }
+    this.#link(this.#newest, entry)
+    this.#newest = entry
+    this.#entries.set(key, entry)
     this.#size += size
-    for (const [oldest, entry] of this.#entries) {
+    while (this.#oldest) {
       const fits = this.#entries.size <= MAX_ENTRIES && this.#size <= MAX_VALUES
-      if (fits && this.#isFresh(entry)) break
-      this.#drop(oldest)
+      if (fits && this.#isFresh(this.#oldest)) break
+      this.#drop(this.#oldest.key)
     }
   }
 
   find(model: ModelName, id: string): CachedPrediction | undefined {
-    const cached = this.#entries.get(`${modelKey(model)} ${id}`)
-    return cached && this.#isFresh(cached) ? cached : undefined
+    const entry = this.#entries.get(`${modelKey(model)} ${id}`)
+    return entry && this.#isFresh(entry) ? entry.cached : undefined
   }
 
   /** Call once the feedback has been scored. */
@@ -83,8 +92,20 @@ export class PredictionCache {
   }
 
   #drop(key: string): void {
-    this.#size -= this.#entries.get(key)?.size ?? 0
+    const entry = this.#entries.get(key)
+    if (!entry) return
     this.#entries.delete(key)
+    this.#size -= entry.size
+    this.#link(entry.older, entry.newer)
+    // Until the next full collection, a dead entry would keep all newer ones alive.
+    entry.older = entry.newer = undefined
+  }
+
+  #link(older: Entry | undefined, newer: Entry | undefined): void {
+    if (older) older.newer = newer
+    else this.#oldest = newer
+    if (newer) newer.older = older
+    else this.#newest = older
   }
 }
 

@@ -40,3 +40,21 @@ it.each([
     expect(lookup.kind === 'found' ? found : `${lookup.kind}: ${lookup.message}`).toContain(want)
   },
 )
+
+it('resolves a name again when the models change', () => {
+  const catalog = new Catalog()
+  const [city, port] = [parseModelName('city/traffic'), parseModelName('port/traffic')]
+  const activate = (model: typeof city) =>
+    catalog.activate({ manifest: publish(model).manifest, manifestDigest: '', thread: {} as ModelThread })
+  const changes = [
+    () => activate(city),
+    () => activate(port),
+    () => catalog.remove(port),
+    () => catalog.expect([city, port]),
+  ]
+  const kinds = changes.map((change) => {
+    change()
+    return catalog.find('traffic').kind
+  })
+  expect(kinds).toEqual(['found', 'missing', 'found', 'missing'])
+})

@@ -42,6 +42,8 @@ export class Catalog {
   readonly #drift: Pick<PredictionDrift, 'getIndex'> | undefined
   readonly #entries = new Map<string, Entry>()
   readonly #details = new Map<string, ReportDetails>()
+  /** The paths that match a model. Cleared when the set of models changes. */
+  readonly #matches = new Map<string, ModelName[]>()
   #expected: readonly ModelName[] = []
 
   constructor(drift?: Pick<PredictionDrift, 'getIndex'>) {
@@ -68,6 +70,7 @@ export class Catalog {
   /** Registers models before they load, so that their names resolve and clients know to wait. */
   expect(models: readonly ModelName[]): void {
     this.#expected = models
+    this.#matches.clear()
   }
 
   /** Makes this version active. Returns the previous one, which the caller must retire. */
@@ -111,6 +114,7 @@ export class Catalog {
   remove(model: ModelName): ActiveModel | undefined {
     const entry = this.#entries.get(modelKey(model))
     this.#entries.delete(modelKey(model))
+    this.#matches.clear()
     this.counts.forget(model)
     this.#details.delete(modelKey(model))
     return entry?.serving
@@ -118,9 +122,10 @@ export class Catalog {
 
   /** @param path `<namespace>.<name>`, or `<name>` if it is unique across namespaces */
   find(path: string): Lookup {
-    const matches = this.#matching(path)
+    const matches = this.#matches.get(path) ?? this.#matching(path)
     const [model] = matches
     if (!model) return { kind: 'missing', message: `no model ${path} on this node${formatNameHint(path)}` }
+    this.#matches.set(path, matches)
     if (matches.length > 1) {
       const choices = matches.map(qualifiedName).sort().join(', ')
       return {
@@ -165,6 +170,7 @@ export class Catalog {
     const key = modelKey({ namespace, name })
     const entry = this.#entries.get(key) ?? { model: { namespace, name } }
     this.#entries.set(key, entry)
+    this.#matches.clear()
     return entry
   }
 

@@ -29,9 +29,9 @@ export function toPrediction({ name, type, shape, data }: TensorValue, threshold
   const isFloat = type.startsWith('float')
   const numbers = data as Float64Array
   if (width > 1) {
-    const best = (_: unknown, sample: number) =>
-      argmax(numbers.subarray(sample * width, (sample + 1) * width))
-    return { name, kind: 'class', width, values: Float64Array.from({ length: samples }, best) }
+    const values = new Float64Array(samples)
+    for (let sample = 0; sample < samples; sample++) values[sample] = argmax(numbers, sample * width, width)
+    return { name, kind: 'class', width, values }
   }
   // Float64Array.from() would first copy the elements into a temporary array on the heap.
   const values = new Float64Array(numbers.length).map((_, index) =>
@@ -79,13 +79,13 @@ function valuesMatch(kind: Prediction['kind'], a?: number | string, b?: number |
 }
 
 /** Returns NaN if any element is NaN. */
-function argmax(numbers: ArrayLike<number | bigint>): number {
-  let best = 0
-  for (let index = 0; index < numbers.length; index++) {
+function argmax(numbers: ArrayLike<number | bigint>, start: number, length: number): number {
+  let best = start
+  for (let index = start; index < start + length; index++) {
     if (Number.isNaN(numbers[index])) return NaN
     if ((numbers[index] ?? 0) > (numbers[best] ?? 0)) best = index
   }
-  return best
+  return best - start
 }
 
 function joinRows(texts: readonly string[], width: number): readonly string[] {
