@@ -2,8 +2,6 @@
 // An interrupted pass resumes where it was saved. A round whose samples have been split never gains files.
 import { setImmediate } from 'node:timers/promises'
 
-import { collectGarbage } from '#lib/process/memory.ts'
-
 import { listIndices } from '../windows/select.ts'
 import { type EncodedFiles, selectFiles } from './encoded-files.ts'
 import { FileIndex } from './file-index.ts'
@@ -14,8 +12,6 @@ import { type RecordOptions, Records, forEachFile } from './records.ts'
 const SAVE_INTERVAL_MS = 30_000
 /** Cached and unreadable files never wait, so the scan must yield to notice an abort. */
 const FILES_PER_TURN = 64
-/** V8 does not see the native memory of finished decoders, and would let it pile up over a long pass. */
-const FILES_PER_COLLECTION = 1024
 
 export interface ScanOptions extends Omit<RecordOptions, 'cache'> {
   readonly store: FileStore
@@ -106,7 +102,6 @@ async function judgeFiles(records: Records, pending: Uint32Array, options: ScanO
       index.stamps[file] = files.getStamp(file)
     done += 1
     onProgress?.(done, pending.length)
-    if (done % FILES_PER_COLLECTION === 0) collectGarbage()
     if (done % FILES_PER_TURN === 0) await setImmediate()
     if (performance.now() < nextSave) return
     nextSave = Infinity
