@@ -8,6 +8,7 @@ import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { type Table, type TableOptions, readTable } from '../read.ts'
+import { gatherInputs } from '../windows/inputs.ts'
 
 const LIMITS = { maximumBytes: 1e6, maximumRows: 1000 }
 
@@ -76,15 +77,15 @@ describe('multi-file data sets', () => {
 
   it('builds windows across file boundaries', async () => {
     const time = { column: 't', format: 'Seconds', timeZone: 'UTC' } as const
-    const { features, spans } = await read(
+    const table = await read(
       {
         'day-1.csv': 't,g,h,a,y\n1,A,x,1,0\n2,B,x,2,0\n',
         'day-2.csv': 't,g,h,a,y\n3,B,x,3,0\n4,A,y,4,0\n5,A,x,5,0\n',
       },
       { time, groupBy: ['g', 'h'], featureColumns: ['a'], window: { rows: 2, order: 'RowsFirst' } },
     )
-    expect([...features]).toEqual([1, 5, 2, 3])
-    expect([...(spans ?? [])]).toEqual([1000, 5000, 2000, 3000])
+    expect([...gatherInputs(table)]).toEqual([1, 5, 2, 3])
+    expect([...(table.spans ?? [])]).toEqual([1000, 5000, 2000, 3000])
   })
 
   it.each<{

@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { type Table, type TableOptions, readTable } from '../read.ts'
 import { FORMATS } from '../formats/testing/files.ts'
+import { gatherInputs } from '../windows/inputs.ts'
 
 const LIMITS = { maximumBytes: 1e6, maximumRows: 1000 }
 const NULL = '__HIVE_DEFAULT_PARTITION__'
@@ -50,8 +51,8 @@ describe.each(Object.entries(FORMATS))('key=value partitions of %s files', (_, w
   })
 
   it('groups by partition values without making them features', async () => {
-    const { features } = await read('*', { groupBy: ['site'], window: { rows: 2, order: 'RowsFirst' } })
-    expect([...features]).toEqual([3, 4, 7, 8, 4, 5, 5, 6])
+    const table = await read('*', { groupBy: ['site'], window: { rows: 2, order: 'RowsFirst' } })
+    expect([...gatherInputs(table)]).toEqual([3, 4, 7, 8, 4, 5, 5, 6])
   })
 })
 

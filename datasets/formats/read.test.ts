@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 import { type TableOptions, readTable } from '../read.ts'
+import { gatherInputs } from '../windows/inputs.ts'
 import { type Columns, FORMATS } from './testing/files.ts'
 
 const LIMITS = { maximumBytes: 1024 * 1024, maximumRows: 1000 }
@@ -114,9 +115,9 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     const columns = { at, road: ['A', 'B', 'A'], x: [1, 2, 3], y: [0, 1, 0] }
     const time = { column: 'at', format: 'Auto', timeZone: 'Europe/Berlin' } as const
     const window = { rows: 2, order: 'RowsFirst' } as const
-    const { features, spans = [] } = await read(columns, { time, groupBy: ['road'], window })
-    expect([...features]).toEqual([1, 3])
-    expect([...spans].map((when) => when - Date.UTC(2026, 2, 4, 12))).toEqual([0, 120_000])
+    const table = await read(columns, { time, groupBy: ['road'], window })
+    expect([...gatherInputs(table)]).toEqual([1, 3])
+    expect([...(table.spans ?? [])].map((when) => when - Date.UTC(2026, 2, 4, 12))).toEqual([0, 120_000])
   })
 
   it('reports all problems without quoting cells', async () => {
