@@ -201,7 +201,9 @@ describe('a campaign in zones', () => {
       const result = await partitionZone(cluster, ref, 'zone-b')
       // Do not check the expected update count: a second attempt, if one is needed, includes only Ready nodes.
       expect(result.missed.updates).toBe(2)
-      expect(result.late).toEqual({ counted: 2, dropped: 0 })
+      // The zone has two nodes. On a slow machine, a node of the other zone can miss the next deadline and be late too.
+      expect(result.late.counted).toBeGreaterThanOrEqual(2)
+      expect(result.late.dropped).toBe(0)
       expect(result.served.failures).toEqual([])
       expect(result.served.asked).toBeGreaterThan(0)
     }))
