@@ -29,9 +29,10 @@ export default defineConfig({
           isolate: false,
           // One worker per CPU, because these tests are CPU-bound.
           maxWorkers: '100%',
-          testTimeout: minutes(3),
-          hookTimeout: minutes(3),
-          expect: { poll: { timeout: seconds(30) } },
+          // `make test` runs this suite at low priority, so it stalls while the e2e cluster trains.
+          testTimeout: minutes(6),
+          hookTimeout: minutes(6),
+          expect: { poll: LONG_POLL },
         },
       },
       {
