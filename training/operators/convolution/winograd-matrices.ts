@@ -1,4 +1,4 @@
-/* The Cook-Toom matrices of Winograd convolution, for transformed tiles of 6 × 6 elements. */
+/* The Cook-Toom matrices of Winograd convolution, for transformed tiles of up to 6 × 6 elements. */
 
 const POINTS = [0, 1, -1, 2, -0.5]
 
@@ -11,23 +11,24 @@ export interface Matrices {
   output: Matrix
 }
 
-/** `taps + tile - 1` must be 6. */
+/** `taps + tile - 1` must be at most 6. */
 export function buildMatrices(taps: number, tile: number): Matrices {
-  const others = POINTS.map((point) => POINTS.filter((other) => other !== point))
+  const points = POINTS.slice(0, taps + tile - 2)
+  const others = points.map((point) => points.filter((other) => other !== point))
   const powers = (point: number, count: number): number[] =>
     Array.from({ length: count }, (_, power) => point ** power)
   const last = (count: number): number[] =>
     Array.from({ length: count }, (_, index) => (index === count - 1 ? 1 : 0))
-  const scale = POINTS.map((point, index) =>
+  const scale = points.map((point, index) =>
     (others[index] ?? []).reduce((total, other) => total * (point - other), 1),
   )
   return {
-    input: [...others.map((roots) => [...polynomialFromRoots(roots), 0]), polynomialFromRoots(POINTS)],
+    input: [...others.map((roots) => [...polynomialFromRoots(roots), 0]), polynomialFromRoots(points)],
     kernel: [
-      ...POINTS.map((point, index) => powers(point, taps).map((each) => each / (scale[index] ?? 1))),
+      ...points.map((point, index) => powers(point, taps).map((each) => each / (scale[index] ?? 1))),
       last(taps),
     ],
-    output: [...POINTS.map((point) => powers(point, tile)), last(tile)],
+    output: [...points.map((point) => powers(point, tile)), last(tile)],
   }
 }
 
