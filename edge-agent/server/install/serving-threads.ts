@@ -41,7 +41,8 @@ export async function applyThreads(
     log.info({ namespace, name, threads }, 'changed thread count')
   } catch (error) {
     signal.throwIfAborted()
-    const waitMs = backoffMs(RELOAD_BACKOFF, count, Math.random())
+    // No jitter: a reload involves no other machine.
+    const waitMs = backoffMs(RELOAD_BACKOFF, count, 1)
     failures.set(serving.thread, { threads, count: count + 1, retryAtMs: performance.now() + waitMs })
     log.warn(
       { namespace, name, threads, waitMs, detail: getErrorMessage(error) },
