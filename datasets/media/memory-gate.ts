@@ -32,7 +32,8 @@ export class MemoryGate {
       const started = work()
       this.#running.set(started, bytes)
       // The caller handles the rejection.
-      void started.catch(() => undefined).then(() => this.#running.delete(started))
+      const forget = (): boolean => this.#running.delete(started)
+      started.then(forget, forget)
       return { result: started }
     })
     return await result

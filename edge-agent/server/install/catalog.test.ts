@@ -45,7 +45,11 @@ it('resolves a name again when the models change', () => {
   const catalog = new Catalog()
   const [city, port] = [parseModelName('city/traffic'), parseModelName('port/traffic')]
   const activate = (model: typeof city) =>
-    catalog.activate({ manifest: publish(model).manifest, manifestDigest: '', thread: {} as ModelThread })
+    catalog.activate({
+      manifest: publish(model).manifest,
+      manifestDigest: '',
+      thread: {} as unknown as ModelThread,
+    })
   const changes = [
     () => activate(city),
     () => activate(port),
