@@ -21,7 +21,7 @@ import { binaryRequest, drawJpeg, fetchScores, type InferenceRequest, jsonReques
 import { type Server, startAgent, startKServe, waitForModels } from './servers.ts'
 
 const COLUMNS = 90
-const TURNS = 5
+const TURNS = 11
 /** A turn takes about a second, which the 10 ms ticks of /proc measure to 1 %. */
 const TABLE_REQUESTS = 1000
 const IMAGE_REQUESTS = 20
