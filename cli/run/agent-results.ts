@@ -12,6 +12,9 @@ import type { LocalCampaign } from './local-campaign.ts'
 
 type Model = CampaignFolder['models'][number]
 
+/** An agent receives one request at a time, so scoring it alone leaves the CPUs mostly idle. */
+const CONCURRENT_AGENTS = 4
+
 export interface AgentResultsOptions {
   readonly folder: CampaignFolder
   readonly model: Model
@@ -33,17 +36,24 @@ export async function printAgentResults(
   print(`\nAgent results ${subject}${publisher === undefined ? '' : `, with the version from ${publisher}`}:`)
   let allServeLatest = true
   const evaluations = new Map<string, EvaluationStatus>()
-  for (const [device, address] of agents) {
-    const version = await fetchServedVersion(address, qualifiedName(model.metadata))
-    const { text, evaluation } = test
-      ? await scoreAgent(address, test)
-      : { text: 'ready', evaluation: undefined }
+  for await (const { device, version, text, evaluation } of queryAgents(agents, model, test)) {
     print(`  ${device}: version ${version}, ${text}`)
     if (evaluation) evaluations.set(device, evaluation)
     allServeLatest &&= `v${version}` === latest
   }
   for (const line of formatDetails(evaluations)) print(`  ${line}`)
   return allServeLatest
+}
+
+/** Yields the results in the order of `agents`. */
+async function* queryAgents(agents: readonly [string, string][], model: Model, test: AgentTest | undefined) {
+  const query = async ([device, address]: [string, string]) => ({
+    device,
+    version: await fetchServedVersion(address, qualifiedName(model.metadata)),
+    ...(test ? await scoreAgent(address, test) : { text: 'ready', evaluation: undefined }),
+  })
+  for (let first = 0; first < agents.length; first += CONCURRENT_AGENTS)
+    yield* await Promise.all(agents.slice(first, first + CONCURRENT_AGENTS).map(query))
 }
 
 /** Details only the first agent. The others differ from it only if they serve personal models. */
