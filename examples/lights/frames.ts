@@ -94,7 +94,7 @@ export function prepare(request: PrepareRequest): PreparedData {
       { ...LIGHTINGS.night, counts: { red: 30, yellow: 120, green: 50 } },
       { ...LIGHTINGS.fog, counts: { red: 30, yellow: 20, green: 150 } },
     ],
-    testCount: 20,
+    testCount: 10,
     extension: 'png',
     createFile: (color, lighting, random) => encodePng(drawFrame(color, lighting, random)),
   })

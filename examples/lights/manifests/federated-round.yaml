@@ -7,7 +7,7 @@ spec:
   modelRef:
     name: lights
   dataset: lights
-  rounds: 12
+  rounds: 8
   participants:
     profiles: [lights]
   training:
