@@ -36,6 +36,13 @@ it('creates an example, validates its manifest and inspects its model', async ()
   expect(await tributary('model', 'inspect', 'looked-into/model.onnx')).toContain('learns')
 })
 
+it('decodes images with the packaged decoder', async () => {
+  await tributary('new', 'lights')
+  const output = await tributary('data', 'inspect', 'lights', '--device', 'device-1')
+  expect(output).toContain('200 PNG')
+  expect(output).toContain('40 × 48 pixels')
+})
+
 it('runs a campaign in child processes', async () => {
   await tributary('new', 'traffic')
   expect(await tributary('run', 'traffic')).toMatch(/^traffic +Completed +10\/10 +4\/4/m)
