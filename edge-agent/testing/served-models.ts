@@ -17,7 +17,8 @@ const ENTRY = new URL('../server/runtime/worker.ts', import.meta.url)
 
 export class ServedModels {
   readonly #catalog = new Catalog()
-  readonly #decoder = new MediaDecoder(ENTRY)
+  /** The first request also waits for the thread to compile its sources, which is slow on a busy machine. */
+  readonly #decoder = new MediaDecoder(ENTRY, { timeoutMs: 90_000 })
   readonly app: Hono = createInferenceApi({
     catalog: this.#catalog,
     metrics: new AgentMetrics(this.#catalog),

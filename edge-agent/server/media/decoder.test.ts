@@ -30,7 +30,7 @@ const INPUT: MediaInput = {
 }
 const RED = plainPng('red')
 
-const decoder = new MediaDecoder(ENTRY)
+const decoder = new MediaDecoder(ENTRY, { timeoutMs: 90_000 })
 afterAll(async () => await decoder.close())
 
 const createBudget = () =>
