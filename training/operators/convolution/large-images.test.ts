@@ -84,7 +84,8 @@ describe('a model with large images', () => {
   it.each<[string, number[], number[], Attributes]>([
     ['Winograd with partial 2×2 tiles', [2, 64, 7, 9], [65, 64, 3, 3], { pads }],
     ['Winograd with partial 4×4 tiles', [6, 64, 7, 9], [65, 64, 3, 3], { pads }],
-    ['Winograd with padding on one side', [8, 66, 10, 8], [64, 66, 3, 3], { pads: ints([0, 2, 0, 0]) }],
+    ['2×2 tiles with padding on one side', [1, 66, 10, 8], [64, 66, 3, 3], { pads: ints([0, 2, 0, 0]) }],
+    ['4×4 tiles with padding on one side', [8, 66, 10, 8], [64, 66, 3, 3], { pads: ints([0, 2, 0, 0]) }],
     ['depthwise channels in partial blocks', [3, 20, 6, 6], [20, 1, 3, 3], { group: int(20), pads }],
     ['strided depthwise channels', [2, 12, 8, 7], [12, 1, 3, 3], { group: int(12), pads, strides }],
   ])('keeps the output and gradients of a convolution: %s', async (_, x, w, attributes) => {
