@@ -230,9 +230,9 @@ function measureMemoryGrowth({
     for (const [name, bytes] of Object.entries(files)) writeFileSync(path.join(dir, name), bytes)
     writeFileSync(path.join(dir, 'manifest.json'), JSON.stringify(manifest))
     const entry = fileURLToPath(new URL('../../testing/training-process.ts', import.meta.url))
-    return Number(
-      execFileSync(process.execPath, ['--expose-gc', entry, dir], { timeout: 120_000 }).toString(),
-    )
+    // The estimate excludes Node.js, whose background compiler and collector threads add up to 7 MB, depending on timing.
+    const flags = ['--expose-gc', '--single-threaded']
+    return Number(execFileSync(process.execPath, [...flags, entry, dir], { timeout: 120_000 }).toString())
   } finally {
     rmSync(dir, { recursive: true })
   }
