@@ -25,8 +25,8 @@ import { ShadowTrials } from '../install/shadow-trials.ts'
 const MIB = 1024 * 1024
 const TRAFFIC = { namespace: 'city', name: 'traffic' }
 const never = new AbortController().signal
-const memoryBytes = process.memoryUsage.rss() + 400 * MIB
 
+let memoryBytes: number
 let folder: string
 let blobs: Map<string, Uint8Array>
 let started: InstallerContext[]
@@ -34,6 +34,8 @@ let started: InstallerContext[]
 await ensureAddon()
 
 beforeEach(async () => {
+  // The limit covers this whole process, whose size depends on the tests that ran in it before.
+  memoryBytes = process.memoryUsage.rss() + 400 * MIB
   folder = await mkdtemp(join(tmpdir(), 'loader-'))
   blobs = new Map()
   started = []
