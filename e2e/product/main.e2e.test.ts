@@ -13,7 +13,7 @@ import { copyDataToNodes } from './example.ts'
 import type { LabelledSample } from './example.ts'
 import { predictClasses } from './inference.ts'
 import { trainOnSensorData } from './device-scenario.ts'
-import { trainOnCpuAndGpu } from './gpu-scenario.ts'
+import { GPU_NODES, trainOnCpuAndGpu } from './gpu-scenario.ts'
 import { edgeNodes, listObjects } from './install.ts'
 import { runWithKills, deterministicSpec, runBaseline } from './kill-scenario.ts'
 import { listOperatorWrites, restartEverything } from './idle.ts'
@@ -138,7 +138,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
       const { cpu, gpu } = await trainOnCpuAndGpu(cluster, ref)
       expect(cpu.trainedOn).toBeUndefined()
       expect(gpu.trainedOn).toMatchObject([
-        { device: 'GPU', reason: 'Requested', count: 4, nodes: edgeNodes(cluster).toSorted() },
+        { device: 'GPU', reason: 'Requested', count: 2, nodes: GPU_NODES },
       ])
       const [expected = {}, found = {}] = [cpu, gpu].map(({ history }) => history?.[0]?.metrics)
       expect(found['loss']).toBeCloseTo(expected['loss'] ?? NaN, 4)
