@@ -36,13 +36,15 @@ export async function waitForRound(
   wait: {
     what: string
     timeoutMs: number
+    intervalMs?: number
     when: (status: FederatedRoundStatus) => boolean
     onLook?: (status: FederatedRoundStatus) => void
   },
 ): Promise<RoundObject> {
+  const { timeoutMs, intervalMs = 500 } = wait
   let failure: Error | undefined
   const found = await waitFor(
-    { what: `FederatedRound ${ref.name}: ${wait.what}`, timeoutMs: wait.timeoutMs, intervalMs: 500 },
+    { what: `FederatedRound ${ref.name}: ${wait.what}`, timeoutMs, intervalMs },
     async () => {
       const round = await getRound(cluster, ref)
       const status = round?.status
@@ -60,17 +62,13 @@ export async function waitForRound(
   return found
 }
 
-export function waitForCompletion(
-  cluster: Cluster,
-  ref: Ref,
-  timeoutMs: number,
-  onLook?: (status: FederatedRoundStatus) => void,
-): Promise<RoundObject> {
+/** Polls slowly: each poll starts kubectl, which takes CPU from the pods, and a final phase cannot be missed. */
+export function waitForCompletion(cluster: Cluster, ref: Ref, timeoutMs: number): Promise<RoundObject> {
   return waitForRound(cluster, ref, {
     what: 'Completed',
     timeoutMs,
+    intervalMs: 2000,
     when: (status) => status.phase === 'Completed',
-    ...(onLook ? { onLook } : {}),
   })
 }
 
