@@ -1,9 +1,13 @@
 // Splits a multipart/form-data body, as curl -F and HTML forms send it. The parts are views of the body.
+import { sniffFormat } from '#datasets/media/sniff.ts'
+
 import { HttpError } from '../http/errors.ts'
 
 const BOUNDARY = /;\s*boundary=(?:"([^"]{1,70})"|([^\s;"]{1,70}))/i
+const FIELD_NAME = /;\s*name="([^"\r\n]{0,64})/i
+const FILE_NAME = /;\s*filename\*?=/i
 
-/** Returns the content of every part, but stops after `maximum` + 1. Names and headers of parts are ignored. */
+/** Returns the content of every part, but stops after `maximum` + 1. Rejects text fields. */
 export function splitMultipart(body: Buffer, contentType: string, maximum: number): Buffer[] {
   const [, quoted, plain] = BOUNDARY.exec(contentType) ?? []
   const boundary = quoted ?? plain
@@ -19,10 +23,22 @@ export function splitMultipart(body: Buffer, contentType: string, maximum: numbe
     const part = body.subarray(start, end)
     const headersEnd = part.indexOf('\r\n\r\n')
     if (headersEnd < 0) throw malformed(`part ${parts.length} has no empty line after its headers`)
-    parts.push(part.subarray(headersEnd + 4))
+    const content = part.subarray(headersEnd + 4)
+    assertFile(part.toString('utf8', 0, headersEnd), content)
+    parts.push(content)
     start = end + delimiter.length
   }
   return parts
+}
+
+/** Some clients send a file without a file name, so its content counts too. */
+function assertFile(headers: string, content: Buffer): void {
+  if (FILE_NAME.test(headers) || sniffFormat(content)) return
+  const [, name = ''] = FIELD_NAME.exec(headers) ?? []
+  throw new HttpError(
+    400,
+    `form field "${name}" is text, not a file; send only files (curl -F file=@a.jpg), and id and outputs in the query`,
+  )
 }
 
 function malformed(problem: string): HttpError {

@@ -64,6 +64,17 @@ function asForm(...files: Buffer[]): Sent {
   return { body }
 }
 
+/** A form whose parts have no file names. */
+function asFields(fields: Record<string, Buffer | string>): Sent {
+  const parts = Object.entries(fields).flatMap(([name, content]) =>
+    [`--b\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n`, content, '\r\n'].map((each) =>
+      Buffer.from(each),
+    ),
+  )
+  const headers = { 'Content-Type': 'multipart/form-data; boundary=b' }
+  return { body: Buffer.concat([...parts, Buffer.from('--b--')]), headers }
+}
+
 /** A PNG whose header claims this size, without the pixels. */
 function claimSize(side: number): Buffer {
   const file = Buffer.from(RED)
@@ -187,6 +198,12 @@ it.each<Sent & { name: string; model?: string; status: number; text: string }>([
   },
   { name: 'a path for base64', ...asJson(['a.png']), status: 400, text: 'element 0 is not base64' },
   { name: 'an unknown output', body: RED, query: '?outputs=z', status: 400, text: 'output z is not' },
+  {
+    name: 'a text field, but not a file without a name',
+    ...asFields({ image: RED, threshold: '0.5' }),
+    status: 400,
+    text: 'form field "threshold" is text, not a file',
+  },
   {
     name: 'an unfinished form',
     body: '--b\r\n\r\nabc',
