@@ -73,6 +73,17 @@ describe('a camera', () => {
     await expect.poll(() => frames[0]).toEqual(FRAME)
   })
 
+  it('gets back the session cookie that came with its challenge', async () => {
+    using camera = await startCamera(({ headers }, response) => {
+      const challenge = { 'www-authenticate': 'Basic realm="camera"', 'set-cookie': 'session=s3cr3t; Path=/' }
+      if (headers.authorization && headers.cookie === 'session=s3cr3t') response.end(FRAME)
+      else response.writeHead(401, challenge).end()
+    })
+    const { frames, log } = watch(camera.origin)
+    await expect.poll(() => frames.slice(0, 2)).toEqual([FRAME, FRAME])
+    expect(log.join()).not.toContain('s3cr3t')
+  })
+
   it('gets rejected credentials only once in a while, but a changed Secret at once', async () => {
     using camera = await startCamera(requireDigest('correct', snapshot))
     const { frames, log, getProblem } = watch(camera.origin)

@@ -9,6 +9,7 @@ import { redactError } from '#lib/redact-errors.ts'
 
 import type { Secret } from '../secret.ts'
 import { type Authorizer, createAuthorizer, encodeStrictly, isStale } from './authentication.ts'
+import { CookieJar } from './cookies.ts'
 import { repairHeaders } from './repair-headers.ts'
 
 /** The message is safe to log and to report. */
@@ -25,6 +26,7 @@ const INVALID_HEADERS = new Set(['HPE_INVALID_HEADER_TOKEN', 'HPE_UNEXPECTED_CON
 export class CameraHttpClient implements Disposable {
   readonly #url: URL
   readonly #secret: Secret
+  readonly #cookies = new CookieJar()
   #agent: Agent
   #repairsHeaders = false
   /** Answers the last challenge, so that a snapshot usually takes one request. */
@@ -85,9 +87,14 @@ export class CameraHttpClient implements Disposable {
 
   async #send(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
     const authorization = this.#authorize?.(url.pathname + url.search)
+    const cookie = this.#cookies.format()
     const outgoing = request(url, {
       agent: this.#agent,
-      headers: { 'Cache-Control': 'no-cache', ...(authorization && { Authorization: authorization }) },
+      headers: {
+        'Cache-Control': 'no-cache',
+        ...(authorization && { Authorization: authorization }),
+        ...(cookie && { Cookie: cookie }),
+      },
       // Cameras end header lines with a bare line feed. Nothing is forwarded, so requests cannot be smuggled.
       insecureHTTPParser: true,
       signal,
@@ -96,6 +103,7 @@ export class CameraHttpClient implements Disposable {
     outgoing.on('error', () => {})
     try {
       const [response] = (await once(outgoing.end(), 'response')) as [IncomingMessage]
+      this.#cookies.store(response.headers['set-cookie'])
       return response
     } catch (error) {
       // The camera closed an idle connection just as it was reused.
