@@ -12,7 +12,7 @@ import { findChunk } from './png.ts'
 import { MAX_PIXELS } from './preprocessor.ts'
 import { loadSharp } from './sharp.ts'
 import { requireFormat } from './sniff.ts'
-import { checkTiff } from './tiff.ts'
+import { checkTiff, countThumbnails } from './tiff.ts'
 
 /** Bounds the buffer between the two passes of a resize. */
 const MAX_SIDE = 32_768
@@ -63,7 +63,9 @@ async function readHeader(bytes: Uint8Array, format: string): Promise<Header> {
 
 function checkHeader(header: Header, bytes: Uint8Array, format: string, expected: Expected): void {
   checkSize(header)
-  if ((header.pages ?? 1) > 1 || (format === 'PNG' && isAnimated(bytes)))
+  const { pages = 1 } = header
+  const thumbnails = format === 'TIFF' && pages > 1 ? countThumbnails(bytes) : 0
+  if (pages - thumbnails > 1 || (format === 'PNG' && isAnimated(bytes)))
     throw new MediaError('MultipleFrames', `${format} with several frames or pages; store one in each file`)
   checkSamples(header, format, expected)
 }

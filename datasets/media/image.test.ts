@@ -8,6 +8,7 @@ import { type Augmentation, ImageDescription } from '#training/data/media.ts'
 import * as ort from '#training/onnx/onnx-runtime.ts'
 import { Random } from '#training/random.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
+import { decodeImage } from './decode-image.ts'
 import { encodeJpeg, encodePng, encodeWav } from './encode.ts'
 import { readJpegFrame } from './jpeg.ts'
 import { createMaskPreprocessor, createPreprocessor } from './media.ts'
@@ -144,6 +145,23 @@ describe('an image', () => {
     expect(await load(preprocessor, writeTiff(1, [1, 2, 3, 4]))).toEqual([1, 2, 3, 4])
   })
 
+  /** Gives the first and the second page of pages.tiff a subfile type, in place of their planar configuration. */
+  function markPages(...types: number[]): Buffer {
+    const tiff = read('pages.tiff')
+    let at = 0
+    for (const type of types) {
+      at = tiff.indexOf(Buffer.from('1c01030001000000', 'hex'), at)
+      tiff.set(new Uint8Array(Uint16Array.of(254, 4, 1, 0, type, 0).buffer), at)
+    }
+    return tiff
+  }
+
+  it('may be a TIFF with a thumbnail as its second page', async () => {
+    const { data } = await decodeImage(markPages(0, 1))
+    // Pillow stores the first page's pixels right after its directory and its three bit counts.
+    expect([...data]).toEqual([...read('pages.tiff').subarray(140, 152)])
+  })
+
   const TWELVE = new Array<number>(12).fill(1)
   const START = Buffer.from('ffd8', 'hex')
   const THUMBNAIL = Buffer.from('ffe10006ffd8ffd9', 'hex')
@@ -181,6 +199,7 @@ describe('an image', () => {
     ['float pixels', read('float.tiff'), 'BitDepth', 'float pixels'],
     ['an animated PNG', read('animated.png'), 'MultipleFrames', 'PNG with several frames'],
     ['an animated WebP', read('animated.webp'), 'MultipleFrames', 'WebP with several frames'],
+    ['a TIFF that starts with a thumbnail', markPages(1, 0), 'MultipleFrames', 'TIFF with several frames'],
     ['a TIFF of two pages', read('pages.tiff'), 'MultipleFrames', 'TIFF with several frames'],
   ])('is rejected by name: %s', async (_, bytes, reason, message) => {
     await expect(createPreprocessor({ image: anImage() }).decode(bytes)).rejects.toMatchObject({
