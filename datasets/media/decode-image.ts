@@ -7,6 +7,7 @@ import type { Metadata } from 'sharp'
 import { MediaError } from './errors.ts'
 import { isUnfinishedJpeg, readJpegFrame } from './jpeg.ts'
 import { MemoryGate } from './memory-gate.ts'
+import { applyOrientation, findOverlookedOrientation, mayHaveXmpOrientation } from './orientation.ts'
 import { convertCmyk, type Pixels } from './pixels.ts'
 import { findChunk } from './png.ts'
 import { MAX_PIXELS } from './preprocessor.ts'
@@ -39,6 +40,7 @@ interface Expected {
 type Header = Pick<Metadata, 'height' | 'width' | 'space' | 'depth' | 'hasAlpha'> & {
   readonly channels: number
   readonly pages?: number | undefined
+  readonly overlookedOrientation?: number | undefined
 }
 
 const corrupt = (format: string): MediaError => new MediaError('Corrupt', `truncated or corrupt ${format}`)
@@ -50,13 +52,14 @@ function rejectAs(format: string): (error: unknown) => never {
   }
 }
 
-async function readMetadata(bytes: Uint8Array, format: string): Promise<Metadata> {
+async function readMetadata(bytes: Uint8Array, format: string): Promise<Metadata & Header> {
   if (format === 'TIFF') checkTiff(bytes)
-  return await (await loadSharp())(bytes, OPTIONS).metadata().catch(rejectAs(format))
+  const metadata = await (await loadSharp())(bytes, OPTIONS).metadata().catch(rejectAs(format))
+  return { ...metadata, overlookedOrientation: findOverlookedOrientation(bytes, format, metadata) }
 }
 
 async function readHeader(bytes: Uint8Array, format: string): Promise<Header> {
-  const frame = format === 'JPEG' && readJpegFrame(bytes)
+  const frame = format === 'JPEG' && !mayHaveXmpOrientation(bytes) && readJpegFrame(bytes)
   if (!frame) return await readMetadata(bytes, format)
   return { ...frame, space: frame.channels === 1 ? 'b-w' : 'srgb', depth: 'uchar', hasAlpha: false }
 }
@@ -75,7 +78,8 @@ export async function measureImage(bytes: Uint8Array, expected: Expected, side: 
   const format = requireFormat(bytes, 'image')
   const header = await readMetadata(bytes, format)
   checkHeader(header, bytes, format, expected)
-  const { height, width, isProgressive, orientation = 1 } = header
+  const { height, width, isProgressive } = header
+  const orientation = header.overlookedOrientation ?? header.orientation ?? 1
   // Some decoders hold the whole image beside their output: a progressive JPEG as 16-bit coefficients.
   const held = isProgressive || format === 'WebP' || format === 'TIFF' ? 2 : 0
   const copies = 1 + held + Number(orientation > 1)
@@ -93,7 +97,8 @@ export async function decodeImage(bytes: Uint8Array, expected: Expected = {}): P
   if (format === 'JPEG' && isUnfinishedJpeg(bytes)) throw corrupt(format)
   // The limit holds even if the decoder reads another size than readJpegFrame.
   const image = (await loadSharp())(bytes, { ...OPTIONS, limitInputPixels: MAX_PIXELS })
-  const { space, depth, hasAlpha } = header
+  const { space, depth, hasAlpha, overlookedOrientation } = header
+  if (overlookedOrientation !== undefined) applyOrientation(image, overlookedOrientation)
   if (hasAlpha) image.removeAlpha()
   // Keeping the file's color space prevents every conversion, including that of 16 bits to 8.
   if (space !== 'srgb') image.pipelineColourspace(space).toColourspace(space)

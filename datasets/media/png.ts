@@ -11,14 +11,14 @@ interface Chunk {
   readonly data: Uint8Array
 }
 
-/** Searches the chunks before the pixel data. */
-export function findChunk(png: Uint8Array, type: string): Chunk | undefined {
+/** Searches the chunks before the first of type `until`: by default, before the pixel data. */
+export function findChunk(png: Uint8Array, type: string, until = 'IDAT'): Chunk | undefined {
   const view = new DataView(png.buffer, png.byteOffset, png.length)
-  const [wanted, pixels] = [type, 'IDAT'].map((name) => Buffer.from(name).readUInt32BE())
+  const [wanted, last] = [type, until].map((name) => Buffer.from(name).readUInt32BE())
   for (let start = PNG_SIGNATURE.length; start + FRAME_BYTES <= png.length;) {
     const end = start + FRAME_BYTES + view.getUint32(start)
     const found = view.getUint32(start + 4)
-    if (found === pixels || end > png.length) return undefined
+    if (found === last || end > png.length) return undefined
     if (found === wanted) return { start, end, data: png.subarray(start + 8, end - 4) }
     start = end
   }

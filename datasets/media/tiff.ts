@@ -1,7 +1,7 @@
 // Reads the TIFF tags that the decoder misreads or does not expose.
 import { MediaError } from './errors.ts'
 
-const [SUBFILE_TYPE, BITS, COMPRESSION, PHOTOMETRIC] = [254, 258, 259, 262]
+const [SUBFILE_TYPE, BITS, COMPRESSION, PHOTOMETRIC, ORIENTATION] = [254, 258, 259, 262, 274]
 /** The bit of the subfile type that marks a smaller copy of another page. */
 const REDUCED = 1
 /** Also ends a chain of directories that loops. */
@@ -27,6 +27,12 @@ export function checkTiff(tiff: Uint8Array): void {
 export function countThumbnails(tiff: Uint8Array): number {
   const isReduced = [...readDirectories(tiff)].map((tags) => ((tags.get(SUBFILE_TYPE) ?? 0) & REDUCED) !== 0)
   return isReduced[0] ? 0 : isReduced.filter(Boolean).length
+}
+
+/** Also takes EXIF data, which has the structure of a TIFF. */
+export function readOrientationTag(tiff: Uint8Array): number | undefined {
+  const [tags] = readDirectories(tiff)
+  return tags?.get(ORIENTATION)
 }
 
 /** Yields each directory's tags that have one integer. A truncated file is left to the decoder. */
