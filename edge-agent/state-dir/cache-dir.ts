@@ -1,8 +1,8 @@
 // The caches in a campaign's directory. They hold decoded samples and features, which can be computed again.
-import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { registerReclaimer } from '#lib/files/reclaim-space.ts'
+import { removeLargeTree } from '#lib/files/remove.ts'
 
 export function getCacheDir(campaignDir: string): string {
   return join(campaignDir, 'cache')
@@ -10,7 +10,7 @@ export function getCacheDir(campaignDir: string): string {
 
 /** Never rejects: what remains is removed with the campaign's directory. */
 export async function removeCaches(campaignDir: string): Promise<void> {
-  await rm(getCacheDir(campaignDir), { recursive: true, force: true }).catch(() => undefined)
+  await removeLargeTree(getCacheDir(campaignDir)).catch(() => undefined)
 }
 
 /** Gives up the caches if a write of this thread finds the disk full. */

@@ -1,10 +1,11 @@
 // Gives a pod exclusive use of its state directory. After a node reconnect or a forced deletion, an old pod may still
 // hold the lock. The new pod then waits. On timeout, it exits with an error and is restarted.
-import { readdir, rm } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'
 
+import { removeLargeTree } from '#lib/files/remove.ts'
 import { sleep } from '#lib/sleep.ts'
 import { DirectoryLock, LOCK_FILE } from './lock.ts'
 
@@ -52,6 +53,6 @@ async function acquireLock(
 
 async function emptyDir(folder: string): Promise<void> {
   for (const name of await readdir(folder)) {
-    if (name !== LOCK_FILE) await rm(join(folder, name), { recursive: true, force: true })
+    if (name !== LOCK_FILE) await removeLargeTree(join(folder, name))
   }
 }

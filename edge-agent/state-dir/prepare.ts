@@ -2,10 +2,12 @@
 // file type is an error. Unlocked directories of deleted or long-unused campaigns are removed. Other unlocked
 // directories lose their caches, which a pod leaves behind if it is stopped before its campaign finishes.
 import type { Stats } from 'node:fs'
-import { chmod, chown, lstat, mkdir, readdir, rm } from 'node:fs/promises'
+import { chmod, chown, lstat, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'
+
+import { removeLargeTree } from '#lib/files/remove.ts'
 
 import { getCacheDir } from './cache-dir.ts'
 import { DirectoryLock, LOCK_FILE } from './lock.ts'
@@ -118,7 +120,7 @@ async function removeIfUnused(folder: string, { now }: PrepareOptions, path = fo
   const lock = DirectoryLock.tryAcquire(folder, () => now)
   if (!lock) return false
   try {
-    await rm(path, { recursive: true, force: true })
+    await removeLargeTree(path)
     return true
   } finally {
     lock.release()

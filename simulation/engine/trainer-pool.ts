@@ -1,6 +1,5 @@
 // A pool of training threads that all devices share. Jobs are deterministic, so their order does not matter.
 import { mkdtempSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type {
@@ -12,6 +11,7 @@ import type {
   TrainJob,
 } from '#edge-agent/trainer/jobs.ts'
 import { DEFAULT_CACHE_BYTES } from '#datasets/configuration.ts'
+import { removeLargeTree } from '#lib/files/remove.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
@@ -92,7 +92,7 @@ export class TrainerPool {
 
   async close(): Promise<void> {
     await Promise.all(this.#workers.map(({ trainer }) => trainer.close()))
-    if (this.#cacheDir !== undefined) await rm(this.#cacheDir, { recursive: true, force: true })
+    if (this.#cacheDir !== undefined) await removeLargeTree(this.#cacheDir)
   }
 
   async #dispatch<Answer>(work: (trainer: TrainerThread) => Promise<Answer>): Promise<Answer> {
