@@ -113,8 +113,6 @@ describe('mergeUpdates', () => {
       values[i] = 1
       updates.push(await writeUpdate(`node-${String(i).padStart(4, '0')}`, 1, values))
     }
-    const countOpenFiles = async () => (await readdir('/proc/self/fd')).length
-    const openBefore = await countOpenFiles()
     let peakOpen = 0
     let peakBuffers = 0
     const before = process.memoryUsage().arrayBuffers
@@ -122,7 +120,7 @@ describe('mergeUpdates', () => {
     await merge(updates, count, {
       memoryBytes: 256 * 1024,
       write: async (bytes) => {
-        peakOpen = Math.max(peakOpen, (await countOpenFiles()) - openBefore)
+        peakOpen = Math.max(peakOpen, (await readdir('/proc/self/fd')).length)
         peakBuffers = Math.max(peakBuffers, process.memoryUsage().arrayBuffers - before)
         merged.push(...new Float32Array(Uint8Array.from(bytes).buffer))
       },
