@@ -15,7 +15,16 @@ export const FAILURE_REASONS = {
   DiskUnusable:
     "The pod's work directory is not writable: the disk is full or read-only, or permission is denied.",
   UpdateRefused: 'The hub rejected the finished update. The message contains its reason.',
-  TrainerCrashed: 'The training thread exited without a result, usually because it ran out of memory.',
+  TrainerCrashed:
+    'The training thread exited without a result, or a container trainer restarted three times during one task, usually because it ran out of memory.',
+  TrainerFailed:
+    "A container trainer reported an error. The message has its code; the container's log has the details.",
+  TrainerResultInvalid:
+    "A container trainer's result was rejected: its tensors do not match the model's names and shapes, or a required number is missing.",
+  TrainerUnresponsive:
+    'A container trainer did not ask for its task within `startTimeoutSeconds`: it is still loading, keeps crashing or does not use the protocol.',
+  TrainerHung:
+    'A container trainer has not returned from the task of an earlier round. The operator replaces its pod.',
   TrainerKilled:
     'Training or evaluation crashed the pod twice, usually because it ran out of memory, and this pod will not retry it. The message says what to change.',
   InternalError: 'An unexpected error. The message contains the known details.',

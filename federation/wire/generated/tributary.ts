@@ -172,7 +172,11 @@ export interface ParticipantHello {
     | ControllerReference
     | undefined;
   /** the pod can run a Task; absent from pods of 0.2.0 and older */
-  runsTasks?: boolean | undefined;
+  runsTasks?:
+    | boolean
+    | undefined;
+  /** the pod has a container trainer; absent from pods of 0.2.0 and older */
+  hasTrainer?: boolean | undefined;
 }
 
 /** Finished updates that the pod retains in case its edge controller is lost, in ascending order. */
@@ -202,7 +206,8 @@ export interface TrainingProgress {
 
 /**
  * `samples` must be 1 to 1e9 (or 0 with no metrics), and each metric must be loss, accuracy, meanAbsoluteError or
- * meanSquaredError, within ±1e80. Otherwise the participant fails with the reason EvaluationRefused.
+ * meanSquaredError (with a container trainer: a declared one), within ±1e80. Otherwise the participant fails with the
+ * reason EvaluationRefused.
  */
 export interface EvaluationResult {
   round: number;
@@ -446,6 +451,10 @@ export interface EvaluateAssignment {
   keptParameters?: string | undefined;
 }
 
+/**
+ * With a container trainer, `manifest` is a TensorDescriptor (federation/trainer), `base` has its constants as a
+ * safetensors file if there are any, and all other fields are absent.
+ */
 export interface CompiledGraphs {
   /** JSON, training/ TrainingManifest */
   manifest:
@@ -496,7 +505,19 @@ export interface LocalTraining {
   holdoutFraction: number;
   holdoutSplit: HoldoutSplit;
   /** JSON: EvaluationSettings (federation/metrics); may change. Absent: send no statistics */
-  evaluation?: string | undefined;
+  evaluation?:
+    | string
+    | undefined;
+  /** JSON: TrainerSettings (federation/trainer); absent: the built-in engine */
+  trainer?:
+    | string
+    | undefined;
+  /** These two are set only in assignments to a container trainer. */
+  rounds?:
+    | number
+    | undefined;
+  /** the time that this attempt or evaluation has in total; node clocks may be wrong */
+  deadlineSeconds?: number | undefined;
 }
 
 export interface AggregatorMessage {
@@ -525,6 +546,8 @@ export interface AggregatorHello {
   address: string;
   /** the controller's server certificate, as PEM */
   certificate: string;
+  /** absent from controllers of 0.2.0 and older, which cannot run a container trainer's campaign */
+  supportsTrainers?: boolean | undefined;
 }
 
 /**
@@ -1166,7 +1189,11 @@ export interface ModelState {
     | boolean
     | undefined;
   /** absent from hubs of 0.2.0 and older, which ignore ModelPlan.threads */
-  supportsThreads?: boolean | undefined;
+  supportsThreads?:
+    | boolean
+    | undefined;
+  /** safetensors if the versions have that format; absent: ONNX */
+  format?: string | undefined;
 }
 
 export const ModelState_Phase = {
@@ -1591,7 +1618,11 @@ export interface CampaignState {
     | string
     | undefined;
   /** estimated peak memory of a training pod; absent until compiled, and from older hubs */
-  podBytes?: number | undefined;
+  podBytes?:
+    | number
+    | undefined;
+  /** absent from hubs of 0.2.0 and older, which ignore LocalTraining.trainer */
+  supportsTrainers?: boolean | undefined;
 }
 
 /** The model trains, but probably not as intended. */
@@ -2091,7 +2122,15 @@ export const ParticipantMessage: MessageFns<ParticipantMessage> = {
 };
 
 function createBaseParticipantHello(): ParticipantHello {
-  return { campaign: "", softwareVersion: "", round: 0, kept: undefined, left: undefined, runsTasks: undefined };
+  return {
+    campaign: "",
+    softwareVersion: "",
+    round: 0,
+    kept: undefined,
+    left: undefined,
+    runsTasks: undefined,
+    hasTrainer: undefined,
+  };
 }
 
 export const ParticipantHello: MessageFns<ParticipantHello> = {
@@ -2113,6 +2152,9 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
     }
     if (message.runsTasks !== undefined) {
       writer.uint32(48).bool(message.runsTasks);
+    }
+    if (message.hasTrainer !== undefined) {
+      writer.uint32(56).bool(message.hasTrainer);
     }
     return writer;
   },
@@ -2178,6 +2220,14 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
             message.runsTasks = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.hasTrainer = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2205,6 +2255,7 @@ export const ParticipantHello: MessageFns<ParticipantHello> = {
       ? ControllerReference.fromPartial(object.left)
       : undefined;
     message.runsTasks = object.runsTasks ?? undefined;
+    message.hasTrainer = object.hasTrainer ?? undefined;
     return message;
   },
 };
@@ -5041,6 +5092,9 @@ function createBaseLocalTraining(): LocalTraining {
     holdoutFraction: 0,
     holdoutSplit: HoldoutSplit.UNSPECIFIED,
     evaluation: undefined,
+    trainer: undefined,
+    rounds: undefined,
+    deadlineSeconds: undefined,
   };
 }
 
@@ -5063,6 +5117,15 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     }
     if (message.evaluation !== undefined) {
       writer.uint32(50).string(message.evaluation);
+    }
+    if (message.trainer !== undefined) {
+      writer.uint32(58).string(message.trainer);
+    }
+    if (message.rounds !== undefined) {
+      writer.uint32(64).uint32(message.rounds);
+    }
+    if (message.deadlineSeconds !== undefined) {
+      writer.uint32(72).uint32(message.deadlineSeconds);
     }
     return writer;
   },
@@ -5128,6 +5191,30 @@ export const LocalTraining: MessageFns<LocalTraining> = {
             message.evaluation = reader.string();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.trainer = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.rounds = reader.uint32();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.deadlineSeconds = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5151,6 +5238,9 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     message.holdoutFraction = object.holdoutFraction ?? 0;
     message.holdoutSplit = object.holdoutSplit ?? HoldoutSplit.UNSPECIFIED;
     message.evaluation = object.evaluation ?? undefined;
+    message.trainer = object.trainer ?? undefined;
+    message.rounds = object.rounds ?? undefined;
+    message.deadlineSeconds = object.deadlineSeconds ?? undefined;
     return message;
   },
 };
@@ -5305,7 +5395,7 @@ export const AggregatorMessage: MessageFns<AggregatorMessage> = {
 };
 
 function createBaseAggregatorHello(): AggregatorHello {
-  return { campaign: "", tier: "", softwareVersion: "", address: "", certificate: "" };
+  return { campaign: "", tier: "", softwareVersion: "", address: "", certificate: "", supportsTrainers: undefined };
 }
 
 export const AggregatorHello: MessageFns<AggregatorHello> = {
@@ -5324,6 +5414,9 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
     }
     if (message.certificate !== "") {
       writer.uint32(42).string(message.certificate);
+    }
+    if (message.supportsTrainers !== undefined) {
+      writer.uint32(48).bool(message.supportsTrainers);
     }
     return writer;
   },
@@ -5381,6 +5474,14 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
             message.certificate = reader.string();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.supportsTrainers = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5403,6 +5504,7 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
     message.softwareVersion = object.softwareVersion ?? "";
     message.address = object.address ?? "";
     message.certificate = object.certificate ?? "";
+    message.supportsTrainers = object.supportsTrainers ?? undefined;
     return message;
   },
 };
@@ -10685,6 +10787,7 @@ function createBaseModelState(): ModelState {
     history: undefined,
     supportsLabelSettings: undefined,
     supportsThreads: undefined,
+    format: undefined,
   };
 }
 
@@ -10728,6 +10831,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.supportsThreads !== undefined) {
       writer.uint32(104).bool(message.supportsThreads);
+    }
+    if (message.format !== undefined) {
+      writer.uint32(114).string(message.format);
     }
     return writer;
   },
@@ -10849,6 +10955,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.supportsThreads = reader.bool();
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.format = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10885,6 +10999,7 @@ export const ModelState: MessageFns<ModelState> = {
       : undefined;
     message.supportsLabelSettings = object.supportsLabelSettings ?? undefined;
     message.supportsThreads = object.supportsThreads ?? undefined;
+    message.format = object.format ?? undefined;
     return message;
   },
 };
@@ -13303,6 +13418,7 @@ function createBaseCampaignState(): CampaignState {
     warnings: undefined,
     bestBy: undefined,
     podBytes: undefined,
+    supportsTrainers: undefined,
   };
 }
 
@@ -13385,6 +13501,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.podBytes !== undefined) {
       writer.uint32(208).uint64(message.podBytes);
+    }
+    if (message.supportsTrainers !== undefined) {
+      writer.uint32(216).bool(message.supportsTrainers);
     }
     return writer;
   },
@@ -13610,6 +13729,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.podBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 27: {
+            if (tag !== 216) {
+              break;
+            }
+
+            message.supportsTrainers = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -13667,6 +13794,7 @@ export const CampaignState: MessageFns<CampaignState> = {
       : undefined;
     message.bestBy = object.bestBy ?? undefined;
     message.podBytes = object.podBytes ?? undefined;
+    message.supportsTrainers = object.supportsTrainers ?? undefined;
     return message;
   },
 };
