@@ -6,7 +6,7 @@ import { KINDS } from './definition.ts'
 import { DeviceProfileSpec } from './device-profile/device-profile.ts'
 import { EdgeModelSpec } from './edge-model/edge-model.ts'
 import { FederatedRoundSpec, type FederatedRoundStatus } from './federated-round/federated-round.ts'
-import { toTrainingSpec } from './federated-round/spec-access.ts'
+import { toBuiltinSpec } from './federated-round/spec-access.ts'
 import { minimalRound } from './testing/manifests.ts'
 
 interface Manifest {
@@ -47,7 +47,7 @@ describe('a minimal FederatedRound', () => {
   })
 
   it('has the TypeScript types of the schema', () => {
-    expectTypeOf(toTrainingSpec(spec).training.optimizer.type).toEqualTypeOf<
+    expectTypeOf(toBuiltinSpec(spec).training.optimizer.type).toEqualTypeOf<
       'SGD' | 'Adam' | 'AdamW' | 'Adagrad' | 'RMSProp' | 'Yogi'
     >()
     expectTypeOf(spec.completion.minUpdates).toEqualTypeOf<number>()

@@ -8,7 +8,7 @@ import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { toTrainingSpec, type TrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { toBuiltinSpec, type BuiltinSpec } from '#crds/federated-round/spec-access.ts'
 import { toSamples } from '#datasets/dataset.ts'
 import type { Table } from '#datasets/read.ts'
 import { splitIndices } from '#datasets/split.ts'
@@ -29,13 +29,13 @@ import {
 import { getExampleDir, type PreparedData } from './prepared.ts'
 
 export interface Campaign extends Pick<BaselineInput, 'model' | 'compiled'> {
-  readonly spec: TrainingSpec
+  readonly spec: BuiltinSpec
   readonly columns: NodeDataset
 }
 
 export async function openExample(example: string): Promise<Campaign> {
   const folder = getExampleDir(example)
-  const spec = toTrainingSpec(
+  const spec = toBuiltinSpec(
     FederatedRoundSpec.parse(readSpec(join(folder, 'manifests/federated-round.yaml'))),
   )
   const profile = DeviceProfileSpec.parse(readSpec(join(folder, 'manifests/device-profile.yaml')))
@@ -79,7 +79,7 @@ export async function runBaselines(
 }
 
 /** Concatenates the nodes' training rows. Repeats the last row, because a device must hold out at least one row. */
-function poolTrainingRows(tables: readonly Table[], spec: TrainingSpec) {
+function poolTrainingRows(tables: readonly Table[], spec: BuiltinSpec) {
   const split = { ...getHoldout(spec), seed: spec.training.seed }
   const parts = tables.map((table, index) => {
     const { labels, rows: count, spans, path } = table

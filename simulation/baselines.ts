@@ -8,7 +8,7 @@ import { API_VERSION } from '#crds/common/names.ts'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { toTrainingSpec, type TrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { toBuiltinSpec, type BuiltinSpec } from '#crds/federated-round/spec-access.ts'
 import type { CompiledTraining } from '#federation/coordinator/compiler.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
@@ -114,7 +114,7 @@ async function runBaseline(
   const graphs = toGraphs(await compileBaseline(baseline, input))
   const { round, rounds, failures, final } = await simulateCampaign({
     ...shared,
-    ...buildObjects(toTrainingSpec(input.spec), baseline),
+    ...buildObjects(toBuiltinSpec(input.spec), baseline),
     compiler: { ...shared.compiler, compile: () => Promise.resolve(graphs) },
     log: pino({ level: 'silent' }),
     onRound: () => undefined,
@@ -153,7 +153,7 @@ function toGraphs(compiled: CompiledModel): CompiledTraining {
 
 /** The model and the samples are already in memory, so the manifests' locations are placeholders. */
 function buildObjects(
-  { rounds, training, evaluation, until, publish }: TrainingSpec,
+  { rounds, training, evaluation, until, publish }: BuiltinSpec,
   { devices, ...own }: Baseline,
 ) {
   const datasets = [{ name: NAME, hostPath: '/simulated', labelColumns: ['label'] }]

@@ -68,6 +68,8 @@ const MEDIA_RULES = [
   ),
 ]
 
+const ALLOWS_TRAINERS = '(has(self.allowTrainers) && self.allowTrainers)'
+
 const ColumnName = z.string().min(1).max(256)
 
 const MissingValue = z
@@ -97,6 +99,12 @@ export const Dataset = z
       .optional()
       .describe(
         'Glob of the files to read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. They form one table, in natural name order (2 before 10), and may differ in format. Subdirectories named key=value add a column. With labels, each file is a sample instead; **/* reads all.',
+      ),
+    allowTrainers: z
+      .boolean()
+      .optional()
+      .describe(
+        'If true, container trainers that the chart allows may read this data set, and could send it elsewhere. They get the named file, or with files the whole directory, and read it in their own way, so it may have any format. Default: false.',
       ),
     labels: DatasetLabels.optional(),
     cacheSize: Quantity.optional().describe(
@@ -154,13 +162,16 @@ export const Dataset = z
         }),
       ),
       ...MEDIA_RULES,
+      rule(`!has(self.sensor) || !${ALLOWS_TRAINERS}`, 'requires hostPath and cannot be used with sensor', {
+        fieldPath: '.allowTrainers',
+      }),
       rule('!has(self.longForm) || has(self.time)', 'requires time, which groups values into rows', {
         fieldPath: '.longForm',
       }),
       // Training pods mount the file's directory, which must not be the node's root.
       rule(
-        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${EXTENSIONS.join('|')})([.](gz|zst))?$')`,
-        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}, ending in .${EXTENSIONS.join(', .')}, optionally plus .gz or .zst; or a directory, if files is set`,
+        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${EXTENSIONS.join('|')})([.](gz|zst))?$') || (${ALLOWS_TRAINERS} && self.hostPath.matches(r'^(${PART}){2,}$'))`,
+        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}, ending in .${EXTENSIONS.join(', .')}, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set`,
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),
       rule(

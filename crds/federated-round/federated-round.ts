@@ -8,6 +8,7 @@ import { Personalization } from './personalization.ts'
 import { immutable, rule, seconds, validations } from '../common/rules.ts'
 import { Survey } from './survey.ts'
 import { Task, taskRules } from './task.ts'
+import { Trainer, trainerRules } from './trainer.ts'
 import { Evaluation, Training } from './training.ts'
 import { Transfer } from './transfer.ts'
 import { metricRules, Until } from './until.ts'
@@ -72,7 +73,7 @@ const PodTemplate = z
     resources: ResourceRequirements.prefault({
       requests: { cpu: '250m', memory: '256Mi' },
       limits: { memory: '1Gi' },
-    }).describe('Resources of the training container.'),
+    }).describe("Resources of Tributary's container."),
     tolerations: z
       .array(Toleration)
       .max(32)
@@ -150,6 +151,7 @@ export const FederatedRoundSpec = z
       .describe(
         'Seconds that a node may be unreachable before its training pod is abandoned. Until then the pod is not evicted and its token stays valid. Changes apply only to new pods.',
       ),
+    trainer: Trainer.optional(),
     training: Training.optional(),
     evaluation: Evaluation,
     aggregation: Aggregation,
@@ -186,6 +188,7 @@ export const FederatedRoundSpec = z
         { fieldPath: '.template.resources.limits' },
       ),
       ...taskRules,
+      ...trainerRules,
       ...aggregationRules,
       ...hierarchyRules,
       ...lateUpdatesRules,

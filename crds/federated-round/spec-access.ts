@@ -1,24 +1,38 @@
 // Reads the fields of a FederatedRound that depend on its task. The rules in task.ts guarantee what is present.
 import type { FederatedRoundSpec } from './federated-round.ts'
 import type { TaskType } from './task.ts'
+import type { ContainerTrainer } from './trainer.ts'
 
 type With<Field extends keyof FederatedRoundSpec> = FederatedRoundSpec & {
   [Key in Field]: NonNullable<FederatedRoundSpec[Key]>
 }
 
 /** The spec of a campaign that trains. */
-export type TrainingSpec = With<'modelRef' | 'rounds' | 'training'>
+export type TrainingSpec = With<'modelRef' | 'rounds'>
+
+type Training = NonNullable<FederatedRoundSpec['training']>
+
+/** The spec of a campaign that trains with the built-in engine. */
+export type BuiltinSpec = TrainingSpec & { training: Training & { loss: NonNullable<Training['loss']> } }
 
 export const getTaskType = ({ task }: Pick<FederatedRoundSpec, 'task'>): TaskType => task?.type ?? 'Training'
 
 export const isTrainingSpec = (spec: FederatedRoundSpec): spec is TrainingSpec =>
   getTaskType(spec) === 'Training'
 
-/** For code that supports only training, after its caller has rejected the other tasks. */
-export function toTrainingSpec(spec: FederatedRoundSpec): TrainingSpec {
-  if (isTrainingSpec(spec)) return spec
-  throw new Error(`spec.task.type is ${getTaskType(spec)}, expected Training`)
+export const isBuiltinSpec = (spec: FederatedRoundSpec): spec is BuiltinSpec =>
+  isTrainingSpec(spec) && getContainerTrainer(spec) === undefined
+
+/** For code that supports only the built-in engine's training, after its caller has rejected everything else. */
+export function toBuiltinSpec(spec: FederatedRoundSpec): BuiltinSpec {
+  if (isBuiltinSpec(spec)) return spec
+  throw new Error('expected spec.task.type Training and spec.trainer.type Builtin')
 }
+
+/** Undefined if the built-in engine trains. */
+export const getContainerTrainer = ({
+  trainer,
+}: Pick<FederatedRoundSpec, 'trainer'>): ContainerTrainer | undefined => trainer?.container
 
 /** Tasks that do not train have one round. */
 export const getRounds = ({ rounds }: Pick<FederatedRoundSpec, 'rounds'>): number => rounds ?? 1

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { required, rule, validations, type Rule } from '../common/rules.ts'
 import { StatisticsTask } from './statistics.ts'
+import { USES_CONTAINER } from './trainer.ts'
 
 const TaskType = z.enum(['Training', 'Evaluation', 'Statistics'])
 export type TaskType = z.output<typeof TaskType>
@@ -91,9 +92,8 @@ export const taskRules: Rule[] = [
     { fieldPath: '.task' },
   ),
   required('modelRef', `!(${isNot('Statistics')})`, 'only task.type Statistics needs no modelRef'),
-  ...['rounds', 'training'].map((field) =>
-    required(field, `!(${trains('self')})`, `a campaign that trains needs ${field}`),
-  ),
+  required('rounds', `!(${trains('self')})`, 'a campaign that trains needs rounds'),
+  required('training', `!(${trains('self')}) || ${USES_CONTAINER}`, 'a campaign that trains needs training'),
   ...rejectFields(UNUSED_WITHOUT_TRAINING, trains('self')),
   ...rejectFields(UNUSED_BY_STATISTICS, isNot('Statistics')),
   ...rejectFields(

@@ -12,11 +12,11 @@ import { rule, seconds, validations } from '../common/rules.ts'
 const Loss = z
   .object({ type: typeEnum(LOSSES).describe(describeTypes(LOSSES)), ...memberSchemas(LOSSES) })
   .meta(validations(...memberRules(LOSSES)))
-  .describe('Loss function, averaged over the samples of a batch.')
+  .describe('Loss function, averaged over the samples of a batch. Required unless trainer.type is Container.')
 
 export const Training = z
   .object({
-    loss: Loss,
+    loss: Loss.optional(),
     optimizer: Optimizer,
     schedule: Schedule,
     epochs: z.int().min(1).max(1000).default(1).describe("Passes over a node's training samples per round."),
@@ -88,7 +88,7 @@ export const Training = z
     ),
   )
   .describe(
-    'Local training settings. Required to train. Task Evaluation may set loss, output, batchSize, threads and seed. Immutable.',
+    'Local training settings. Required to train with the built-in engine. A container trainer receives loss, optimizer, the scheduled learning rate, epochs, batchSize and seed. Task Evaluation may set loss, output, batchSize, threads and seed. Immutable.',
   )
 
 export const Evaluation = z
@@ -114,7 +114,7 @@ export const Evaluation = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Metrics to compute; docs/guides/metrics.md defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision.',
+        'Metrics to compute; docs/guides/metrics.md defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer: the metrics to compute from its statistics, which are forwarded only if this is set.',
       ),
     deadlineSeconds: seconds(1, 86400)
       .default(120)

@@ -1,13 +1,14 @@
 // spec.until of a FederatedRound, and the rules that match metrics to the loss.
 import { z } from 'zod'
-import { findMetric, listMetricNames, MetricName } from '#federation/metrics/settings.ts'
+import { findMetric, listMetricNames, METRIC_NAMES } from '#federation/metrics/settings.ts'
 import { listLosses } from '#training/configuration.ts'
 import { celList, rule, validations, type Rule } from '../common/rules.ts'
+import { AnyMetricName, shownName, USES_CONTAINER } from './trainer.ts'
 
 export const Until = z
   .object({
-    metric: MetricName.describe(
-      'Evaluation metric; docs/guides/metrics.md defines them and says which apply to a loss.',
+    metric: AnyMetricName.describe(
+      `Evaluation metric: ${METRIC_NAMES.join(', ')}, or one that trainer.container.metrics declares. docs/guides/metrics.md defines them and says which apply to a loss.`,
     ),
     atLeast: z
       .number()
@@ -32,9 +33,15 @@ export const Until = z
   .describe('Stops the campaign early when a metric reaches its target or stops improving.')
 
 /** A target on the wrong side is only a warning, because released versions accept it. */
-export function untilWarnings({ metric, atLeast, atMost }: z.infer<typeof Until>): string[] {
+export function untilWarnings(
+  { metric, atLeast, atMost }: z.infer<typeof Until>,
+  declared: readonly { name: string; reportAs?: string | undefined; better?: string | undefined }[] = [],
+): string[] {
+  const own = declared.find(
+    ({ name, reportAs = name, better }) => reportAs === metric && better !== undefined,
+  )
   const [wrong, value, better, right] =
-    findMetric(metric)?.better === 'Higher'
+    (findMetric(metric) ?? own)?.better === 'Higher'
       ? ['atMost', atMost, 'higher', 'atLeast']
       : ['atLeast', atLeast, 'lower', 'atMost']
   if (value === undefined) return []
@@ -46,7 +53,7 @@ export function untilWarnings({ metric, atLeast, atMost }: z.infer<typeof Until>
 /** A loss of type Model may predict either kind. The status then reports metrics that do not apply. */
 function buildRules(kind: 'Classes' | 'Numbers', otherKind: 'Classes' | 'Numbers'): Rule[] {
   const names = listMetricNames(kind)
-  const mayApply = `!has(self.training) || !(self.training.loss.type in ${celList(listLosses(otherKind))})`
+  const mayApply = `!has(self.training) || !has(self.training.loss) || !(self.training.loss.type in ${celList(listLosses(otherKind))})`
   const hint = `does not match training.loss.type: ${names.join(', ')} apply to ${listLosses(kind).join(' and ')}`
   return [
     rule(
@@ -65,4 +72,28 @@ function buildRules(kind: 'Classes' | 'Numbers', otherKind: 'Classes' | 'Numbers
   ]
 }
 
-export const metricRules = [...buildRules('Classes', 'Numbers'), ...buildRules('Numbers', 'Classes')]
+const KNOWN = celList(METRIC_NAMES)
+const isDeclared = (name: string, condition = 'true'): string =>
+  `self.trainer.container.metrics.exists(m, ${shownName('m')} == ${name} && ${condition})`
+const UNTIL_METRIC = { fieldPath: '.until.metric', value: 'self.until.metric' }
+
+export const metricRules = [
+  ...buildRules('Classes', 'Numbers'),
+  ...buildRules('Numbers', 'Classes'),
+  rule(
+    `!has(self.until) || ${USES_CONTAINER} || self.until.metric in ${KNOWN}`,
+    `until.metric must be one of ${METRIC_NAMES.join(', ')}`,
+    UNTIL_METRIC,
+  ),
+  rule(
+    `!has(self.until) || !${USES_CONTAINER} || (has(self.evaluation.metrics) && self.until.metric in self.evaluation.metrics) || ` +
+      isDeclared('self.until.metric', `(has(m.better) || self.until.metric in ${KNOWN})`),
+    'until.metric must be declared in trainer.container.metrics, with better unless it is one of the built-in metrics, or be listed in evaluation.metrics',
+    UNTIL_METRIC,
+  ),
+  rule(
+    `self.publish != 'BestRound' || has(self.until) || !${USES_CONTAINER} || ${isDeclared("'loss'")}`,
+    'BestRound needs a metric: set until.metric, or declare one that is reported as loss in trainer.container.metrics',
+    { fieldPath: '.publish' },
+  ),
+]

@@ -397,6 +397,198 @@ spec:
                   type: integer
                   minimum: 60
                   maximum: 2592000
+                trainer:
+                  type: object
+                  properties:
+                    type:
+                      default: Builtin
+                      description: "Builtin: Tributary compiles and trains the ONNX model. Container: your program trains, beside
+                        Tributary's container in each training pod. Default: Builtin."
+                      type: string
+                      enum:
+                        - Builtin
+                        - Container
+                    container:
+                      type: object
+                      properties:
+                        image:
+                          type: string
+                          maxLength: 512
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
+                              message: must be an image reference, such as registry.example/trainer:1.4
+                              messageExpression: "'\"' + self + '\": must be an image reference, such as registry.example/trainer:1.4'"
+                          description: Container image. The chart's trainers.allowed must list it for this namespace.
+                        imagePullPolicy:
+                          default: IfNotPresent
+                          description: "When the kubelet pulls the image. With Always, the trainer cannot restart while offline.
+                            Default: IfNotPresent."
+                          type: string
+                          enum:
+                            - Always
+                            - IfNotPresent
+                            - Never
+                        command:
+                          description: "Program and arguments, run without a shell or variable expansion. The chart must allow them.
+                            Default: the image's entrypoint and arguments."
+                          minItems: 1
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 4096
+                          x-kubernetes-list-type: atomic
+                        config:
+                          description: "Settings that the trainer receives with each task. Values are strings: quote numbers."
+                          type: object
+                          additionalProperties:
+                            type: string
+                            maxLength: 4096
+                          maxProperties: 64
+                        metrics:
+                          default:
+                            - name: loss
+                          description: "The trainer's metrics that may leave the nodes; no others are forwarded. Default: loss."
+                          maxItems: 32
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_./@-]*$')
+                                    message: "must be a metric name: a letter, then letters, digits, _, ., /, @ and -"
+                                    messageExpression: "'\"' + self + '\": must be a metric name: a letter, then letters, digits, _, ., /, @ and
+                                      -'"
+                                description: Name that the trainer reports, such as eval_acc.
+                              reportAs:
+                                description: "Name in the status, in until.metric and in published versions: one of Tributary's, such as
+                                  accuracy, or your own. Several entries may share it, such as train_loss and
+                                  eval_loss for loss. Default: name."
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_./@-]*$')
+                                    message: "must be a metric name: a letter, then letters, digits, _, ., /, @ and -"
+                                    messageExpression: "'\"' + self + '\": must be a metric name: a letter, then letters, digits, _, ., /, @ and
+                                      -'"
+                              scale:
+                                description: "Factor for the reported value, such as 0.01 for a percentage. Default: 1."
+                                type: number
+                                minimum: 0
+                                exclusiveMinimum: true
+                                maximum: 1000000000000
+                              better:
+                                description: Which values are better. Required for until.metric, unless the metric is one of Tributary's.
+                                type: string
+                                enum:
+                                  - Higher
+                                  - Lower
+                            required:
+                              - name
+                            x-kubernetes-validations:
+                              - rule: "!has(self.better) || !((has(self.reportAs) ? self.reportAs : self.name) in ['loss', 'accuracy',
+                                  'meanAbsoluteError', 'meanSquaredError', 'balancedAccuracy', 'macroF1',
+                                  'auc', 'averagePrecision', 'meanIoU', 'dice', 'rootMeanSquaredError',
+                                  'r2'])"
+                                message: "Tributary's own metrics already have a direction: remove better"
+                                fieldPath: .better
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                        runningState:
+                          default:
+                            - "*.running_mean"
+                            - "*.running_var"
+                          description: "Tensors that are averaged exactly, without codec or server optimizer, besides the buffers that
+                            the model's file records. * is a wildcard. Default: *.running_mean and
+                            *.running_var."
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          x-kubernetes-list-type: set
+                        startTimeoutSeconds:
+                          default: 300
+                          description: "Seconds that the trainer may take to ask for a waiting task, for example while it loads, before
+                            its node fails the round. At most 80% of the round's deadline applies. Default:
+                            300."
+                          type: integer
+                          minimum: 1
+                          maximum: 86400
+                        resources:
+                          description: Resources of the trainer's container, such as a GPU. template.resources applies to Tributary's
+                            container.
+                          default:
+                            requests:
+                              cpu: 250m
+                              memory: 256Mi
+                            limits:
+                              memory: 2Gi
+                          type: object
+                          properties:
+                            requests:
+                              description: "Guaranteed resources, such as cpu: 500m, memory: 256Mi."
+                              type: object
+                              additionalProperties:
+                                x-kubernetes-int-or-string: true
+                                pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
+                              maxProperties: 16
+                              x-kubernetes-validations:
+                                - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
+                                  message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
+                            limits:
+                              description: Maximum resources allowed.
+                              type: object
+                              additionalProperties:
+                                x-kubernetes-int-or-string: true
+                                pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
+                              maxProperties: 16
+                              x-kubernetes-validations:
+                                - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
+                                  message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
+                          x-kubernetes-validations:
+                            - rule: "!(has(self.requests) && 'cpu' in self.requests && isQuantity(string(self.requests['cpu'])) &&
+                                has(self.limits) && 'cpu' in self.limits &&
+                                isQuantity(string(self.limits['cpu']))) ||
+                                quantity(string(self.requests['cpu'])).compareTo(quantity(string(self.limits[\
+                                'cpu']))) <= 0"
+                              message: requests.cpu must not exceed limits.cpu
+                              fieldPath: .requests
+                            - rule: "!(has(self.requests) && 'memory' in self.requests && isQuantity(string(self.requests['memory'])) &&
+                                has(self.limits) && 'memory' in self.limits &&
+                                isQuantity(string(self.limits['memory']))) ||
+                                quantity(string(self.requests['memory'])).compareTo(quantity(string(self.limi\
+                                ts['memory']))) <= 0"
+                              message: requests.memory must not exceed limits.memory
+                              fieldPath: .requests
+                        supplementalGroups:
+                          description: Further group IDs of the pod, such as that of video on a Jetson. The chart must allow them.
+                          minItems: 1
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: integer
+                            minimum: 1
+                            maximum: 2147483647
+                          x-kubernetes-list-type: set
+                      required:
+                        - image
+                      description: Parameters of type Container.
+                  x-kubernetes-validations:
+                    - rule: "!has(self.container) || self.type == 'Container'"
+                      message: container requires type Container
+                      messageExpression: "'\"' + self.type + '\": container requires type Container'"
+                      fieldPath: .container
+                    - rule: "!has(self.type) || self.type != 'Container' || has(self.container)"
+                      message: type Container requires container
+                      messageExpression: "'\"' + self.type + '\": type Container requires container'"
+                      fieldPath: .type
+                  description: What trains and evaluates on the nodes. If unset, the built-in engine. Immutable.
                 training:
                   type: object
                   properties:
@@ -455,7 +647,7 @@ spec:
                           message: model requires type Model
                           messageExpression: "'\"' + self.type + '\": model requires type Model'"
                           fieldPath: .model
-                      description: Loss function, averaged over the samples of a batch.
+                      description: Loss function, averaged over the samples of a batch. Required unless trainer.type is Container.
                     optimizer:
                       description: Optimizer for local training. Its state is reset each round and never leaves the node.
                       default: {}
@@ -970,14 +1162,13 @@ spec:
                       type: integer
                       minimum: 0
                       maximum: 2147483647
-                  required:
-                    - loss
                   x-kubernetes-validations:
                     - rule: "!has(self.adapters) || !has(self.frozenParameters)"
                       message: "adapters freeze everything except adapters.alsoTrain: remove frozenParameters"
                       fieldPath: .frozenParameters
-                  description: Local training settings. Required to train. Task Evaluation may set loss, output, batchSize,
-                    threads and seed. Immutable.
+                  description: Local training settings. Required to train with the built-in engine. A container trainer receives
+                    loss, optimizer, the scheduled learning rate, epochs, batchSize and seed. Task Evaluation
+                    may set loss, output, batchSize, threads and seed. Immutable.
                 evaluation:
                   description: "Federated evaluation: each node evaluates the merged model on its local held-out samples.
                     Immutable."
@@ -1006,7 +1197,8 @@ spec:
                         - Stratified
                     metrics:
                       description: "Metrics to compute; docs/guides/metrics.md defines them. until.metric is always added. Default:
-                        all that suit the model, except auc and averagePrecision."
+                        all that suit the model, except auc and averagePrecision. With a container trainer:
+                        the metrics to compute from its statistics, which are forwarded only if this is set."
                       minItems: 1
                       maxItems: 16
                       type: array
@@ -1861,20 +2053,16 @@ spec:
                   properties:
                     metric:
                       type: string
-                      enum:
-                        - loss
-                        - accuracy
-                        - meanAbsoluteError
-                        - meanSquaredError
-                        - balancedAccuracy
-                        - macroF1
-                        - auc
-                        - averagePrecision
-                        - meanIoU
-                        - dice
-                        - rootMeanSquaredError
-                        - r2
-                      description: Evaluation metric; docs/guides/metrics.md defines them and says which apply to a loss.
+                      maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_./@-]*$')
+                          message: "must be a metric name: a letter, then letters, digits, _, ., /, @ and -"
+                          messageExpression: "'\"' + self + '\": must be a metric name: a letter, then letters, digits, _, ., /, @ and
+                            -'"
+                      description: "Evaluation metric: loss, accuracy, meanAbsoluteError, meanSquaredError, balancedAccuracy,
+                        macroF1, auc, averagePrecision, meanIoU, dice, rootMeanSquaredError, r2, or one that
+                        trainer.container.metrics declares. docs/guides/metrics.md defines them and says which
+                        apply to a loss."
                     atLeast:
                       description: Stop after the first round whose metric is at least this value.
                       type: number
@@ -1908,7 +2096,7 @@ spec:
                   type: object
                   properties:
                     resources:
-                      description: Resources of the training container.
+                      description: Resources of Tributary's container.
                       default:
                         requests:
                           cpu: 250m
@@ -2085,7 +2273,8 @@ spec:
                   message: a campaign that trains needs rounds
                   fieldPath: .rounds
                   reason: FieldValueRequired
-                - rule: has(self.training) || !(!has(self.task) || self.task.type == 'Training')
+                - rule: has(self.training) || !(!has(self.task) || self.task.type == 'Training') || (has(self.trainer) &&
+                    has(self.trainer.container))
                   message: a campaign that trains needs training
                   fieldPath: .training
                   reason: FieldValueRequired
@@ -2210,6 +2399,89 @@ spec:
                   message: "this task.type does not use training.device: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.device: remove it'"
                   fieldPath: .training.device
+                - rule: (!(has(self.trainer) && has(self.trainer.container)) && !(has(oldSelf.trainer) &&
+                    has(oldSelf.trainer.container))) || (has(self.trainer) && has(oldSelf.trainer) &&
+                    self.trainer == oldSelf.trainer)
+                  message: "trainer cannot be changed: create another FederatedRound"
+                  fieldPath: .trainer
+                - rule: has(self.training.loss) || !has(self.training) || (has(self.trainer) && has(self.trainer.container))
+                  message: the built-in engine needs a loss
+                  fieldPath: .training.loss
+                  reason: FieldValueRequired
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) ||
+                    !has(self.training.classWeights))"
+                  message: "a container trainer does not receive training.classWeights: remove it; do this in the trainer, and
+                    pass settings in trainer.container.config"
+                  fieldPath: .training.classWeights
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) ||
+                    !has(self.training.augmentation))"
+                  message: "a container trainer does not receive training.augmentation: remove it; do this in the trainer, and
+                    pass settings in trainer.container.config"
+                  fieldPath: .training.augmentation
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) ||
+                    !has(self.training.gradientClipping))"
+                  message: "a container trainer does not receive training.gradientClipping: remove it; do this in the trainer,
+                    and pass settings in trainer.container.config"
+                  fieldPath: .training.gradientClipping
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) ||
+                    !has(self.training.output))"
+                  message: "a container trainer does not receive training.output: remove it; do this in the trainer, and pass
+                    settings in trainer.container.config"
+                  fieldPath: .training.output
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) ||
+                    !has(self.training.frozenParameters))"
+                  message: "a container trainer does not receive training.frozenParameters: remove it; do this in the trainer,
+                    and pass settings in trainer.container.config"
+                  fieldPath: .training.frozenParameters
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) ||
+                    !has(self.training.adapters))"
+                  message: "a container trainer does not receive training.adapters: remove it; do this in the trainer, and pass
+                    settings in trainer.container.config"
+                  fieldPath: .training.adapters
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) ||
+                    !has(self.training.memoryLimit))"
+                  message: "a container trainer does not receive training.memoryLimit: remove it; set
+                    trainer.container.resources"
+                  fieldPath: .training.memoryLimit
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) ||
+                    !has(self.training.device))"
+                  message: "a container trainer does not receive training.device: remove it; request a GPU in
+                    trainer.container.resources"
+                  fieldPath: .training.device
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || self.training.threads ==
+                    1)"
+                  message: "a container trainer does not receive training.threads: remove it; do this in the trainer, and pass
+                    settings in trainer.container.config"
+                  fieldPath: .training.threads
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.personalization))"
+                  message: "a container trainer does not receive personalization: remove it; keep personal parameters in the
+                    trainer's local state"
+                  fieldPath: .personalization
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (self.evaluation.holdoutFraction == 0.2)"
+                  message: "a container trainer does not receive evaluation.holdoutFraction: remove it; it holds out samples
+                    itself"
+                  fieldPath: .evaluation.holdoutFraction
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (self.evaluation.split == 'Tail')"
+                  message: "a container trainer does not receive evaluation.split: remove it; it holds out samples itself"
+                  fieldPath: .evaluation.split
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || !(self.aggregation.strategy.type in ['FedProx',
+                    'Scaffold', 'FedDyn'])"
+                  message: "this strategy changes the local objective in the compiled graph, which a container trainer does not
+                    run: use one that only merges, such as FedAvg, and add any proximal term in the trainer"
+                  messageExpression: "'\"' + self.aggregation.strategy.type + '\": this strategy changes the local objective in
+                    the compiled graph, which a container trainer does not run: use one that only merges, such
+                    as FedAvg, and add any proximal term in the trainer'"
+                  fieldPath: .aggregation.strategy.type
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || !has(self.task) || self.task.type !=
+                    'Statistics'"
+                  message: "task.type Statistics reads the data set itself and runs no trainer: remove trainer"
+                  fieldPath: .trainer
+                - rule: "!(has(self.trainer) && has(self.trainer.container)) || self.aggregation.strategy.type != 'QFedAvg' ||
+                    (has(self.training) && self.trainer.container.metrics.exists(m, (has(m.reportAs) ?
+                    m.reportAs : m.name) == 'loss'))"
+                  message: "QFedAvg needs the trainer's learning rate and loss: set training.optimizer.learningRate, and declare
+                    a metric that is reported as loss"
+                  fieldPath: .aggregation.strategy.type
                 - rule: self.aggregation.strategy.type != 'TrimmedMean' || !has(self.aggregation.strategy.trimmedMean) ||
                     self.completion.minUpdates >= 2 * self.aggregation.strategy.trimmedMean.trimmed + 1
                   message: "completion.minUpdates is too low for TrimmedMean: it needs at least 2 * trimmed + 1 updates"
@@ -2284,42 +2556,71 @@ spec:
                   messageExpression: "'\"' + self.aggregation.strategy.type + '\": this strategy supports lateUpdates Drop only:
                     Carry and Discount support FedAvg, FedAvgM, FedAdagrad, FedAdam, FedYogi, FedProx'"
                   fieldPath: .lateUpdates
-                - rule: "!has(self.training) || !(self.training.loss.type in ['MeanSquaredError', 'Huber']) || !has(self.until)
-                    || !(self.until.metric in ['accuracy', 'balancedAccuracy', 'macroF1', 'auc',
-                    'averagePrecision', 'meanIoU', 'dice'])"
+                - rule: "!has(self.training) || !has(self.training.loss) || !(self.training.loss.type in ['MeanSquaredError',
+                    'Huber']) || !has(self.until) || !(self.until.metric in ['accuracy', 'balancedAccuracy',
+                    'macroF1', 'auc', 'averagePrecision', 'meanIoU', 'dice'])"
                   message: "until.metric does not match training.loss.type: accuracy, balancedAccuracy, macroF1, auc,
                     averagePrecision, meanIoU, dice apply to SoftmaxCrossEntropy and BinaryCrossEntropy"
                   messageExpression: "'\"' + self.until.metric + '\": until.metric does not match training.loss.type: accuracy,
                     balancedAccuracy, macroF1, auc, averagePrecision, meanIoU, dice apply to
                     SoftmaxCrossEntropy and BinaryCrossEntropy'"
                   fieldPath: .until.metric
-                - rule: "!has(self.training) || !(self.training.loss.type in ['MeanSquaredError', 'Huber']) ||
-                    !has(self.evaluation.metrics) || !self.evaluation.metrics.exists(m, m in ['accuracy',
-                    'balancedAccuracy', 'macroF1', 'auc', 'averagePrecision', 'meanIoU', 'dice'])"
+                - rule: "!has(self.training) || !has(self.training.loss) || !(self.training.loss.type in ['MeanSquaredError',
+                    'Huber']) || !has(self.evaluation.metrics) || !self.evaluation.metrics.exists(m, m in
+                    ['accuracy', 'balancedAccuracy', 'macroF1', 'auc', 'averagePrecision', 'meanIoU',
+                    'dice'])"
                   message: "evaluation.metrics does not match training.loss.type: accuracy, balancedAccuracy, macroF1, auc,
                     averagePrecision, meanIoU, dice apply to SoftmaxCrossEntropy and BinaryCrossEntropy"
                   messageExpression: "'\"' + self.training.loss.type + '\": evaluation.metrics does not match
                     training.loss.type: accuracy, balancedAccuracy, macroF1, auc, averagePrecision, meanIoU,
                     dice apply to SoftmaxCrossEntropy and BinaryCrossEntropy'"
                   fieldPath: .evaluation.metrics
-                - rule: "!has(self.training) || !(self.training.loss.type in ['SoftmaxCrossEntropy', 'BinaryCrossEntropy']) ||
-                    !has(self.until) || !(self.until.metric in ['meanAbsoluteError', 'meanSquaredError',
-                    'rootMeanSquaredError', 'r2'])"
+                - rule: "!has(self.training) || !has(self.training.loss) || !(self.training.loss.type in ['SoftmaxCrossEntropy',
+                    'BinaryCrossEntropy']) || !has(self.until) || !(self.until.metric in ['meanAbsoluteError',
+                    'meanSquaredError', 'rootMeanSquaredError', 'r2'])"
                   message: "until.metric does not match training.loss.type: meanAbsoluteError, meanSquaredError,
                     rootMeanSquaredError, r2 apply to MeanSquaredError and Huber"
                   messageExpression: "'\"' + self.until.metric + '\": until.metric does not match training.loss.type:
                     meanAbsoluteError, meanSquaredError, rootMeanSquaredError, r2 apply to MeanSquaredError
                     and Huber'"
                   fieldPath: .until.metric
-                - rule: "!has(self.training) || !(self.training.loss.type in ['SoftmaxCrossEntropy', 'BinaryCrossEntropy']) ||
-                    !has(self.evaluation.metrics) || !self.evaluation.metrics.exists(m, m in
-                    ['meanAbsoluteError', 'meanSquaredError', 'rootMeanSquaredError', 'r2'])"
+                - rule: "!has(self.training) || !has(self.training.loss) || !(self.training.loss.type in ['SoftmaxCrossEntropy',
+                    'BinaryCrossEntropy']) || !has(self.evaluation.metrics) ||
+                    !self.evaluation.metrics.exists(m, m in ['meanAbsoluteError', 'meanSquaredError',
+                    'rootMeanSquaredError', 'r2'])"
                   message: "evaluation.metrics does not match training.loss.type: meanAbsoluteError, meanSquaredError,
                     rootMeanSquaredError, r2 apply to MeanSquaredError and Huber"
                   messageExpression: "'\"' + self.training.loss.type + '\": evaluation.metrics does not match
                     training.loss.type: meanAbsoluteError, meanSquaredError, rootMeanSquaredError, r2 apply to
                     MeanSquaredError and Huber'"
                   fieldPath: .evaluation.metrics
+                - rule: "!has(self.until) || (has(self.trainer) && has(self.trainer.container)) || self.until.metric in ['loss',
+                    'accuracy', 'meanAbsoluteError', 'meanSquaredError', 'balancedAccuracy', 'macroF1', 'auc',
+                    'averagePrecision', 'meanIoU', 'dice', 'rootMeanSquaredError', 'r2']"
+                  message: until.metric must be one of loss, accuracy, meanAbsoluteError, meanSquaredError, balancedAccuracy,
+                    macroF1, auc, averagePrecision, meanIoU, dice, rootMeanSquaredError, r2
+                  messageExpression: "'\"' + self.until.metric + '\": until.metric must be one of loss, accuracy,
+                    meanAbsoluteError, meanSquaredError, balancedAccuracy, macroF1, auc, averagePrecision,
+                    meanIoU, dice, rootMeanSquaredError, r2'"
+                  fieldPath: .until.metric
+                - rule: "!has(self.until) || !(has(self.trainer) && has(self.trainer.container)) ||
+                    (has(self.evaluation.metrics) && self.until.metric in self.evaluation.metrics) ||
+                    self.trainer.container.metrics.exists(m, (has(m.reportAs) ? m.reportAs : m.name) ==
+                    self.until.metric && (has(m.better) || self.until.metric in ['loss', 'accuracy',
+                    'meanAbsoluteError', 'meanSquaredError', 'balancedAccuracy', 'macroF1', 'auc',
+                    'averagePrecision', 'meanIoU', 'dice', 'rootMeanSquaredError', 'r2']))"
+                  message: until.metric must be declared in trainer.container.metrics, with better unless it is one of the
+                    built-in metrics, or be listed in evaluation.metrics
+                  messageExpression: "'\"' + self.until.metric + '\": until.metric must be declared in
+                    trainer.container.metrics, with better unless it is one of the built-in metrics, or be
+                    listed in evaluation.metrics'"
+                  fieldPath: .until.metric
+                - rule: "self.publish != 'BestRound' || has(self.until) || !(has(self.trainer) && has(self.trainer.container))
+                    || self.trainer.container.metrics.exists(m, (has(m.reportAs) ? m.reportAs : m.name) ==
+                    'loss' && true)"
+                  message: "BestRound needs a metric: set until.metric, or declare one that is reported as loss in
+                    trainer.container.metrics"
+                  fieldPath: .publish
                 - rule: "!has(self.personalization) || !has(self.personalization.serve) || self.personalization.serve !=
                     'Personalized' || self.publish != 'Never'"
                   message: "personalization.serve Personalized needs a published version: remove it, or change publish"

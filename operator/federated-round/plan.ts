@@ -1,6 +1,6 @@
 // Builds the campaign plan for the hub. The plan is deterministic, so resending it is idempotent.
 import { z } from 'zod'
-import { getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { getRounds, getTaskType, isBuiltinSpec, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { DEFAULT_ZONE_LABEL } from '#crds/federated-round/hierarchy.ts'
 import { Training } from '#crds/federated-round/training.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
@@ -22,6 +22,7 @@ import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
 import { findNode } from './participants/pool.ts'
 import { buildEvaluationSettings, buildTaskPlan } from './task-plan.ts'
+import { buildTrainerSettings } from './trainer-plan.ts'
 
 export interface PlanParts {
   round: RoundPlan | undefined
@@ -103,7 +104,7 @@ export function isBuffered({ aggregation }: FederatedRoundSpec): boolean {
 
 /** Omitted unless needed, so that the plan stays identical to that of older releases. */
 function buildSurveyPlan({ model, campaign }: Observation): Pick<TrainingPlan, 'survey'> {
-  if (!isTrainingSpec(campaign.spec)) return {}
+  if (!isBuiltinSpec(campaign.spec)) return {}
   const { training, survey } = campaign.spec
   const shape = model?.survey ?? { columns: 0, classes: 0 }
   if (shape.columns === 0 && !shape.labels && (training.classWeights ?? 'Equal') === 'Equal') return {}
@@ -114,8 +115,10 @@ function buildTrainingPlan(observed: Observation): TrainingPlan {
   const { spec } = observed.campaign
   const { optimizer, epochs, seed, schedule } = spec.training ?? DEFAULT_TRAINING
   const { upload, download } = spec.transfer
+  const trainer = buildTrainerSettings(spec)
   return {
-    training: JSON.stringify(buildTrainingConfig(spec)),
+    // A hub that does not know container trainers rejects the empty configuration.
+    training: JSON.stringify(trainer ? {} : buildTrainingConfig(spec)),
     local: {
       epochs,
       learningRate: optimizer.learningRate,
@@ -123,6 +126,7 @@ function buildTrainingPlan(observed: Observation): TrainingPlan {
       holdoutFraction: isTrainingSpec(spec) ? spec.evaluation.holdoutFraction : 1,
       holdoutSplit: SPLITS[spec.evaluation.split],
       evaluation: JSON.stringify(buildEvaluationSettings(observed)),
+      ...(trainer && { trainer: JSON.stringify(trainer) }),
     },
     schedule: JSON.stringify({ ...flattenUnion(schedule), warmupRounds: schedule.warmupRounds }),
     strategy: JSON.stringify(flattenUnion(spec.aggregation.strategy)),
@@ -134,7 +138,7 @@ function buildTrainingPlan(observed: Observation): TrainingPlan {
 
 /** Converts the spec to the compiler's training configuration, which has the same defaults. */
 export function buildTrainingConfig({ training, aggregation }: FederatedRoundSpec): object {
-  const loss = training && flattenUnion(training.loss)
+  const loss = training?.loss && flattenUnion(training.loss)
   return { loss, ...buildStepConfig(training ?? DEFAULT_TRAINING, aggregation) }
 }
 

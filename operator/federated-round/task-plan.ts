@@ -31,12 +31,12 @@ export function hasRequiredModel({ campaign, model }: Observation): boolean {
 /** Fields that a hub of 0.2.0 or older would ignore or misread. */
 const NEWER_FIELDS: Record<string, (spec: FederatedRoundSpec) => boolean> = {
   'task.type': (spec) => !isTrainingSpec(spec),
-  'training.loss.type': ({ training }) => training?.loss.type === 'Model',
+  'training.loss.type': ({ training }) => training?.loss?.type === 'Model',
   'training.classWeights': ({ training }) => training?.classWeights === 'SquareRoot',
   'training.augmentation': ({ training }) => training?.augmentation !== undefined,
   'evaluation.metrics': ({ evaluation }) => evaluation.metrics !== undefined,
   'evaluation.split': ({ evaluation }) => evaluation.split === 'Stratified',
-  'until.metric': ({ until }) => until !== undefined && !MEAN_METRICS.includes(until.metric),
+  'until.metric': ({ until }) => until !== undefined && !MEAN_METRICS.some((name) => name === until.metric),
   'until.patience': ({ until }) => until?.patience !== undefined,
   publish: ({ publish }) => publish === 'BestRound',
 }

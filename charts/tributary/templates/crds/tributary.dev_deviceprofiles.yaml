@@ -165,6 +165,9 @@ spec:
                           - rule: self.matches(r'^[A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*([/][A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*)*$')
                             message: must be a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories
                             messageExpression: "'\"' + self + '\": must be a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories'"
+                      allowTrainers:
+                        description: "If true, container trainers that the chart allows may read this data set, and could send it elsewhere. They get the named file, or with files the whole directory, and read it in their own way, so it may have any format. Default: false."
+                        type: boolean
                       labels:
                         type: object
                         properties:
@@ -504,12 +507,15 @@ spec:
                       - rule: "!has(self.labels) || !has(self.rename) || self.labels.type == 'Table'"
                         message: "applies only to tables: remove it, or set labels.type to Table"
                         fieldPath: .rename
+                      - rule: "!has(self.sensor) || !(has(self.allowTrainers) && self.allowTrainers)"
+                        message: requires hostPath and cannot be used with sensor
+                        fieldPath: .allowTrainers
                       - rule: "!has(self.longForm) || has(self.time)"
                         message: requires time, which groups values into rows
                         fieldPath: .longForm
-                      - rule: "!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz|arrow|arrows|feather|ipc|sqlite|sqlite3|db)([.](gz|zst))?$')"
-                        message: must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst; or a directory, if files is set
-                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst; or a directory, if files is set'"
+                      - rule: "!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}[.](csv|tsv|txt|jsonl|ndjson|parquet|npy|npz|arrow|arrows|feather|ipc|sqlite|sqlite3|db)([.](gz|zst))?$') || ((has(self.allowTrainers) && self.allowTrainers) && self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}$'))"
+                        message: must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set
+                        messageExpression: "'\"' + self.hostPath + '\": must be an absolute file path outside /, such as /srv/x.csv, using letters, digits, -, _ and ., without hidden or parent directories, ending in .csv, .tsv, .txt, .jsonl, .ndjson, .parquet, .npy, .npz, .arrow, .arrows, .feather, .ipc, .sqlite, .sqlite3, .db, optionally plus .gz or .zst (any ending with allowTrainers); or a directory, if files is set'"
                         fieldPath: .hostPath
                       - rule: "!has(self.hostPath) || !has(self.files) || self.hostPath.matches(r'^(/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$')"
                         message: must be an absolute directory path, such as /srv/counts, using letters, digits, -, _ and ., without hidden or parent directories

@@ -1,0 +1,184 @@
+// spec.trainer of a FederatedRound, and the rules for the fields that a container trainer would not receive.
+import { z } from 'zod'
+import { STRATEGIES } from '#federation/aggregation/configuration.ts'
+import { METRIC_NAMES } from '#federation/metrics/settings.ts'
+import {
+  DEFAULT_RUNNING_STATE,
+  DEFAULT_START_TIMEOUT_SECONDS,
+  MAX_DECLARED_METRICS,
+  MAX_METRIC_NAME_LENGTH,
+  METRIC_NAME,
+} from '#federation/trainer/settings.ts'
+import { ResourceRequirements } from '../common/kubernetes.ts'
+import { celList, patternString, required, rule, seconds, validations, type Rule } from '../common/rules.ts'
+import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
+
+export const AnyMetricName = patternString(
+  METRIC_NAME,
+  MAX_METRIC_NAME_LENGTH,
+  'a metric name: a letter, then letters, digits, _, ., /, @ and -',
+)
+
+/** CEL for the name under which the declared metric `m` is shown. */
+export const shownName = (m: string): string => `(has(${m}.reportAs) ? ${m}.reportAs : ${m}.name)`
+
+const TrainerMetric = z
+  .object({
+    name: AnyMetricName.describe('Name that the trainer reports, such as eval_acc.'),
+    reportAs: AnyMetricName.optional().describe(
+      "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. Default: name.",
+    ),
+    scale: z
+      .number()
+      .gt(0)
+      .max(1e12)
+      .optional()
+      .describe('Factor for the reported value, such as 0.01 for a percentage. Default: 1.'),
+    better: z
+      .enum(['Higher', 'Lower'])
+      .optional()
+      .describe(
+        "Which values are better. Required for until.metric, unless the metric is one of Tributary's.",
+      ),
+  })
+  .meta(
+    validations(
+      rule(
+        `!has(self.better) || !(${shownName('self')} in ${celList(METRIC_NAMES)})`,
+        "Tributary's own metrics already have a direction: remove better",
+        { fieldPath: '.better' },
+      ),
+    ),
+  )
+
+const ContainerTrainer = z
+  .object({
+    image: patternString(
+      /^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/,
+      512,
+      'an image reference, such as registry.example/trainer:1.4',
+    ).describe("Container image. The chart's trainers.allowed must list it for this namespace."),
+    imagePullPolicy: z
+      .enum(['Always', 'IfNotPresent', 'Never'])
+      .default('IfNotPresent')
+      .describe('When the kubelet pulls the image. With Always, the trainer cannot restart while offline.'),
+    command: z
+      .array(z.string().max(4096))
+      .min(1)
+      .max(64)
+      .meta({ 'x-kubernetes-list-type': 'atomic' })
+      .optional()
+      .describe(
+        "Program and arguments, run without a shell or variable expansion. The chart must allow them. Default: the image's entrypoint and arguments.",
+      ),
+    config: z
+      .record(z.string().max(128), z.string().max(4096))
+      .meta({ maxProperties: 64 })
+      .optional()
+      .describe('Settings that the trainer receives with each task. Values are strings: quote numbers.'),
+    metrics: z
+      .array(TrainerMetric)
+      .max(MAX_DECLARED_METRICS)
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .default([{ name: 'loss' }])
+      .describe("The trainer's metrics that may leave the nodes; no others are forwarded. Default: loss."),
+    runningState: z
+      .array(z.string().min(1).max(256))
+      .max(64)
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .default(DEFAULT_RUNNING_STATE)
+      .describe(
+        `Tensors that are averaged exactly, without codec or server optimizer, besides the buffers that the model's file records. * is a wildcard. Default: ${DEFAULT_RUNNING_STATE.join(' and ')}.`,
+      ),
+    startTimeoutSeconds: seconds(1, 86400)
+      .default(DEFAULT_START_TIMEOUT_SECONDS)
+      .describe(
+        "Seconds that the trainer may take to ask for a waiting task, for example while it loads, before its node fails the round. At most 80% of the round's deadline applies.",
+      ),
+    resources: ResourceRequirements.prefault({
+      requests: { cpu: '250m', memory: '256Mi' },
+      limits: { memory: '2Gi' },
+    }).describe(
+      "Resources of the trainer's container, such as a GPU. template.resources applies to Tributary's container.",
+    ),
+    supplementalGroups: z
+      .array(z.int().min(1).max(2147483647))
+      .min(1)
+      .max(16)
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .optional()
+      .describe(
+        'Further group IDs of the pod, such as that of video on a Jetson. The chart must allow them.',
+      ),
+  })
+  .describe('Parameters of type Container.')
+export type ContainerTrainer = z.output<typeof ContainerTrainer>
+
+export const Trainer = z
+  .object({
+    type: z
+      .enum(['Builtin', 'Container'])
+      .default('Builtin')
+      .describe(
+        "Builtin: Tributary compiles and trains the ONNX model. Container: your program trains, beside Tributary's container in each training pod.",
+      ),
+    container: ContainerTrainer.optional(),
+  })
+  .meta(validations(...memberRequiresType('Container'), ...typeRequiresMember('Container')))
+  .describe('What trains and evaluates on the nodes. If unset, the built-in engine. Immutable.')
+
+const hasContainer = (self: string): string => `has(${self}.trainer) && has(${self}.trainer.container)`
+
+/** CEL: the campaign has a container trainer. */
+export const USES_CONTAINER = `(${hasContainer('self')})`
+
+const unset = (field: string): string => `!has(self.training) || !has(self.training.${field})`
+const IN_THE_TRAINER = 'do this in the trainer, and pass settings in trainer.container.config'
+
+/** The API server fills in defaults before it runs rules, so a field with a default may only keep that value. */
+const NOT_RECEIVED: readonly (readonly [field: string, isUnset: string, remedy: string])[] = [
+  ...['classWeights', 'augmentation', 'gradientClipping', 'output', 'frozenParameters', 'adapters'].map(
+    (field) => [`training.${field}`, unset(field), IN_THE_TRAINER] as const,
+  ),
+  ['training.memoryLimit', unset('memoryLimit'), 'set trainer.container.resources'],
+  ['training.device', unset('device'), 'request a GPU in trainer.container.resources'],
+  ['training.threads', '!has(self.training) || self.training.threads == 1', IN_THE_TRAINER],
+  ['personalization', '!has(self.personalization)', "keep personal parameters in the trainer's local state"],
+  ['evaluation.holdoutFraction', 'self.evaluation.holdoutFraction == 0.2', 'it holds out samples itself'],
+  ['evaluation.split', "self.evaluation.split == 'Tail'", 'it holds out samples itself'],
+]
+
+const COMPILED_STRATEGIES = Object.entries(STRATEGIES).flatMap(([type, row]) => (row.objective ? [type] : []))
+
+export const trainerRules: Rule[] = [
+  rule(
+    `(!${USES_CONTAINER} && !(${hasContainer('oldSelf')})) || (has(self.trainer) && has(oldSelf.trainer) && self.trainer == oldSelf.trainer)`,
+    'trainer cannot be changed: create another FederatedRound',
+    { fieldPath: '.trainer' },
+  ),
+  required('training.loss', `!has(self.training) || ${USES_CONTAINER}`, 'the built-in engine needs a loss'),
+  ...NOT_RECEIVED.map(([field, isUnset, remedy]) =>
+    rule(
+      `!${USES_CONTAINER} || (${isUnset})`,
+      `a container trainer does not receive ${field}: remove it; ${remedy}`,
+      {
+        fieldPath: `.${field}`,
+      },
+    ),
+  ),
+  rule(
+    `!${USES_CONTAINER} || !(self.aggregation.strategy.type in ${celList(COMPILED_STRATEGIES)})`,
+    'this strategy changes the local objective in the compiled graph, which a container trainer does not run: use one that only merges, such as FedAvg, and add any proximal term in the trainer',
+    { fieldPath: '.aggregation.strategy.type', value: 'self.aggregation.strategy.type' },
+  ),
+  rule(
+    `!${USES_CONTAINER} || !has(self.task) || self.task.type != 'Statistics'`,
+    'task.type Statistics reads the data set itself and runs no trainer: remove trainer',
+    { fieldPath: '.trainer' },
+  ),
+  rule(
+    `!${USES_CONTAINER} || self.aggregation.strategy.type != 'QFedAvg' || (has(self.training) && self.trainer.container.metrics.exists(m, ${shownName('m')} == 'loss'))`,
+    "QFedAvg needs the trainer's learning rate and loss: set training.optimizer.learningRate, and declare a metric that is reported as loss",
+    { fieldPath: '.aggregation.strategy.type' },
+  ),
+]
