@@ -11,10 +11,12 @@ export interface OutputFile {
 }
 
 export interface CompiledTraining {
+  /** The graph descriptor, or the TensorDescriptor for a container trainer. */
   readonly manifest: CompilerOutput
-  readonly trainingStep: CompilerOutput
-  readonly evaluation: CompilerOutput
-  /** The frozen weights: base weights, then the backbone. */
+  /** Absent for a container trainer, like `evaluation`. */
+  readonly trainingStep?: CompilerOutput
+  readonly evaluation?: CompilerOutput
+  /** The frozen weights: base weights, then the backbone. For a container trainer, the constants as safetensors. */
   readonly base?: CompilerOutput
   /** Absent if the campaign trains on the CPU. */
   readonly gpuStep?: CompilerOutput
@@ -53,6 +55,13 @@ export interface CompileSettings {
   readonly evaluationOnly?: boolean | undefined
   /** The model's data settings, if they need a survey that this campaign does not run. */
   readonly unsurveyed?: string | undefined
+  /** Describes the model's tensors for a container trainer instead of compiling graphs. Ignores `configuration`. */
+  readonly trainer?: ContainerTrainerSettings | undefined
+}
+
+interface ContainerTrainerSettings {
+  /** Patterns of the tensors that are running state. */
+  readonly runningState: readonly string[]
 }
 
 interface SurveyedScales {
@@ -64,6 +73,8 @@ interface SurveyedScales {
 
 export interface AdmissionResult {
   readonly parameterCount: number
+  /** Absent for ONNX. */
+  readonly format?: 'safetensors'
   /** The model with its data description embedded, if a description was given. */
   readonly described?: CompilerOutput
 }
@@ -76,13 +87,13 @@ export interface ModelCompiler {
   admit(model: string, signal?: AbortSignal, data?: string): Promise<AdmissionResult>
   /** Compiles a campaign's graphs. Rejects with ModelRejectedError. */
   compile(model: string, settings: CompileSettings, signal?: AbortSignal): Promise<CompiledTraining>
-  /** Puts new parameters into the model; the result is a self-contained .onnx file. */
+  /** Puts new parameters into the model; the result is a self-contained file in the model's format. */
   publish(parts: PublishParts, signal?: AbortSignal): Promise<CompilerOutput>
   /** Computes the exact delta from `base` to `next`. */
   delta(parts: DeltaParts, signal?: AbortSignal): Promise<CompilerOutput>
   /** Approximates `next` by adding a small quantized delta to `base`. */
   quantize(parts: QuantizeParts, signal?: AbortSignal): Promise<QuantizedParameters>
-  /** Computes the delta between two .onnx files. Returns undefined if the delta would save too few bytes. */
+  /** Computes the delta between two model files. Returns undefined if the delta would save too few bytes. */
   modelDelta(parts: ModelDeltaParts, signal?: AbortSignal): Promise<CompilerOutput | undefined>
   close(): Promise<void>
 }
@@ -95,12 +106,12 @@ export interface DeltaParts {
 }
 
 export interface ModelDeltaParts {
-  /** `base` and `next` are both .onnx files. */
+  /** `base` and `next` are both model files, ONNX or safetensors. */
   readonly base: string
   readonly next: string
   /** The quantized deltas that lead from `base` to `next`, if the campaign quantized them. */
   readonly rounding?: {
-    /** Graph descriptor of the campaign. */
+    /** Graph or tensor descriptor of the campaign. */
     readonly manifest: string
     /** Outputs of quantize(), in order; the first applies to `base`. */
     readonly deltas: readonly string[]
@@ -123,9 +134,9 @@ export interface QuantizedParameters {
 }
 
 export interface PublishParts {
-  /** The .onnx file that was compiled. */
+  /** The model file that was compiled. */
   readonly model: string
-  /** Graph descriptor produced by compiling the model. */
+  /** The descriptor produced by compiling the model. */
   readonly manifest: string
   readonly parameters: string
   /** For a model with an anomaly score. If absent, the version has no threshold, even if `model` has one. */
