@@ -1,0 +1,50 @@
+// The job that decides whether a file can be a version of an EdgeModel.
+import { readFile } from 'node:fs/promises'
+import type { OutputFile } from '#federation/coordinator/compiler.ts'
+import { descriptionIn } from '#training/data/data-description.ts'
+import { prepareForServing } from '#training/data/data.ts'
+import { assertLoadable, assertServable, countParameters, ModelError } from '#training/index.ts'
+import type { CompilerJob, CompilerResults } from './jobs.ts'
+import type { WriteOutput } from './output.ts'
+
+export async function admit(
+  { model, data }: CompilerJob & { kind: 'admit' },
+  output: WriteOutput,
+): Promise<CompilerResults['admit']> {
+  const described = await rewriteForServing(model, data, output)
+  globalThis.gc?.()
+  return { parameterCount: await checkServable(described?.path ?? model), ...(described && { described }) }
+}
+
+/** Returns undefined if the file is served as it is. */
+async function rewriteForServing(
+  path: string,
+  data: string,
+  output: WriteOutput,
+): Promise<OutputFile | undefined> {
+  return data === '' ? undefined : output(prepareForServing(await readFile(path), data))
+}
+
+/** Admission checks only that nodes can serve the model. Compilation reports whether a campaign can train it. */
+async function checkServable(path: string): Promise<number> {
+  const parameterCount = await validateFile(path)
+  globalThis.gc?.()
+  await assertServable(path)
+  return parameterCount
+}
+
+/** Returns the number of parameters. */
+async function validateFile(path: string): Promise<number> {
+  const bytes = await readFile(path)
+  assertLoadable(bytes)
+  // Throws if the data description comes from a newer release, because agents would reject it.
+  descriptionIn(bytes)
+  globalThis.gc?.()
+  return countParameters(bytes)
+}
+
+/** Only system errors, such as a full disk, are retryable. Any other error would recur, so reject the model. */
+export function rejectModel(error: unknown): never {
+  if (!(error instanceof Error) || 'syscall' in error || error instanceof ModelError) throw error
+  throw new ModelError(`the model cannot be read: ${error.message}`)
+}

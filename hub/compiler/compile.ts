@@ -1,0 +1,93 @@
+// The job that compiles a campaign's graphs for the built-in engine.
+import { readFile } from 'node:fs/promises'
+import type { CompiledTraining, CompileSettings } from '#federation/coordinator/compiler.ts'
+import { compileForPod, estimateEvaluationPod, type PodModel } from '#training/compiler/memory/pod.ts'
+import { localRanges } from '#training/compiler/personalization.ts'
+import { listUnlearnedScales, withLearnedScales } from '#training/data/data.ts'
+import {
+  type CompiledModel,
+  compileEvaluation,
+  type Model,
+  Personalization,
+  readModel,
+  type TrainingConfigurationInput,
+} from '#training/index.ts'
+import { joinFrozenFile } from '#training/runtime/features/frozen-file.ts'
+import type { CompilerJob } from './jobs.ts'
+import { toJsonBytes, type WriteOutput } from './output.ts'
+
+/** A separate function lets the caller garbage-collect the file's bytes. V8 ignores native memory pressure. */
+async function loadModel(path: string): Promise<Model> {
+  return readModel(await readFile(path))
+}
+
+/** The compiler validates the configuration against its schema and names the invalid field. */
+export async function compile(
+  { model: path, settings }: CompilerJob & { kind: 'compile' },
+  output: WriteOutput,
+): Promise<CompiledTraining> {
+  const { survey, unsurveyed, ...others } = settings
+  if (unsurveyed !== undefined) {
+    const warnings = warnOfUnlearnedScales(listUnlearnedScales(await readFile(path), unsurveyed))
+    const compiled = await compileFile(path, others, output)
+    return { ...compiled, warnings: [...warnings, ...(compiled.warnings ?? [])] }
+  }
+  if (!survey) return compileFile(path, others, output)
+  const scaled = await output(
+    withLearnedScales(await readFile(path), survey.data, survey.columns, survey.labels),
+  )
+  return { ...(await compileFile(scaled.path, others, output)), model: scaled }
+}
+
+function warnOfUnlearnedScales([first, ...others]: readonly string[]): string[] {
+  if (first === undefined) return []
+  const names = others.length === 0 ? first : `${first} and ${others.length} more`
+  return [
+    `no campaign has learned scale Standard or missing Mean for this version (${names}), so it is evaluated on ` +
+      'unscaled values, with 0 for missing ones; train it first, or declare Fixed numbers',
+  ]
+}
+
+async function compileFile(
+  path: string,
+  settings: CompileSettings,
+  output: WriteOutput,
+): Promise<CompiledTraining> {
+  const model = await loadModel(path)
+  globalThis.gc?.()
+  const { shared, personal, podBytes, slowdown } = await compileModels(model, settings)
+  const frozen = joinFrozenFile(shared)
+  return {
+    manifest: await output(toJsonBytes(shared.manifest)),
+    trainingStep: await output(shared.trainingStep),
+    evaluation: await output(shared.evaluation),
+    ...(frozen && { base: await output(frozen) }),
+    ...(shared.gpuStep && { gpuStep: await output(shared.gpuStep) }),
+    parameters: await output(shared.initialParameters),
+    warnings: slowdown === undefined ? shared.warnings : [slowdown, ...shared.warnings],
+    podBytes,
+    trainableCount: shared.manifest.trainableCount,
+    tensors: shared.manifest.parameters.map(({ shape, trainable }) => ({ shape, trainable })),
+    localRanges: localRanges(shared.manifest),
+    ...(personal && {
+      personal: {
+        manifest: await output(toJsonBytes(personal.manifest)),
+        trainingStep: await output(personal.trainingStep),
+        ...(personal.gpuStep && { gpuStep: await output(personal.gpuStep) }),
+      },
+    }),
+  }
+}
+
+async function compileModels(
+  model: Model,
+  { configuration, personalization, evaluationOnly, podLimitBytes }: CompileSettings,
+): Promise<Omit<PodModel, 'shared'> & { shared: Omit<CompiledModel, 'report'> }> {
+  if (evaluationOnly) {
+    const shared = await compileEvaluation(model, JSON.parse(configuration || '{}'))
+    return { shared, podBytes: estimateEvaluationPod(model, shared) }
+  }
+  const own = personalization === undefined ? undefined : Personalization.parse(JSON.parse(personalization))
+  const parsed = JSON.parse(configuration) as TrainingConfigurationInput
+  return compileForPod(model, { configuration: parsed, personalization: own, podLimitBytes })
+}
