@@ -10,8 +10,12 @@ const PIP_OPTIONS = ['--no-deps', '--no-compile', '--only-binary=:all:']
 /** Debian ships Python's venv module as a separate package. */
 const DEBIAN = [{ file: '/var/lib/dpkg/info/python3-venv.list', package: 'python3-venv' }]
 
-export async function ensureClientsPython(): Promise<string> {
+export async function ensureVenvModule(): Promise<void> {
   if ((await tryRun('python3', ['-c', 'import ensurepip, venv'])) === undefined)
     await ensurePackages(DEBIAN, silentProgress)
+}
+
+export async function ensureClientsPython(): Promise<string> {
+  await ensureVenvModule()
   return await ensureVenv([...PIP_OPTIONS, ...(await readRequirements(REQUIREMENTS))])
 }
