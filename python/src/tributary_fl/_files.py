@@ -1,0 +1,92 @@
+"""Reads and writes safetensors files. A file appears under its name only when it is complete."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+from safetensors.numpy import load_file, save_file
+
+if TYPE_CHECKING:
+    from numpy.typing import NDArray
+
+METADATA_KEY = "tributary.tensors"
+
+
+def save(
+    tensors: Mapping[str, Any] | Sequence[Any],
+    path: str | os.PathLike[str],
+    *,
+    frozen: Iterable[str] = (),
+    buffers: Iterable[str] = (),
+    tied: Mapping[str, str] | None = None,
+) -> None:
+    """Writes initial weights, and records their order.
+
+    `tensors` holds arrays or PyTorch tensors, by name or as a list. A list gets the names "0", "1" and so on, as in
+    Flower. `frozen` tensors never change, and `buffers` are averaged exactly. `tied` maps a name to the name of the
+    tensor whose values it shares. Bfloat16 is stored as float32.
+    """
+    named = dict(tensors) if isinstance(tensors, Mapping) else {str(i): one for i, one in enumerate(tensors)}
+    aliases = dict(tied or {})
+    if not named:
+        raise ValueError("tensors is empty: pass the model's weights")
+    marks = {"frozen": list(frozen), "buffers": list(buffers), "tied": aliases}
+    for field, names in (*marks.items(), ("tied", aliases.values())):
+        unknown = [name for name in names if name not in named]
+        if unknown:
+            raise ValueError(f"{field} has {unknown[0]!r}, which is not in tensors: use names such as {[*named][0]!r}")
+    for alias, target in aliases.items():
+        if target in aliases or not np.array_equal(to_array(alias, named[alias]), to_array(target, named[target])):
+            raise ValueError(f"tied maps {alias!r} to {target!r}, which must have the same values and not be tied")
+    description = {"version": 1, "names": list(named), **{field: value for field, value in marks.items() if value}}
+    stored = {name: tensor for name, tensor in named.items() if name not in aliases}
+    write_tensors(stored, Path(path), {METADATA_KEY: json.dumps(description)})
+
+
+def to_array(name: str, tensor: Any) -> NDArray[Any]:
+    """Copies only if it must. safetensors writes an array's memory as it is, which would scramble a transposed one."""
+    if hasattr(tensor, "detach"):
+        tensor = tensor.detach().cpu()
+        if tensor.is_floating_point() and str(tensor.dtype) not in ("torch.float16", "torch.float64"):
+            tensor = tensor.float()
+        tensor = tensor.numpy()
+    array: NDArray[Any] = np.asarray(tensor)
+    if array.dtype.name == "bfloat16":
+        array = array.astype(np.float32)
+    if array.dtype.kind not in "fiub" or array.dtype.itemsize > 8:
+        raise TypeError(f"tensor {name!r} has the type {array.dtype}: use floats, integers or booleans")
+    # Not ascontiguousarray, which gives a scalar one dimension.
+    return np.asarray(array, dtype=array.dtype.newbyteorder("<"), order="C")
+
+
+def read_tensors(path: Path, names: Sequence[str]) -> dict[str, NDArray[Any]]:
+    stored = load_file(str(path))
+    return {name: stored[name] for name in names}
+
+
+def write_tensors(tensors: Mapping[str, Any], path: Path, metadata: dict[str, str] | None = None) -> None:
+    arrays = {name: to_array(name, tensor) for name, tensor in tensors.items()}
+    with replacing(path) as partial:
+        save_file(arrays, str(partial), metadata)
+
+
+@contextmanager
+def replacing(path: Path) -> Iterator[Path]:
+    """Yields a temporary name, and renames that file to `path` on success."""
+    partial = path.with_name(f".{path.name}.{os.getpid()}.partial")
+    try:
+        # Newer safetensors make a file that only its owner can read. This one has the usual mode.
+        partial.touch()
+        mode = partial.stat().st_mode
+        yield partial
+        partial.chmod(mode)
+        partial.replace(path)
+    finally:
+        with suppress(FileNotFoundError):
+            partial.unlink()

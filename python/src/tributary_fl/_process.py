@@ -1,0 +1,35 @@
+"""Makes the process behave well in a container: its log is not delayed, and SIGTERM ends it."""
+
+from __future__ import annotations
+
+import io
+import os
+import signal
+import sys
+
+
+def log(message: str) -> None:
+    # Not the logging module, whose configuration belongs to the trainer and could hide these lines.
+    print(f"tributary: {message}", file=sys.stderr, flush=True)
+
+
+def prepare_process() -> None:
+    """Does nothing outside a trainer."""
+    if not os.environ.get("TRIBUTARY_TRAINER"):
+        return
+    for stream in (sys.stdout, sys.stderr):
+        if isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(line_buffering=True)
+    if os.getpid() == 1 and signal.getsignal(signal.SIGTERM) == signal.SIG_DFL:
+        exit_on_sigterm()
+
+
+def exit_on_sigterm() -> None:
+    """Linux drops the signals that PID 1 has no handler for, so the pod would linger for its whole grace period.
+
+    The handler is libc's `_exit`, because one in Python would wait for the running native call, such as a long `fit`.
+    """
+    import ctypes
+
+    libc = ctypes.CDLL(None)
+    libc.signal(int(signal.SIGTERM), libc._exit)
