@@ -6,6 +6,7 @@ import type { Caches } from './runtime/caches.ts'
 import type { CollectorPodSettings } from './device-profile/daemon-set.ts'
 import { deviceProfileReconciler } from './device-profile/reconciler.ts'
 import { edgeModelReconciler } from './edge-model/reconciler.ts'
+import type { AllowedTrainers } from './federated-round/allowed-trainers.ts'
 import { federatedRoundReconciler } from './federated-round/reconciler.ts'
 import type { PodSettings } from './federated-round/training-pod/training-pod.ts'
 import { DeletedCampaigns } from './runtime/deleted-campaigns.ts'
@@ -34,6 +35,8 @@ export interface OperatorOptions {
   collectors?: Omit<CollectorPodSettings, 'pods'> | undefined
   /** The agents' memory limit. Default: that of the chart. */
   agentLimitBytes?: number | undefined
+  /** The container trainers that may run. Default: none. */
+  allowedTrainers?: AllowedTrainers | undefined
   installation: Installation
   /** Name of this replica, for events. */
   instance: string
@@ -81,6 +84,7 @@ export async function startControllers(
     deletedCampaigns: () => deleted.uids(),
     readingsFolder: options.collectors?.collector.storePath,
     agentLimitBytes: options.agentLimitBytes,
+    allowedTrainers: options.allowedTrainers,
     now: () => options.clock.now(),
     listPods: (selection: Selection) => client.listAll(pods, selection),
   }

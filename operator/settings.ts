@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { HOST_PATH } from '#crds/common/kubernetes.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
+import { AllowedTrainer } from './federated-round/allowed-trainers.ts'
 import { CollectorSettings } from './pods/collector-settings.ts'
 import { COMMON_SETTINGS, type Environment, parseEnvironment, port } from '#lib/settings.ts'
 
@@ -55,6 +56,8 @@ const OperatorSettings = z.object({
   TRIBUTARY_AGENT_TOKENS_FOLDER: z.string().min(1).optional(),
   /** The chart's `collector` values, as JSON. */
   TRIBUTARY_COLLECTOR: z.string().default('{}').transform(parseJson).pipe(CollectorSettings),
+  /** The chart's `trainers.allowed`, as JSON. */
+  TRIBUTARY_ALLOWED_TRAINERS: z.string().default('[]').transform(parseJson).pipe(z.array(AllowedTrainer)),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),
   TRIBUTARY_TOKEN_FILE: z.string().default('/var/run/secrets/tributary/token'),
   TRIBUTARY_REQUEST_TIMEOUT_SECONDS: seconds.default(60),

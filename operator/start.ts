@@ -81,6 +81,7 @@ export async function startOperator(
     podSettings: podSettings(environment, trust.hubAuthority),
     collectors: collectorSettings(environment),
     agentLimitBytes: environment.TRIBUTARY_AGENT_RESOURCES,
+    allowedTrainers: environment.TRIBUTARY_ALLOWED_TRAINERS,
   }
   const watches = startCaches(options)
   known.caches = watches.caches

@@ -10,8 +10,7 @@ import { getPodName } from './participants/participants.ts'
 import { findIdlePods } from './training-pod/idle-pods.ts'
 import { buildCampaignPlan, rebuildRoundPlan } from './plan.ts'
 import { needsNewRanking } from './progress.ts'
-import { getPoolByName, getPool } from './participants/pool.ts'
-import { desiredConfigKey } from './training-pod/profile-config.ts'
+import { getPoolByName, getPool, isOutdated } from './participants/pool.ts'
 import { updateRecord } from './restore/update-record.ts'
 import { describeRejection, getReportedRejection } from './training-pod/rejected-pods.ts'
 import { discardRestoredProgress, findLostProgress } from './restore/restore.ts'
@@ -134,7 +133,7 @@ function planRoundActions(observation: Observation, placed: Placement[], round: 
   const shouldDelete = (pod: PodView): boolean =>
     !isEligible(pod.node) ||
     isReplaceable(pod, observation.now) ||
-    (hasRequiredModel(observation) && isOutdated(pod, matching.get(pod.node)))
+    (hasRequiredModel(observation) && isOutdated(observation, pod))
   const canStart = observation.pods.some(
     (pod) => selected.has(pod.node) && pod.phase === 'Running' && !pod.deleting && !shouldDelete(pod),
   )
@@ -157,11 +156,6 @@ function planRoundActions(observation: Observation, placed: Placement[], round: 
 function isReplaceable({ phase, reason, createdAt }: PodView, now: number): boolean {
   const isFresh = now >= createdAt && now - createdAt < REJECTED_POD_RETRY_MS
   return phase === 'Succeeded' || (phase === 'Failed' && (reason === '' || !isFresh))
-}
-
-/** Whether the pod's DeviceProfile has changed since the pod was created. */
-function isOutdated({ configKey }: PodView, candidate: Candidate | undefined): boolean {
-  return configKey !== undefined && candidate !== undefined && configKey !== desiredConfigKey(candidate)
 }
 
 function createPods(observation: Observation, wanted: readonly Candidate[]): Action[] {

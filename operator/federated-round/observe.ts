@@ -24,6 +24,7 @@ import {
   toTrainingPodView,
 } from '../runtime/views.ts'
 import type { FederatedRound } from '../runtime/types.ts'
+import type { AllowedTrainers } from './allowed-trainers.ts'
 import type { ModelView, Observation } from './types.ts'
 import { getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
 import { identifyCampaign, parseRecord } from './restore/record.ts'
@@ -43,6 +44,8 @@ export interface Sources {
   readingsFolder?: string | undefined
   /** From the chart value agent.resources. */
   agentLimitBytes?: number | undefined
+  /** From the chart value trainers.allowed. */
+  allowedTrainers?: AllowedTrainers | undefined
   now: () => number
 }
 
@@ -73,6 +76,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     pods: pods.filter((pod) => !isEdgeController(pod)).map(toTrainingPodView),
     edgeControllers: [...controllers, ...others].map(toEdgeControllerView),
     agentLimitBytes: sources.agentLimitBytes,
+    allowedTrainers: sources.allowedTrainers,
     hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid)),
   }
   // Only training has a completion record. Other tasks publish nothing, so they may run again after a restore.

@@ -8,6 +8,7 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import type { HubResult } from '../hub-client/hub-result.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '../runtime/types.ts'
+import type { AllowedTrainers } from './allowed-trainers.ts'
 import type { NodeDataset, ModelDataConfig } from './training-pod/dataset-config.ts'
 import type { CampaignRecord } from './restore/record.ts'
 
@@ -51,6 +52,8 @@ export interface Observation {
   }
   /** The agents' memory limit. Default: that of the chart. */
   agentLimitBytes?: number | undefined
+  /** The container trainers that may run. Default: none. */
+  allowedTrainers?: AllowedTrainers | undefined
   /** Why the last attempt to create each pod failed, by pod name. */
   rejectedPods?: ReadonlyMap<string, Rejection> | undefined
 }

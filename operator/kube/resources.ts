@@ -66,6 +66,8 @@ export interface Container {
   name: string
   image: string
   imagePullPolicy?: 'Always' | 'IfNotPresent' | 'Never' | undefined
+  /** Always makes an init container a sidecar, which runs beside the pod's containers and ends after them. */
+  restartPolicy?: 'Always' | undefined
   command?: string[] | undefined
   args?: string[] | undefined
   env?: EnvironmentVariable[] | undefined
@@ -108,7 +110,9 @@ export interface PodSpec {
   runtimeClassName?: string | undefined
   terminationGracePeriodSeconds?: number | undefined
   activeDeadlineSeconds?: number | undefined
-  securityContext?: (SecurityContext & { fsGroup?: number | undefined }) | undefined
+  securityContext?:
+    | (SecurityContext & { fsGroup?: number | undefined; supplementalGroups?: number[] | undefined })
+    | undefined
   initContainers?: Container[] | undefined
   containers: Container[]
   volumes?: Volume[] | undefined

@@ -1,8 +1,10 @@
 // The nodes that match a campaign, and which of them can train. Cached until nodes, profiles or specs change.
-import type { NodeView } from '#operator/runtime/types.ts'
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import type { NodeView, PodView } from '#operator/runtime/types.ts'
 import { nodesByName } from '#operator/runtime/nodes.ts'
 import { memoize, memoizeLast } from '#lib/memoize.ts'
 import type { Observation } from '../types.ts'
+import { desiredConfigKey } from '../training-pod/profile-config.ts'
 import { findCandidates } from './participants.ts'
 import type { Candidate } from './participants.ts'
 import { getBlockerFinder } from './availability.ts'
@@ -21,6 +23,13 @@ const indexByName = memoize(
 
 export function getPoolByName(observed: Observation): ReadonlyMap<string, Candidate> {
   return indexByName(getPool(observed))
+}
+
+/** Whether the pod's DeviceProfile has changed since the pod was created. */
+export function isOutdated(observed: Observation, { node, configKey }: PodView): boolean {
+  const candidate = getPoolByName(observed).get(node)
+  if (configKey === undefined || candidate === undefined) return false
+  return configKey !== desiredConfigKey(candidate, getContainerTrainer(observed.campaign.spec) !== undefined)
 }
 
 /** Looks up any node in the cluster, not only candidates. */

@@ -115,7 +115,7 @@ const withStratified = memoize((config: ModelDataConfig): ModelDataConfig => ({
 }))
 
 /** The data set configuration sent to a node: the DeviceProfile's description merged with the model's needs. */
-export type NodeDataset = Omit<FileDataset, 'name' | 'labelColumns' | 'cacheSize'> &
+export type NodeDataset = Omit<FileDataset, 'name' | 'labelColumns' | 'cacheSize' | 'allowTrainers'> &
   Omit<ModelDataConfig, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom; cacheBytes?: number }
 
 /** The file with delayed labels, in the data set's directory. */
@@ -127,7 +127,14 @@ interface LabelsFrom {
 
 /** If the model needs labels and neither it nor the profile names their column, the node reports the error. */
 export function buildNodeDataset(
-  { name: _name, labelColumns = [], minCellCount, cacheSize, ...described }: FileDataset,
+  {
+    name: _name,
+    allowTrainers: _allowed,
+    labelColumns = [],
+    minCellCount,
+    cacheSize,
+    ...described
+  }: FileDataset,
   { later, ...model }: ModelDataConfig,
   datasets: readonly FileDataset[] = [],
 ): NodeDataset {
@@ -140,6 +147,11 @@ export function buildNodeDataset(
     ...(later && resolveLabelFile(later, datasets)),
     ...(cacheBytes !== undefined && { cacheBytes: toSafeSize(cacheBytes) }),
   }
+}
+
+/** A container trainer gets only the location, so editing any other field replaces none of its pods. */
+export function buildTrainerDataset({ hostPath, files }: FileDataset): NodeDataset {
+  return { hostPath, ...(files !== undefined && { files }), labelColumns: [] }
 }
 
 const toSafeSize = (bytes: number): number =>

@@ -1,5 +1,5 @@
 // The data set location and bandwidth limit from a DeviceProfile. A training pod is replaced if they change.
-import type { EnvironmentVariable, Pod, PodSpec } from '#operator/kube/resources.ts'
+import type { EnvironmentVariable, Pod, PodSpec, Volume } from '#operator/kube/resources.ts'
 import { memoize } from '#lib/memoize.ts'
 import type { TrainingPod } from '../types.ts'
 
@@ -10,7 +10,7 @@ export const DATA_VOLUME = 'data'
 const DATASET = 'TRIBUTARY_DATASET'
 const BYTES_PER_SECOND = 'TRIBUTARY_BYTES_PER_SECOND'
 
-type DatasetLocation = Pick<TrainingPod['dataset'], 'hostPath' | 'files'>
+export type DatasetLocation = Pick<TrainingPod['dataset'], 'hostPath' | 'files'>
 
 export function splitDatasetPath({ hostPath, files }: DatasetLocation): {
   readonly dir: string
@@ -21,9 +21,15 @@ export function splitDatasetPath({ hostPath, files }: DatasetLocation): {
   return { dir: hostPath.slice(0, end) || '/', name: hostPath.slice(end + 1) }
 }
 
-/** Returns the host directory that contains the data set. The pod mounts this directory, not the file itself. */
-export function getDataDir({ dataset }: Pick<TrainingPod, 'dataset'>): string {
-  return splitDatasetPath(dataset).dir
+/** The built-in reader gets the directory that contains the data set. A container trainer gets a named file alone. */
+export function getDataSource(
+  { dataset }: Pick<TrainingPod, 'dataset'>,
+  hasTrainer: boolean,
+): NonNullable<Volume['hostPath']> {
+  // File, because FileOrCreate would put an empty file where the data belongs.
+  if (hasTrainer && dataset.files === undefined) return { path: dataset.hostPath, type: 'File' }
+  // With DirectoryOrCreate, a missing directory causes DatasetUnreadable, not a pod stuck in ContainerCreating.
+  return { path: splitDatasetPath(dataset).dir, type: 'DirectoryOrCreate' }
 }
 
 export function buildProfileEnv({ dataset, bytesPerSecond }: ProfileConfig): EnvironmentVariable[] {
@@ -54,17 +60,17 @@ export function pickProfileFields({ spec }: Pod): Pick<PodSpec, 'containers' | '
 
 /** The pod is outdated if this key differs from `desiredConfigKey`. */
 export function actualConfigKey({ spec }: Pod): string {
-  const dir = spec?.volumes?.find(({ name }) => name === DATA_VOLUME)?.hostPath?.path
-  return toConfigKey(dir, spec?.containers[0]?.env ?? [])
+  const source = spec?.volumes?.find(({ name }) => name === DATA_VOLUME)?.hostPath
+  return toConfigKey(source, spec?.containers[0]?.env ?? [])
 }
 
-export function desiredConfigKey(config: ProfileConfig): string {
-  return toConfigKey(getDataDir(config), buildProfileEnv(config))
+export function desiredConfigKey(config: ProfileConfig, hasTrainer = false): string {
+  return toConfigKey(getDataSource(config, hasTrainer), buildProfileEnv(config))
 }
 
-function toConfigKey(dir: string | undefined, environment: readonly EnvironmentVariable[]): string {
+function toConfigKey(source: Volume['hostPath'], environment: readonly EnvironmentVariable[]): string {
   const values = [DATASET, BYTES_PER_SECOND].map((wanted) => {
     return environment.find(({ name }) => name === wanted)?.value
   })
-  return JSON.stringify([dir, ...values])
+  return JSON.stringify([source?.path, source?.type === 'File', ...values])
 }

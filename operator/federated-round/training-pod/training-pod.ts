@@ -1,6 +1,7 @@
 // Builds a training pod. The pod meets the `restricted` Pod Security level with two exceptions: it has hostPath mounts,
 // and its init container runs as root to prepare the campaign directory (see the threat model).
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { EDGE_TOKEN_SECONDS } from '#federation/wire/protocol.ts'
 import {
   containerSecurity,
@@ -23,7 +24,8 @@ import type {
 import type { Applied } from '#operator/kube/types.ts'
 import type { TrainingPod } from '../types.ts'
 import { withHandover } from '#operator/pods/handover.ts'
-import { DATA_DIR, DATA_VOLUME, getDataDir, buildProfileEnv } from './profile-config.ts'
+import { DATA_DIR, DATA_VOLUME, getDataSource, buildProfileEnv } from './profile-config.ts'
+import { withTrainer } from './trainer-sidecar.ts'
 
 export interface PodSettings extends EdgePodSettings {
   /** Directory on edge nodes that holds one subdirectory per campaign. */
@@ -43,6 +45,7 @@ export function buildTrainingPod(
   settings: PodSettings,
 ): Applied<Pod> {
   const { tolerations, imagePullSecrets, priorityClassName, runtimeClassName } = campaign.spec.template
+  const trainer = getContainerTrainer(campaign.spec)
   const spec: PodSpec = {
     restartPolicy: 'OnFailure',
     serviceAccountName: 'default',
@@ -60,13 +63,15 @@ export function buildTrainingPod(
     containers: [
       buildContainer(campaign, [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)], settings),
     ],
-    volumes: buildVolumes(campaign, getDataDir(pod), settings),
+    volumes: buildVolumes(campaign, getDataSource(pod, trainer !== undefined), settings),
   }
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: buildPodMetadata(campaign, pod.name, COMPONENTS.training),
-    spec: withHandover(spec, campaign, { modelUid: pod.modelUid, agentFolder: settings.agentFolder }),
+    spec: trainer
+      ? withTrainer(spec, trainer, pod.dataset)
+      : withHandover(spec, campaign, { modelUid: pod.modelUid, agentFolder: settings.agentFolder }),
   }
 }
 
@@ -124,11 +129,14 @@ export function buildCampaignToken({ spec }: FederatedRound): Volume {
   return buildTokenVolume(getTokenSeconds(spec.maxOfflineSeconds))
 }
 
-function buildVolumes(campaign: FederatedRound, dataDir: string, { campaignsFolder }: PodSettings): Volume[] {
+function buildVolumes(
+  campaign: FederatedRound,
+  data: Volume['hostPath'],
+  { campaignsFolder }: PodSettings,
+): Volume[] {
   return [
     buildCampaignToken(campaign),
-    // With DirectoryOrCreate, a missing directory causes DatasetUnreadable, not a pod stuck in ContainerCreating.
-    { name: DATA_VOLUME, hostPath: { path: dataDir, type: 'DirectoryOrCreate' } },
+    { name: DATA_VOLUME, hostPath: data },
     { name: 'campaigns', hostPath: { path: campaignsFolder, type: 'DirectoryOrCreate' } },
     { name: 'work', hostPath: { path: `${campaignsFolder}/${campaign.uid}`, type: 'DirectoryOrCreate' } },
   ]
