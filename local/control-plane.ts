@@ -34,6 +34,7 @@ export interface ControlPlaneOptions {
   readonly fetch: Fetch
   /** Local model files, keyed by the storageUri that they replace. */
   readonly downloads: ReadonlyMap<string, string>
+  readonly allowedTrainers?: OperatorOptions['allowedTrainers']
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
@@ -82,6 +83,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     log,
     metrics,
     registry,
+    allowedTrainers: options.allowedTrainers,
     installation: { namespace: NAMESPACE, ownerReferences: [] },
     podSettings: {
       image: 'local',

@@ -2,6 +2,7 @@
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { getCampaignDataConfig } from '#local/folder/dataset.ts'
+import { hasTrainer } from '#local/folder/trainers.ts'
 import {
   findAugmentationMismatch,
   findDataMismatch,
@@ -17,6 +18,7 @@ export function validateCandidates(
 ): string[] {
   const mismatches = findMismatches(folder, round)
   if (mismatches.length > 0) return mismatches
+  if (hasTrainer(round)) return []
   let problem: string | undefined
   for (const { dataset } of getCandidates(folder, round).values()) {
     problem = validateDataset(dataset)
@@ -31,6 +33,8 @@ export function findMismatches(
   folder: Pick<CampaignFolder, 'profiles' | 'models'>,
   round: Manifest<FederatedRoundSpec>,
 ): string[] {
+  // A container trainer reads the data in its own way.
+  if (hasTrainer(round)) return []
   const { metadata, spec } = round
   const config = getCampaignDataConfig(folder, round)
   const ofProfiles = folder.profiles

@@ -9,6 +9,7 @@ import { FLEET_FILE } from '#local/folder/manifests.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
+import { hasTrainer } from '#local/folder/trainers.ts'
 import { validateCandidates } from './candidates.ts'
 import { listVirtualDevices } from './fleet-data.ts'
 import { MAX_FLEET_BYTES, readFleet } from './fleet/fleet.ts'
@@ -38,7 +39,9 @@ function findUnsupportedFeatures(round: Manifest<FederatedRoundSpec>): string[] 
     `FederatedRound ${JSON.stringify(metadata.name)}: ${field}: ${text}`
   const zones = 'Zones cannot be simulated; remove spec.hierarchy or run the campaign on a cluster'
   const version = 'a simulation has only version 1, the model file; remove the field or use `tributary run`'
+  const trainer = 'a Container trainer cannot be simulated; use `tributary run --allow-trainer`'
   return [
+    ...(hasTrainer(round) ? [toError('spec.trainer.type', trainer)] : []),
     ...((spec.task?.evaluation?.version ?? 1) > 1 ? [toError('spec.task.evaluation.version', version)] : []),
     ...(spec.hierarchy.type === 'Zones' ? [toError('spec.hierarchy.type', zones)] : []),
     ...validateNotSuspended(round),

@@ -1,7 +1,7 @@
 // Formats what a finished campaign found: metrics beside their reference values, classes, and warnings.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
-import { getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getContainerTrainer, getTaskType } from '#crds/federated-round/spec-access.ts'
 import { METRIC_NAMES } from '#federation/metrics/settings.ts'
 import { listWarnings } from '#operator/federated-round/status/warnings.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
@@ -45,8 +45,11 @@ function describeSubject({ spec, status = {} }: Campaign): string {
   if (!status.evaluation) return ''
   const { round, evaluations } = status.evaluation
   const nodes = `${evaluations} ${evaluations === 1 ? 'node' : 'nodes'}`
-  if (getTaskType(spec) === 'Evaluation')
-    return `, version ${status.baseVersion ?? 0} on all samples of ${nodes}`
+  const isEvaluation = getTaskType(spec) === 'Evaluation'
+  // The trainer chooses the samples, which need not be held out.
+  if (getContainerTrainer(spec))
+    return `, ${isEvaluation ? `version ${status.baseVersion ?? 0}` : `round ${round}`} as evaluated by the trainer on ${nodes}`
+  if (isEvaluation) return `, version ${status.baseVersion ?? 0} on all samples of ${nodes}`
   const models = spec.personalization ? ", each with the node's personal model" : ''
   return `, round ${round} on the held-out samples of ${nodes}${models}`
 }
@@ -82,8 +85,13 @@ function listHeldOutColumns({ evaluation, initial }: FederatedRoundStatus): Colu
   ]
 }
 
+/** Tributary's own metrics come first, then those that a container trainer declares. */
+function orderMetrics(metrics: Readonly<Record<string, number>>): string[] {
+  return [...new Set([...METRIC_NAMES.filter((name) => name in metrics), ...Object.keys(metrics).sort()])]
+}
+
 function formatMetrics({ spec, status = {} }: Campaign, test: EvaluationStatus | undefined): string[] {
-  const names = METRIC_NAMES.filter((name) => name in { ...status.evaluation?.metrics, ...test?.metrics })
+  const names = orderMetrics({ ...status.evaluation?.metrics, ...test?.metrics })
   const columns = [
     ...listHeldOutColumns(status),
     toColumn(spec.personalization ? 'test set, global model' : 'test set', test?.metrics),

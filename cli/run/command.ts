@@ -16,6 +16,10 @@ export function createRunCommand(dependencies: Dependencies): Command {
     )
     .option('--serve', 'keep serving predictions until Ctrl-C; makes the FederatedRound optional')
     .option(
+      '--allow-trainer',
+      "run each container trainer's command on this machine, with your permissions and environment",
+    )
+    .option(
       '--out <folder>',
       'save the merged model, its signed manifest, each final status and all objects to this directory',
     )

@@ -10,6 +10,7 @@ import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { isServedBy } from '#local/folder/nodes.ts'
 import { findFreePorts } from '#local/free-ports.ts'
 import { getDiskDir, LocalNodes } from '#local/pods/nodes.ts'
+import { LocalTrainers, type LocalTrainersOptions, type TrainerRecord } from '#local/pods/trainers.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
 import type { Fetch } from '#hub/http-client.ts'
 import type { Clock } from '#lib/clock.ts'
@@ -29,6 +30,8 @@ export interface LocalRuntime {
   /** Executable and arguments of the edge program. */
   readonly program: readonly string[]
   readonly environment: Readonly<Record<string, string>>
+  /** The user's whole environment, which only trainers inherit. */
+  readonly userEnvironment: LocalTrainersOptions['environment']
 }
 
 export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches'> {
@@ -38,14 +41,16 @@ export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches'> {
   readonly missing: ReadonlyMap<string, readonly string[]>
   /** Public key (PEM) that verifies published models. */
   readonly signingPublicKey: string
+  listTrainers(): readonly TrainerRecord[]
   stop(): Promise<void>
 }
 
-/** `root` is an empty directory for the campaign's state. */
+/** `root` is an empty directory for the campaign's state. Without `trainerOptions`, no container trainer starts. */
 export async function startLocalCampaign(
   folder: CampaignFolder,
   root: string,
   runtime: LocalRuntime,
+  trainerOptions?: LocalTrainersOptions,
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
   const missing = await linkAllDatasets(folder, devices)
@@ -58,18 +63,32 @@ export async function startLocalCampaign(
     registry: new Registry(),
     directory: join(root, 'hub'),
     downloads: folder.downloads,
+    allowedTrainers: trainerOptions && 'All',
   })
   const { client, issuer, metrics, caches } = plane
-  const local = new LocalNodes({ ...shared, client, issuer, metrics, root: devices, program, environment })
+  const trainers = trainerOptions && new LocalTrainers(trainerOptions)
+  const local = new LocalNodes({
+    ...shared,
+    client,
+    issuer,
+    metrics,
+    root: devices,
+    program,
+    environment,
+    trainers,
+  })
   const stop = async (): Promise<void> => {
     // Stop the operator first, or it would recreate the pods.
     await plane.stopOperator()
     await local.stop()
+    trainers?.close()
     await plane.stopHub()
   }
   try {
     const agents = await createObjects(folder, plane, clock.now())
-    return { client, caches, agents, missing, signingPublicKey: plane.agents.signingPublicKey, stop }
+    const { signingPublicKey } = plane.agents
+    const listTrainers = () => trainers?.records ?? []
+    return { client, caches, agents, missing, signingPublicKey, listTrainers, stop }
   } catch (error) {
     await stop()
     throw error

@@ -1,5 +1,6 @@
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { hasTrainer } from '#local/folder/trainers.ts'
 
 export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
 Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/guides/local.md).`
@@ -16,7 +17,13 @@ export function formatMemoryNote(nodes: number, withData: number): string[] {
   ]
 }
 
-export function formatClusterCommands({ path, manifests, models, downloads }: CampaignFolder): string {
+export function formatClusterCommands({
+  path,
+  manifests,
+  models,
+  rounds,
+  downloads,
+}: CampaignFolder): string {
   const files = models.flatMap(({ metadata, spec }) => {
     const source = parseConfigMapUri(spec.source.storageUri)
     if (!source) return []
@@ -29,5 +36,8 @@ export function formatClusterCommands({ path, manifests, models, downloads }: Ca
     return [`kubectl create configmap ${name}${namespace} --from-file=${key}=${path}/${key}`]
   })
   const install = 'helm install tributary (docs/guides/install.md)'
-  return `On a cluster: ${[install, ...files, `kubectl apply -f ${manifests}`].join('; ')}`
+  const trainers = rounds.some(hasTrainer)
+    ? [`push the trainer's image and allow it in the chart (tributary check ${path} prints the values)`]
+    : []
+  return `On a cluster: ${[install, ...trainers, ...files, `kubectl apply -f ${manifests}`].join('; ')}`
 }

@@ -10,14 +10,24 @@ const NODE_WAIT_TIMEOUT_MS = 60_000
 const POLL_INTERVAL_MS = 1000
 const LOAD_FAILURES = ['ModelUnusable', 'ModelSetAside']
 
+/** Whether a campaign cannot succeed, although its status does not say so yet. */
+type IsDoomed = (campaign: FederatedRoundResource) => boolean
+
+interface WaitOptions {
+  readonly signal: AbortSignal
+  readonly now: () => number
+  readonly onPoll: () => void
+  readonly isDoomed?: IsDoomed
+}
+
 /** Rejects with the signal's reason if aborted. Calls `onPoll` every second and once at the end. */
 export async function waitForOutcome(
   { campaigns, models }: Pick<Caches, 'campaigns' | 'models'>,
-  { signal, now, onPoll }: { signal: AbortSignal; now: () => number; onPoll: () => void },
+  { signal, now, onPoll, isDoomed }: WaitOptions,
 ): Promise<Outcome> {
   return await new Promise((resolve, reject) => {
     const poll = (): void => {
-      const outcome = getOutcome(campaigns.list(), models.list(), now())
+      const outcome = getOutcome(campaigns.list(), models.list(), now(), isDoomed)
       if (outcome === undefined) return
       onPoll()
       cleanUp()
@@ -48,13 +58,15 @@ export function getOutcome(
   campaigns: readonly FederatedRoundResource[],
   models: readonly EdgeModelResource[],
   now: number,
+  isDoomed: IsDoomed = () => false,
 ): Outcome | undefined {
+  const isLost = (campaign: FederatedRoundResource): boolean => hasFailed(campaign, now) || isDoomed(campaign)
   const stalled = models.find(({ status }) => isConditionTrue(status?.conditions, 'Stalled'))
-  if (stalled) return { failed: campaigns.find((campaign) => hasFailed(campaign, now)) ?? stalled }
+  if (stalled) return { failed: campaigns.find(isLost) ?? stalled }
   // One campaign's failure must not cut the others short.
-  const others = campaigns.filter((campaign) => !hasFailed(campaign, now))
+  const others = campaigns.filter((campaign) => !isLost(campaign))
   if (others.some(({ status }) => status?.phase !== 'Completed')) return undefined
-  const failed = campaigns.find((campaign) => hasFailed(campaign, now))
+  const failed = campaigns.find(isLost)
   const awaited = failed
     ? models.filter((model) => listPublished(model, others).some((version) => version > 0))
     : models

@@ -14,6 +14,7 @@ import { runFolder } from './run.ts'
 
 export interface RunFlags {
   serve?: true
+  allowTrainer?: true
   out?: string
   plot?: string
 }
@@ -24,7 +25,7 @@ const STANDARD_ERROR = 2
 /** `root` is an empty state directory, which is removed on exit. */
 export async function runAndExit(
   folder: string,
-  { serve, out, plot }: RunFlags,
+  flags: RunFlags,
   root: string,
   dependencies: Dependencies,
 ): Promise<never> {
@@ -42,7 +43,7 @@ export async function runAndExit(
   const print = (text: string): void => void process.stdout.write(`${text}\n`)
   try {
     const runtime = createLocalRuntime(dependencies)
-    const isCompleted = await runFolder({ folder, root, out, plot, serve, runtime, signal, print })
+    const isCompleted = await runFolder({ ...flags, folder, root, runtime, signal, print })
     if (signal.aborted) return exit(EXIT.interrupted)
     return exit(isCompleted ? EXIT.completed : EXIT.failed)
   } catch (error) {
@@ -53,7 +54,7 @@ export async function runAndExit(
   }
 }
 
-/** As in a container, child processes inherit no environment variables except these search paths. */
+/** As in a container, Tributary's child processes inherit no environment variables except these search paths. */
 const INHERITED = ['PATH', 'HOME', 'TMPDIR', 'NODE_COMPILE_CACHE', 'LD_LIBRARY_PATH', 'VK_ICD_FILENAMES']
 
 function createLocalRuntime({ entry, environment, now, random }: Dependencies): LocalRuntime {
@@ -68,5 +69,6 @@ function createLocalRuntime({ entry, environment, now, random }: Dependencies): 
     entry,
     program: [process.execPath, ...process.execArgv, fileURLToPath(entry), 'edge'],
     environment: Object.fromEntries(variables.filter(([, value]) => value !== '')),
+    userEnvironment: environment,
   }
 }

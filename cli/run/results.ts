@@ -42,7 +42,7 @@ export async function saveResults(campaign: LocalCampaign, root: string, out: st
   return saved
 }
 
-/** Copies the verified models from an agent's disk: <namespace>/<name>/<version>/{manifest.json,model.onnx}. */
+/** Copies the verified models from an agent's disk: <namespace>/<name>/<version>/{manifest.json,model.<format>}. */
 export async function copyModels(models: string, out: string, saved: string[]): Promise<void> {
   // An agent has no such directory until it receives a version, which it never does if the hub refuses the model.
   if (!existsSync(models)) return
@@ -51,9 +51,10 @@ export async function copyModels(models: string, out: string, saved: string[]): 
       const dir = join(models, namespace, name)
       if (!existsSync(join(dir, 'current'))) continue
       const current = join(dir, await readFile(join(dir, 'current'), 'utf8'))
-      await cp(join(current, 'model.onnx'), join(out, `${name}.onnx`))
+      const format = existsSync(join(current, 'model.safetensors')) ? 'safetensors' : 'onnx'
+      await cp(join(current, `model.${format}`), join(out, `${name}.${format}`))
       await cp(join(current, 'manifest.json'), join(out, `${name}.manifest.json`))
-      saved.push(`${name}.onnx`, `${name}.manifest.json`)
+      saved.push(`${name}.${format}`, `${name}.manifest.json`)
     }
   }
 }

@@ -23,6 +23,8 @@ import { MetricHistory } from './metric-history.ts'
 import { waitForOutcome, type Outcome } from './outcome.ts'
 import { saveResults } from './results.ts'
 import { printTestResults, readTestSets, type TestSets } from './test-results.ts'
+import { cannotStart, formatTrainerFailures } from './trainer-failures.ts'
+import { prepareTrainers, validateTrainers } from './trainers.ts'
 
 export interface RunOptions {
   readonly folder: string
@@ -33,6 +35,7 @@ export interface RunOptions {
   readonly plot?: string | undefined
   /** Keep the agents serving until the signal aborts. */
   readonly serve?: boolean | undefined
+  readonly allowTrainer?: boolean | undefined
   readonly runtime: LocalRuntime
   readonly signal: AbortSignal
   readonly print: (text: string) => void
@@ -40,19 +43,21 @@ export interface RunOptions {
 
 /** Returns true if all campaigns complete and all agents respond. An invalid folder throws before anything starts. */
 export async function runFolder(options: RunOptions): Promise<boolean> {
-  const { folder: path, runtime: machine, print } = options
+  const { folder: path, runtime: machine, out, print } = options
   const folder = await readCampaignFolder(path, { serve: options.serve })
   const errors = folder.rounds.flatMap((round) => [
     ...validateNotSuspended(round),
     ...validateCandidates(folder, round),
   ])
+  errors.push(...validateTrainers(folder, options.allowTrainer ?? false))
   if (errors.length > 0) throw new InvalidFolderError(errors)
-  if (options.out !== undefined) await validateOutDir(options.out)
+  if (out !== undefined) await validateOutDir(out)
   const tests = await raceAbort(readTestSets(folder), options.signal)
   print(formatIntro(folder))
   for (const line of new Set([...tests.values()].flatMap(({ warnings }) => warnings)))
     print(`warning: ${line}`)
-  const campaign = await startLocalCampaign(folder, options.root, machine)
+  const trainers = await prepareTrainers(folder, { out, print, environment: machine.userEnvironment })
+  const campaign = await startLocalCampaign(folder, options.root, machine, trainers)
   try {
     return await monitorCampaign(campaign, { ...options, folder, tests })
   } finally {
@@ -84,10 +89,10 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
     for (const line of formatResults(round)) printAsOnDevice(line)
   if (out !== undefined) print(`\nSaved to ${out}: ${(await saveResults(campaign, root, out)).join(', ')}`)
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, history.renderPlot()))
-  if (outcome !== 'completed') {
+  if (outcome !== 'completed')
     printAsOnDevice(formatFailure(outcome.failed, await campaign.client.listAll(events), machine.clock.now()))
-    return false
-  }
+  printTrainerFailures(campaign, print)
+  if (outcome !== 'completed') return false
   if (folder.models.length > 0) print(`\n${formatTable(campaign.caches.models.list(), machine.clock.now())}`)
   const allServeLatest = await printTestResults(campaign, { ...options, entry: machine.entry })
   print(`\n${CLUSTER_DIFFERENCES}\n${formatClusterCommands(folder)}`)
@@ -95,12 +100,18 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
   return allServeLatest
 }
 
+function printTrainerFailures(campaign: LocalCampaign, print: RunContext['print']): void {
+  for (const round of campaign.caches.campaigns.values())
+    for (const line of formatTrainerFailures(round, campaign.listTrainers())) print(line)
+}
+
 /** Prints the campaigns' progress until they end, and records their metrics in `history`. */
 async function followCampaigns(
-  { caches }: LocalCampaign,
+  campaign: LocalCampaign,
   history: MetricHistory,
   { folder, signal, print, runtime }: RunContext,
 ): Promise<Outcome> {
+  const { caches } = campaign
   print('')
   const progress = new ProgressPrinter(
     print,
@@ -111,11 +122,13 @@ async function followCampaigns(
     return await waitForOutcome(caches, {
       signal,
       now: () => runtime.clock.now(),
+      isDoomed: (round) => cannotStart(round, campaign.listTrainers()),
       onPoll: () => {
         for (const round of caches.campaigns.values()) progress.show(round)
       },
     })
   } catch (error) {
+    printTrainerFailures(campaign, print)
     print('\nInterrupted. Nothing was saved; a local run always starts over.')
     throw error
   } finally {

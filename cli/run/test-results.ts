@@ -7,6 +7,7 @@ import { readCampaignStart } from '#local/campaign-start.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel, getCampaignModel, getClassNames } from '#local/folder/campaign-model.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
+import { hasTrainer } from '#local/folder/trainers.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { openTestSamples, type TestSamples } from '#simulation/test-samples.ts'
@@ -33,10 +34,12 @@ export interface TestContext {
   readonly print: (line: string) => void
 }
 
-/** Throws InvalidFolderError. Statistics tasks have no test set. */
+/** Throws InvalidFolderError. Statistics tasks have no test set, and only a container trainer can read its data. */
 export async function readTestSets(folder: CampaignFolder): Promise<TestSets> {
   const tests = new Map<Round, TestSet>()
-  for (const round of folder.rounds.filter(({ spec }) => getTaskType(spec) !== 'Statistics'))
+  for (const round of folder.rounds.filter(
+    (each) => getTaskType(each.spec) !== 'Statistics' && !hasTrainer(each),
+  ))
     tests.set(
       round,
       await readTestSet(folder.path, resolveDataset(folder, round), getCampaignModel(folder, round).spec),
@@ -66,6 +69,10 @@ export async function printTestResults(campaign: LocalCampaign, context: TestCon
     )
     await printLocalBaselines(folder, round, { ...context, model, test, devices: join(root, 'devices') })
   }
+  if (folder.rounds.some(hasTrainer))
+    print(
+      '\nnote: with a container trainer, no test set is scored and no device is trained alone for comparison',
+    )
   return allServeLatest
 }
 

@@ -1,5 +1,5 @@
 /*
- * Reads and fully validates a campaign folder: manifests, the ONNX model, and data/<device>/ for each device.
+ * Reads and fully validates a campaign folder: manifests, the model, and data/<device>/ for each device.
  * `tributary new` creates this layout. The same manifests can be applied to a cluster.
  */
 import { existsSync, readdirSync } from 'node:fs'
@@ -76,7 +76,7 @@ export async function readCampaignFolder(
   }
 }
 
-/** `others` are the folder's non-Tributary manifests. `searchDirs` are searched for ONNX files. */
+/** `others` are the folder's non-Tributary manifests. `searchDirs` are searched for model files. */
 export async function readModelSources(
   models: CampaignFolder['models'],
   others: readonly Fields[],

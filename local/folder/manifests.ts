@@ -71,8 +71,8 @@ function addRemedy(error: string): string {
 
 function getWarnings({ kind, spec }: Fields): string[] {
   if (kind === 'FederatedRound' && spec) {
-    const { until } = spec as FederatedRoundSpec
-    return until ? untilWarnings(until) : []
+    const { until, trainer } = spec as FederatedRoundSpec
+    return until ? untilWarnings(until, trainer?.container?.metrics) : []
   }
   return kind === 'DeviceProfile' && spec ? profileWarnings(spec as DeviceProfileSpec) : []
 }

@@ -1,5 +1,5 @@
 /*
- * Maps storage URIs to local ONNX files. configmap://NAME/KEY is the file KEY next to the manifests, unless the folder
+ * Maps storage URIs to local model files. configmap://NAME/KEY is the file KEY next to the manifests, unless the folder
  * defines that ConfigMap; locally, the file may exceed a ConfigMap's size. https://HOST/PATH/FILE is the local file FILE
  * if it exists.
  */
@@ -21,7 +21,7 @@ import {
 type Model = KubeObject & { spec: EdgeModelSpec }
 
 export interface ModelFiles {
-  /** Includes ConfigMaps generated from ONNX files next to the manifests. */
+  /** Includes ConfigMaps generated from model files next to the manifests. */
   readonly configMaps: readonly ConfigMap[]
   /** Local model files, keyed by the storageUri that they replace: an HTTPS URL, or a ConfigMap too small for them. */
   readonly downloads: ReadonlyMap<string, string>

@@ -6,6 +6,7 @@ import { STATE_DIR } from '#operator/federated-round/edge-controllers/manifest.t
 import { WORK_DIR } from '#operator/federated-round/training-pod/training-pod.ts'
 import { HANDOVER_DIR } from '#operator/pods/handover.ts'
 import { DATA_DIR } from '#operator/federated-round/training-pod/profile-config.ts'
+import { TRAINER_DIR, TRAINER_VOLUME } from '#operator/federated-round/training-pod/trainer-sidecar.ts'
 import type { Container, Pod, Volume } from '#operator/kube/resources.ts'
 
 export interface PodLocation {
@@ -14,6 +15,8 @@ export interface PodLocation {
   readonly disk: string
   /** The pod's private directory. */
   readonly podDir: string
+  /** Stands in for the volume that the pod shares with its trainer, if it has one. */
+  readonly trainerDir?: string | undefined
 }
 
 export interface Command {
@@ -37,11 +40,12 @@ const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
   [WORK_DIR]: (folder) => `--work-folder=${folder}`,
   [HANDOVER_DIR]: (folder) => `--handover-folder=${folder}`,
   [STATE_DIR]: (folder) => `--state-folder=${folder}`,
+  [TRAINER_DIR]: (folder) => `--trainer-folder=${folder}`,
 }
 
 const ADDRESS = '127.0.0.1'
 
-/** Builds the command of the pod's only container. Skips init containers, which only prepare directories as root. */
+/** Builds the command of Tributary's container. Skips the init container that prepares directories as root. */
 export function buildPodCommand(pod: Pod, location: PodLocation): Command {
   const [container] = pod.spec?.containers ?? []
   if (!container) throw new Error(`Pod ${pod.metadata.name} has no container`)
@@ -65,7 +69,8 @@ export function buildPodCommand(pod: Pod, location: PodLocation): Command {
   }
 }
 
-function getVolumeDir({ name, hostPath }: Volume, { disk, podDir }: PodLocation): string {
+export function getVolumeDir({ name, hostPath }: Volume, { disk, podDir, trainerDir }: PodLocation): string {
+  if (name === TRAINER_VOLUME && trainerDir !== undefined) return trainerDir
   return hostPath ? join(disk, hostPath.path) : join(podDir, name)
 }
 

@@ -11,6 +11,7 @@ import { toPodView } from '#operator/runtime/views.ts'
 import type { Clock } from '#lib/clock.ts'
 import { buildPodCommand } from './command.ts'
 import { PodProcess } from './pod-process.ts'
+import type { LocalTrainers } from './trainers.ts'
 
 export interface LocalNodesOptions {
   readonly client: KubeClient
@@ -21,6 +22,8 @@ export interface LocalNodesOptions {
   readonly program: readonly string[]
   /** Environment variables passed to every process. As in a container, processes inherit no other variables. */
   readonly environment: Readonly<Record<string, string>>
+  /** Runs the pods' container trainers. Without it, none is started. */
+  readonly trainers?: LocalTrainers | undefined
   readonly clock: Clock
   /** Clock for the restart backoff. Defaults to `clock`. */
   readonly restartClock?: Clock
@@ -78,7 +81,9 @@ export class LocalNodes {
     const { node } = toPodView(pod)
     await client.mergePatch(pods, { namespace, name }, { metadata: { uid }, spec: { nodeName: node } })
     const podDir = join(root, node, 'pods', `${name}-${uid}`)
-    const command = buildPodCommand(pod, { node, podDir, disk: getDiskDir(root, node) })
+    const location = { node, podDir, disk: getDiskDir(root, node) }
+    const sidecar = this.#options.trainers?.prepare(pod, location)
+    const command = buildPodCommand(pod, { ...location, trainerDir: sidecar?.sharedDir })
     if (command.tokenFile !== undefined) {
       const serviceAccount = pod.spec?.serviceAccountName ?? 'default'
       const token = await issuer.issue({ namespace, serviceAccount, pod: { name, uid, node } })
@@ -89,6 +94,7 @@ export class LocalNodes {
     return new PodProcess({
       pod,
       command,
+      sidecar,
       program,
       environment,
       podDir,

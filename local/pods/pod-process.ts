@@ -1,16 +1,17 @@
-// Runs one pod as a local process and restarts it with exponential backoff, as the kubelet does.
-import { spawn, type ChildProcess } from 'node:child_process'
+// Runs one pod as local processes: Tributary's container, and a sidecar that ends after it.
+import { spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Pod } from '#operator/kube/resources.ts'
-import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { Clock } from '#lib/clock.ts'
 import type { Command } from './command.ts'
-import { buildPodStatus, type ProcessExit } from './status.ts'
+import { ContainerProcess, type ContainerProcessOptions, type StartedProcess } from './container-process.ts'
+import { buildPodStatus, type ContainerRun } from './status.ts'
 
 export interface PodProcessOptions {
   readonly pod: Pod
   readonly command: Command
+  readonly sidecar?: Pick<ContainerProcessOptions, 'name' | 'start'> | undefined
   /** Executable and arguments of the edge program. */
   readonly program: readonly string[]
   readonly environment: Readonly<Record<string, string>>
@@ -19,84 +20,75 @@ export interface PodProcessOptions {
   readonly updateStatus: (status: NonNullable<Pod['status']>) => Promise<void>
 }
 
-const RESTART_DELAYS_MS = [0, 10_000, 20_000, 40_000, 80_000, 160_000, 300_000]
 /** 128 + SIGKILL. */
 const KILLED_EXIT_CODE = 137
 const DEFAULT_GRACE_SECONDS = 30
 const LOG = 'log'
 
 export class PodProcess {
-  readonly #options: PodProcessOptions
-  readonly #stopping = new AbortController()
-  readonly #done: Promise<void>
-  #child: ChildProcess | undefined
+  readonly #main: ContainerProcess
+  readonly #sidecar: ContainerProcess | undefined
+  #mainRun: ContainerRun | undefined
+  #sidecarRun: ContainerRun | undefined
 
   constructor(options: PodProcessOptions) {
-    this.#options = options
-    this.#done = this.#runWithRestarts()
-  }
-
-  /** Resolves when the process has exited. */
-  async stop(): Promise<void> {
-    const { pod, clock } = this.#options
-    this.#stopping.abort()
-    this.#child?.kill('SIGTERM')
-    const grace = (pod.spec?.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS) * 1000
-    const cancel = clock.after(grace, () => this.#child?.kill('SIGKILL'))
-    await this.#done
-    cancel()
-  }
-
-  async #runWithRestarts(): Promise<void> {
-    const { pod, clock, updateStatus } = this.#options
-    const { signal } = this.#stopping
-    const isStopping = (): boolean => signal.aborted
-    const container = pod.spec?.containers[0]?.name ?? ''
-    let ended: ProcessExit | undefined
-    for (let restarts = 0; !isStopping(); restarts++) {
-      const running = this.#runOnce()
-      await updateStatus(buildPodStatus({ container, restarts, state: 'running', ended }, false))
-      ended = await running
-      if (isStopping()) return
-      if (isFinalExit(pod, ended)) {
-        await updateStatus(buildPodStatus({ container, restarts, state: 'ended', ended }, true))
-        return
-      }
-      const delayMs = RESTART_DELAYS_MS[restarts] ?? Math.max(...RESTART_DELAYS_MS)
-      const state = delayMs === 0 ? 'ended' : 'waiting'
-      await updateStatus(buildPodStatus({ container, restarts, state, ended, delayMs }, false))
-      await sleepUnlessAborted(delayMs, signal, clock)
-    }
-  }
-
-  async #runOnce(): Promise<ProcessExit> {
-    const { command, program, podDir, clock, environment } = this.#options
-    for (const folder of [podDir, ...command.folders]) mkdirSync(folder, { recursive: true })
-    const terminationLog = join(podDir, 'termination-log')
-    writeFileSync(terminationLog, '')
-    const log = openSync(join(podDir, LOG), 'a')
-    const [executable = '', ...first] = program
-    const child = spawn(
-      executable,
-      [...first, ...command.arguments, `--termination-log=${terminationLog}`],
-      // The child uses the IPC channel to detect that this process has exited.
-      { env: { ...environment, ...command.environment }, stdio: ['ignore', log, log, 'ipc'] },
-    )
-    this.#child = child
-    const exitCode = await new Promise<number>((resolve) => {
-      child.once('error', () => {
-        resolve(KILLED_EXIT_CODE)
+    const { pod, sidecar, clock, updateStatus } = options
+    const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS) * 1000
+    this.#sidecar =
+      sidecar &&
+      new ContainerProcess({
+        ...{ ...sidecar, restartPolicy: 'Always', graceMs, clock },
+        onChange: async (run) => {
+          this.#sidecarRun = run
+          if (this.#mainRun) await updateStatus(buildPodStatus(this.#mainRun, false, run))
+        },
       })
-      child.once('exit', (code) => {
-        resolve(code ?? KILLED_EXIT_CODE)
-      })
+    this.#main = new ContainerProcess({
+      ...{ graceMs, clock },
+      name: pod.spec?.containers[0]?.name ?? '',
+      start: () => startEdgeProgram(options),
+      restartPolicy: pod.spec?.restartPolicy ?? 'Always',
+      onChange: async (run, isFinal) => {
+        if (isFinal) await this.#stopSidecar()
+        this.#mainRun = run
+        await updateStatus(buildPodStatus(run, isFinal, this.#sidecarRun))
+      },
     })
-    closeSync(log)
-    return { exitCode, message: readFileSync(terminationLog, 'utf8'), atMs: clock.now() }
+  }
+
+  /** Resolves when the processes have exited. */
+  async stop(): Promise<void> {
+    await this.#main.stop()
+    await this.#stopSidecar()
+  }
+
+  async #stopSidecar(): Promise<void> {
+    await this.#sidecar?.stop()
+    // An exit on request is no failure, whatever its code.
+    this.#sidecarRun = undefined
   }
 }
 
-function isFinalExit({ spec }: Pod, { exitCode }: ProcessExit): boolean {
-  const policy = spec?.restartPolicy ?? 'Always'
-  return policy === 'Never' || (policy === 'OnFailure' && exitCode === 0)
+function startEdgeProgram({ command, program, podDir, environment }: PodProcessOptions): StartedProcess {
+  for (const folder of [podDir, ...command.folders]) mkdirSync(folder, { recursive: true })
+  const terminationLog = join(podDir, 'termination-log')
+  writeFileSync(terminationLog, '')
+  const log = openSync(join(podDir, LOG), 'a')
+  const [executable = '', ...first] = program
+  const child = spawn(
+    executable,
+    [...first, ...command.arguments, `--termination-log=${terminationLog}`],
+    // The child uses the IPC channel to detect that this process has exited.
+    { env: { ...environment, ...command.environment }, stdio: ['ignore', log, log, 'ipc'] },
+  )
+  closeSync(log)
+  const exited = new Promise<number>((resolve) => {
+    child.once('error', () => {
+      resolve(KILLED_EXIT_CODE)
+    })
+    child.once('exit', (code) => {
+      resolve(code ?? KILLED_EXIT_CODE)
+    })
+  }).then((exitCode) => ({ exitCode, message: readFileSync(terminationLog, 'utf8') }))
+  return { exited, kill: (signal) => void child.kill(signal) }
 }

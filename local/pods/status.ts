@@ -1,6 +1,6 @@
 // Builds the status of a local pod as the kubelet would, so that the operator reads it as on a cluster.
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
-import type { ContainerState, Pod } from '#operator/kube/resources.ts'
+import type { ContainerState, ContainerStatus, Pod } from '#operator/kube/resources.ts'
 
 type PodStatus = NonNullable<Pod['status']>
 
@@ -21,11 +21,23 @@ export interface ContainerRun {
   readonly delayMs?: number | undefined
 }
 
-/** `isFinal` means that the pod will not be restarted. */
-export function buildPodStatus(
-  { container, restarts, state, ended, delayMs = 0 }: ContainerRun,
-  isFinal: boolean,
-): PodStatus {
+/** `isFinal` means that the pod will not be restarted. A sidecar does not affect the phase. */
+export function buildPodStatus(main: ContainerRun, isFinal: boolean, sidecar?: ContainerRun): PodStatus {
+  const phase = !isFinal ? 'Running' : main.ended?.exitCode === 0 ? 'Succeeded' : 'Failed'
+  return {
+    phase,
+    ...(sidecar && { initContainerStatuses: [buildContainerStatus(sidecar)] }),
+    containerStatuses: [buildContainerStatus(main)],
+  }
+}
+
+function buildContainerStatus({
+  container,
+  restarts,
+  state,
+  ended,
+  delayMs = 0,
+}: ContainerRun): ContainerStatus {
   const terminated = ended && toTerminatedState(ended)
   const waiting: ContainerState = {
     waiting: {
@@ -34,18 +46,12 @@ export function buildPodStatus(
     },
   }
   const states = { running: { running: {} }, ended: terminated ?? {}, waiting }
-  const phase = !isFinal ? 'Running' : ended?.exitCode === 0 ? 'Succeeded' : 'Failed'
   return {
-    phase,
-    containerStatuses: [
-      {
-        name: container,
-        restartCount: restarts,
-        ready: state === 'running',
-        state: states[state],
-        ...(terminated && state !== 'ended' && { lastState: terminated }),
-      },
-    ],
+    name: container,
+    restartCount: restarts,
+    ready: state === 'running',
+    state: states[state],
+    ...(terminated && state !== 'ended' && { lastState: terminated }),
   }
 }
 

@@ -1,0 +1,65 @@
+// Decides whether `tributary run` may start a folder's container trainers, and sets up their processes.
+import { mkdir, mkdtemp } from 'node:fs/promises'
+import { availableParallelism, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { withFileErrors } from '#lib/files/bounded.ts'
+import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { findClosedDatasets, formatCommand, hasTrainer } from '#local/folder/trainers.ts'
+import { chooseThreads, withTrainerDefaults } from '#local/pods/trainer-command.ts'
+import type { LocalTrainersOptions } from '#local/pods/trainers.ts'
+import { getCandidates } from '#simulation/candidates.ts'
+
+export function validateTrainers({ path, rounds, profiles }: CampaignFolder, isAllowed: boolean): string[] {
+  return rounds.filter(hasTrainer).flatMap((round) => {
+    const command = getContainerTrainer(round.spec)?.command
+    const errors = findClosedDatasets(round, profiles)
+    if (!command)
+      errors.push(
+        "spec.trainer.container.command is not set, and a local run cannot use the image's entrypoint; set it, such as [python, train.py]",
+      )
+    else if (!isAllowed)
+      errors.push(
+        `spec.trainer would run this command in ${path}, with your permissions and environment:\n  ${formatCommand(command)}\nIf you trust it, pass --allow-trainer.`,
+      )
+    return errors.map((error) => `FederatedRound ${JSON.stringify(round.metadata.name)}: ${error}`)
+  })
+}
+
+export interface TrainerSetup {
+  readonly out: string | undefined
+  /** The user's whole environment. */
+  readonly environment: LocalTrainersOptions['environment']
+  readonly print: (line: string) => void
+}
+
+/** Returns undefined if the folder has no container trainer. Creates the directory for the logs. */
+export async function prepareTrainers(
+  folder: CampaignFolder,
+  { out, environment, print }: TrainerSetup,
+): Promise<LocalTrainersOptions | undefined> {
+  const rounds = folder.rounds.filter(hasTrainer)
+  if (rounds.length === 0) return undefined
+  const atOnce = rounds
+    .map((round) => Math.min(getCandidates(folder, round).size, round.spec.participants.perRound ?? Infinity))
+    .reduce((sum, count) => sum + count, 0)
+  const threads = chooseThreads(environment, availableParallelism(), atOnce)
+  const logDir = await createLogDir(out)
+  for (const { metadata, spec } of rounds)
+    print(`Trainer of ${metadata.name}: ${formatCommand(getContainerTrainer(spec)?.command ?? [])}`)
+  const limit = threads === undefined ? '' : `, with OMP_NUM_THREADS=${threads}`
+  print(`  one process per device in ${folder.path}${limit}; logs in ${logDir}`)
+  print('  not applied locally: image, resources, supplementalGroups and the read-only mount of the data')
+  return {
+    ...{ folder: folder.path, logDir, tempDir: tmpdir() },
+    environment: withTrainerDefaults(environment, threads),
+  }
+}
+
+/** The logs outlive the run's state directory, because errors refer to them. */
+async function createLogDir(out: string | undefined): Promise<string> {
+  if (out === undefined) return await mkdtemp(join(tmpdir(), 'tributary-logs-'))
+  const dir = join(out, 'logs')
+  await withFileErrors(dir, 'write', () => mkdir(dir, { recursive: true }))
+  return dir
+}

@@ -1,0 +1,66 @@
+// Runs one container as a local process and restarts it with exponential backoff, as the kubelet does.
+import type { Clock } from '#lib/clock.ts'
+import { sleepUnlessAborted } from '#lib/sleep.ts'
+import type { ContainerRun, ProcessExit } from './status.ts'
+
+export interface StartedProcess {
+  /** Never rejects. */
+  readonly exited: Promise<Omit<ProcessExit, 'atMs'>>
+  kill(signal: 'SIGTERM' | 'SIGKILL'): void
+}
+
+export interface ContainerProcessOptions {
+  readonly name: string
+  readonly start: () => StartedProcess
+  readonly restartPolicy: 'Always' | 'OnFailure' | 'Never'
+  readonly graceMs: number
+  readonly clock: Clock
+  /** `isFinal` means that the container will not be restarted. */
+  readonly onChange: (run: ContainerRun, isFinal: boolean) => Promise<void>
+}
+
+const RESTART_DELAYS_MS = [0, 10_000, 20_000, 40_000, 80_000, 160_000, 300_000]
+
+export class ContainerProcess {
+  readonly #options: ContainerProcessOptions
+  readonly #stopping = new AbortController()
+  readonly #done: Promise<void>
+  #process: StartedProcess | undefined
+
+  constructor(options: ContainerProcessOptions) {
+    this.#options = options
+    this.#done = this.#runWithRestarts()
+  }
+
+  /** Resolves when the process has exited. */
+  async stop(): Promise<void> {
+    const { graceMs, clock } = this.#options
+    this.#stopping.abort()
+    this.#process?.kill('SIGTERM')
+    const cancel = clock.after(graceMs, () => this.#process?.kill('SIGKILL'))
+    await this.#done
+    cancel()
+  }
+
+  async #runWithRestarts(): Promise<void> {
+    const { name: container, start, restartPolicy, clock, onChange } = this.#options
+    const { signal } = this.#stopping
+    const isStopping = (): boolean => signal.aborted
+    let ended: ProcessExit | undefined
+    for (let restarts = 0; !isStopping(); restarts++) {
+      this.#process = start()
+      await onChange({ container, restarts, state: 'running', ended }, false)
+      ended = { ...(await this.#process.exited), atMs: clock.now() }
+      this.#process = undefined
+      if (isStopping()) return
+      if (restartPolicy === 'Never' || (restartPolicy === 'OnFailure' && ended.exitCode === 0)) {
+        await onChange({ container, restarts, state: 'ended', ended }, true)
+        return
+      }
+      const delayMs = RESTART_DELAYS_MS[restarts] ?? Math.max(...RESTART_DELAYS_MS)
+      const state = delayMs === 0 ? 'ended' : 'waiting'
+      await onChange({ container, restarts, state, ended, delayMs }, false)
+      await sleepUnlessAborted(delayMs, signal, clock)
+    }
+  }
+}
