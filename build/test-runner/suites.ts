@@ -20,6 +20,7 @@ const GPU_DRIVER = ['e2e/gpu/main.ts']
 const API_SERVER = ['e2e/cluster/main.ts', 'tools', '--for', 'apiserver']
 const WHOLE_CLUSTER = ['e2e/cluster/main.ts', 'tools']
 const IMAGES = ['build/images/build.ts']
+const TRAINER_IMAGE = ['e2e/images/trainer/main.ts']
 
 export const CHECK_LIMIT_MINUTES = 30
 export const PREPARE_LIMIT_MINUTES = 45
@@ -27,7 +28,12 @@ export const PREPARE_LIMIT_MINUTES = 45
 export const SUITES: readonly VitestSuite[] = [
   { name: 'unit', files: '**/*.test.ts', prepare: [PYTHON, BROKER, GPU_DRIVER], limitMinutes: 50 },
   { name: 'cluster', files: '**/*.cluster.test.ts', prepare: [API_SERVER], limitMinutes: 30 },
-  { name: 'e2e', files: '**/*.e2e.test.ts', prepare: [WHOLE_CLUSTER, IMAGES], limitMinutes: 75 },
+  {
+    name: 'e2e',
+    files: '**/*.e2e.test.ts',
+    prepare: [WHOLE_CLUSTER, IMAGES, TRAINER_IMAGE],
+    limitMinutes: 75,
+  },
   {
     name: 'loopback',
     files: '**/*.loopback.test.ts',

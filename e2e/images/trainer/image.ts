@@ -1,0 +1,117 @@
+// Builds a trainer image without a registry: Debian's Python, pip packages, tributary-fl and files in /app. It has no shell.
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { cp, mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
+import path from 'node:path'
+import { checkoutFolder, imagesFolder } from '#build/common/paths.ts'
+import { silentProgress } from '#build/common/progress.ts'
+import { run } from '#build/common/run.ts'
+import { ensurePackages, imagePackages } from '#build/common/system-packages.ts'
+import { buildImage, withImageStore } from '#build/images/buildah.ts'
+import { unpackPackages } from '#build/images/debian.ts'
+import { toImageArchitecture } from '#build/images/platform.ts'
+import { ensureVenv, readRequirements } from '#e2e/clients/python-venv.ts'
+import { ensureVenvModule } from '#e2e/clients/python.ts'
+
+export interface TrainerImage {
+  /** The image is docker.io/tributary/trainer:TAG. */
+  readonly tag: string
+  /** Further pip requirements. They must have wheels. */
+  readonly pip: readonly string[]
+  /** Files and directories to copy into /app, which is the working directory and on PYTHONPATH. */
+  readonly files: readonly string[]
+}
+
+export const TEST_TRAINER: TrainerImage = { tag: 'dev', pip: [], files: [] }
+
+/** What the standard library and manylinux wheels link against. */
+const LIBRARIES = [
+  ...['libc6', 'libgcc-s1', 'libstdc++6', 'zlib1g', 'libexpat1', 'libssl3'],
+  ...['libffi8', 'libbz2-1.0', 'liblzma5', 'libsqlite3-0', 'libuuid1'],
+]
+const PIP_OPTIONS = ['--no-compile', '--only-binary=:all:']
+const TIMEOUT_MS = 10 * 60_000
+
+export function trainerReference(tag: string): string {
+  return `docker.io/tributary/trainer:${tag}`
+}
+
+/** Returns a Python on this machine that has the image's pip packages. */
+export async function ensureTrainerPython(pip: readonly string[] = []): Promise<string> {
+  await ensureVenvModule()
+  const pinned = await readRequirements(new URL('requirements.txt', import.meta.url))
+  return await ensureVenv([...PIP_OPTIONS, ...pinned, ...pip])
+}
+
+/** Builds the OCI archive if it is missing or outdated, and returns its path. */
+export async function ensureTrainerArchive(image = TEST_TRAINER): Promise<string> {
+  if (!/^\w[\w.-]{0,127}$/.test(image.tag))
+    throw new Error(`tag "${image.tag}": use letters, digits, _, . and -`)
+  await ensurePackages(imagePackages, silentProgress)
+  return await withImageStore(async () => {
+    const context = await ensureBase(await ensureTrainerPython(image.pip))
+    await copyApplication(path.join(context, 'app', 'app'), image.files)
+    const archive = path.join(imagesFolder, `trainer-${image.tag}.tar`)
+    await buildImage({
+      reference: trainerReference(image.tag),
+      containerfile: path.join(import.meta.dirname, 'Containerfile'),
+      context,
+      archive,
+      platform: `linux/${toImageArchitecture(process.arch)}`,
+    })
+    return archive
+  })
+}
+
+/** Returns a build context whose `base` directory has Python and the packages of the venv. Cached. */
+async function ensureBase(python: string): Promise<string> {
+  const venvLibrary = path.join(python, '..', '..', 'lib')
+  // The venv's wheels and bytecode fit only its own minor version, such as python3.11.
+  const [version = ''] = await readdir(venvLibrary)
+  const debian = await unpackPackages(
+    [`${version}-minimal`, `lib${version}-minimal`, `lib${version}-stdlib`, ...LIBRARIES],
+    toImageArchitecture(process.arch),
+  )
+  const key = createHash('sha256').update(JSON.stringify([python, debian.packages]))
+  const context = path.join(imagesFolder, `trainer-context-${key.digest('hex').slice(0, 16)}`)
+  if (existsSync(context)) return context
+  const draft = `${context}.new`
+  const root = path.join(draft, 'base')
+  await rm(draft, { recursive: true, force: true })
+  await cp(debian.files, root, { recursive: true, verbatimSymlinks: true })
+  const packages = path.join(root, 'usr/local/lib', version, 'dist-packages')
+  await cp(path.join(venvLibrary, version, 'site-packages'), packages, { recursive: true, filter: isNeeded })
+  await rm(path.join(root, 'usr/share'), { recursive: true })
+  for (const folder of ['usr/local/bin', 'tmp']) await mkdir(path.join(root, folder))
+  for (const name of ['python', 'python3'])
+    await symlink(`../../bin/${version}`, path.join(root, 'usr/local/bin', name))
+  await compileBytecode(python, root)
+  await rename(draft, context)
+  return context
+}
+
+function isNeeded(file: string): boolean {
+  return !/\/(__pycache__|site-packages\/(pip(-[^/]+)?|numpy\/(.+\/)?tests))$/.test(file)
+}
+
+/** The container's root is read-only, so Python would compile every module on every start. */
+async function compileBytecode(python: string, root: string): Promise<void> {
+  // The result is ignored, because some packages ship templates that are not valid Python.
+  const script = `import compileall, py_compile, sys
+compileall.compile_dir(sys.argv[1], quiet=2, stripdir=sys.argv[1], prependdir="/",
+    invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH)`
+  await run(python, ['-c', script, root], { timeoutMs: TIMEOUT_MS })
+}
+
+async function copyApplication(folder: string, files: readonly string[]): Promise<void> {
+  await rm(folder, { recursive: true, force: true })
+  const own = [
+    path.join(checkoutFolder, 'python/src/tributary_fl'),
+    path.join(import.meta.dirname, 'digits_trainer.py'),
+  ]
+  for (const file of [...own, ...files]) {
+    const target = path.join(folder, path.basename(path.resolve(file)))
+    await cp(file, target, { recursive: true, dereference: true, filter: isNeeded })
+  }
+  await run('chmod', ['--recursive', 'a+rX', folder])
+}
