@@ -12,6 +12,8 @@ export interface Topology {
   readonly nodes: readonly NodeTopology[]
   /** How long an unresponsive node stays Ready (kube-controller-manager's node-monitor-grace-period). */
   readonly nodeMonitorGraceSeconds: number
+  /** Limits the kubelets' backoff before they restart a container. Default: Kubernetes' five minutes. */
+  readonly maxRestartSeconds?: number
 }
 
 export interface Taint {
@@ -45,6 +47,15 @@ export function nodeLabels(node: NodeTopology): Record<string, string> {
 
 export function nodeTaints(node: NodeTopology): Taint[] {
   return node.role === 'edge' ? [{ key: edgeRoleLabel, effect: 'NoSchedule' }] : []
+}
+
+/** The fields of a KubeletConfiguration that the topology sets. */
+export function kubeletSettings({ maxRestartSeconds }: Topology): object {
+  if (maxRestartSeconds === undefined) return {}
+  return {
+    featureGates: { KubeletCrashLoopBackOffMax: true },
+    crashLoopBackOff: { maxContainerRestartPeriod: `${String(maxRestartSeconds)}s` },
+  }
 }
 
 /** Returns a message for the first validation error, or undefined if the topology is valid. */

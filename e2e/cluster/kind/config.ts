@@ -1,7 +1,7 @@
 // Renders a kind configuration with the same nodes, labels and taints as a netns cluster.
 import { stringify } from 'yaml'
 import { AGENT_PORT } from '../cluster.ts'
-import { nodeLabels, nodeTaints, type NodeTopology, type Topology } from '../topology.ts'
+import { kubeletSettings, nodeLabels, nodeTaints, type NodeTopology, type Topology } from '../topology.ts'
 
 /** The node image of the pinned kind release. Its Kubernetes minor version matches that of netns clusters. */
 const nodeImage =
@@ -21,6 +21,9 @@ export function kindConfig({ topology, auditPolicy }: KindSettings): string {
   return stringify({
     kind: 'Cluster',
     apiVersion: 'kind.x-k8s.io/v1alpha4',
+    ...(topology.maxRestartSeconds !== undefined && {
+      kubeadmConfigPatches: [stringify({ kind: 'KubeletConfiguration', ...kubeletSettings(topology) })],
+    }),
     nodes: topology.nodes.map((node, index) =>
       index === 0 ? controlPlane(node, topology, auditPolicy) : worker(node),
     ),

@@ -9,7 +9,7 @@ import { kubeconfig } from '../kubeconfig.ts'
 import { isRunning, startProcess, stopProcess } from '../process-record.ts'
 import { tryRun } from '#build/common/run.ts'
 import { toolPath } from '#build/tools/tools.ts'
-import type { Topology } from '../topology.ts'
+import { kubeletSettings, type Topology } from '../topology.ts'
 import { waitFor } from '../wait.ts'
 import type { NetnsLayout, NodeLayout } from './layout.ts'
 import { kubeletConfig, kubeProxyConfig } from './node-config.ts'
@@ -66,10 +66,14 @@ export async function writeNodeConfigs(
   layout: NetnsLayout,
   block: AddressBlock,
   nodes: readonly NodeLayout[],
+  topology: Topology,
 ): Promise<void> {
   for (const node of nodes) {
     const file = (name: string): string => path.join(node.configFolder, name)
-    await writeFile(file('kubelet.yaml'), kubeletConfig(node, layout.credentialsFolder))
+    await writeFile(
+      file('kubelet.yaml'),
+      kubeletConfig(node, layout.credentialsFolder, kubeletSettings(topology)),
+    )
     if (node.node.role === 'cloud') await writeFile(file('kube-proxy.yaml'), kubeProxyConfig(node, block))
   }
 }

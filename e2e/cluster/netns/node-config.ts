@@ -80,7 +80,7 @@ export function podNetwork(node: NodeLayout): string {
   )
 }
 
-export function kubeletConfig(node: NodeLayout, credentialsFolder: string): string {
+export function kubeletConfig(node: NodeLayout, credentialsFolder: string, settings: object = {}): string {
   return stringify({
     apiVersion: 'kubelet.config.k8s.io/v1beta1',
     kind: 'KubeletConfiguration',
@@ -110,6 +110,7 @@ export function kubeletConfig(node: NodeLayout, credentialsFolder: string): stri
     imageGCLowThresholdPercent: 99,
     evictionHard: { 'memory.available': '50Mi', 'nodefs.available': '1%', 'imagefs.available': '1%' },
     logging: { format: 'text' },
+    ...settings,
   })
 }
 

@@ -83,7 +83,7 @@ async function up(layout: NetnsLayout, settings: ClusterSettings): Promise<Clust
     await ensureCloudRoutes(nodes)
     step.update('control plane')
     await ensureCredentials(layout, block, nodes)
-    await writeNodeConfigs(layout, block, nodes)
+    await writeNodeConfigs(layout, block, nodes, settings.topology)
     await ensureControlPlane(layout, block, settings.topology)
     const cluster = new NetnsCluster(layout, nodes)
     await registerNodes(cluster)

@@ -13,6 +13,7 @@ const state = z.object({
       z.object({ name: z.string(), role: z.enum(['cloud', 'edge']), zone: z.string().exactOptional() }),
     ),
     nodeMonitorGraceSeconds: z.int(),
+    maxRestartSeconds: z.int().exactOptional(),
   }),
 })
 
