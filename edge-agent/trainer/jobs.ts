@@ -6,7 +6,7 @@ import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
 import type { StateVector } from './outbox/client-state.ts'
-import type { EncodingSettings } from './onnx/encoding.ts'
+import type { EncodingSettings } from './outbox/encoding.ts'
 
 export interface StepFiles {
   readonly manifest: string

@@ -1,11 +1,10 @@
 // Trains and evaluates with ONNX Runtime in the training thread. The same job gives bit-identical results.
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { readFile } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { basename } from 'node:path'
 
 import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
 import type { Summary } from '#federation/survey/summary.ts'
-import { digestHex, computeDigest } from '#lib/digest.ts'
 import {
   type Progress,
   type SampleSource,
@@ -15,13 +14,10 @@ import {
 } from '#training/index.ts'
 import { FeatureCache, type FeatureCacheSettings } from '#training/runtime/features/feature-cache.ts'
 import { newBatch } from '#training/runtime/samples.ts'
-import { writeDurably } from '#lib/files/durable.ts'
-import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
 import { redactGraphError } from '#lib/redact-errors.ts'
-import type { StateVector } from '../outbox/client-state.ts'
-import { encodeForUpload } from './encoding.ts'
+import { writeUpdate } from '../outbox/write-update.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type {
   EvaluateJobResult,
@@ -96,8 +92,7 @@ export class OnnxTrainer {
     const result = await withGraphErrors(signal, async () => trainLocally(trainers, round))
     this.#updateReport()
     const { update: _update, state: _state, ...stats } = result
-    const { bytes, state } = await encodeForUpload(result, manifest, job.encoding)
-    return { ...stats, ...(await writeUpdate(job, bytes)), state: await writeState(job, state) }
+    return { ...stats, ...(await writeUpdate(result, manifest, job)) }
   }
 
   async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
@@ -194,34 +189,6 @@ async function readState({ state }: TrainJob | EvaluateJob): Promise<ClientVecto
   const vectors: Record<string, Float32Array> = {}
   for (const [name, path] of Object.entries(state)) vectors[name] = await readVector(path)
   return vectors
-}
-
-async function writeUpdate(
-  { outputFolder, outputName }: TrainJob,
-  bytes: Uint8Array,
-): Promise<{ digest: string; size: number }> {
-  const written = retryOnFullDisk(async () => await writeDurably(join(outputFolder, outputName), bytes))
-  // Compute the digest while the write is in progress.
-  const digest = computeDigest(bytes)
-  await written
-  return { digest, size: bytes.byteLength }
-}
-
-/** File names include the digest, so that an earlier update's vectors are never overwritten. */
-async function writeState({ stateFolder }: TrainJob, state: ClientVectors): Promise<StateVector[]> {
-  const written: StateVector[] = []
-  for (const [name, values] of Object.entries(state)) {
-    const bytes = toBytes(values)
-    const digest = computeDigest(bytes)
-    const file = `${name}.${digestHex(digest).slice(0, 16)}`
-    await retryOnFullDisk(async () => await writeDurably(join(stateFolder, file), bytes))
-    written.push({ name, file, digest })
-  }
-  return written
-}
-
-function toBytes({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
-  return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
 /** Converts errors from running the graphs into redacted TrainingFailures. */

@@ -5,7 +5,7 @@ import { applyDelta } from '#federation/codecs/deltas/apply-delta.ts'
 import { EncodingError } from '#federation/codecs/errors.ts'
 import { updateLayout } from '#federation/codecs/layout.ts'
 import { bytesSource } from '#federation/codecs/source.ts'
-import { readManifest } from '#training/manifest.ts'
+import { readParameterLayout } from '#federation/parameter-layout.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { writeDurably } from '#lib/files/durable.ts'
 import type { Blob, ParameterDelta } from '#federation/wire/generated/tributary.ts'
@@ -17,7 +17,7 @@ import { blobFile, isBlobComplete } from '#federation/wire/blob-files.ts'
 export interface DeltaContext {
   readonly blobFolder: string
   readonly verified: VerifiedFiles
-  /** Path of the graph descriptor. */
+  /** Path of the graph descriptor or tensor descriptor. */
   readonly manifest: string
   readonly fetch: (blob: Blob) => Promise<string>
 }
@@ -35,7 +35,7 @@ export async function reconstructParameters(
   const chain = await findDeltaChain(parameters, deltas, context)
   if (!chain) return undefined
   try {
-    const { parameters: tensors } = readManifest(JSON.parse(await readFile(manifest, 'utf8')))
+    const { parameters: tensors } = readParameterLayout(await readFile(manifest, 'utf8'))
     const layout = updateLayout(tensors)
     let values = toFloat32(chain.base)
     for (const blob of chain.blobs) {

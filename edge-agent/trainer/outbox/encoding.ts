@@ -2,10 +2,16 @@
 import { encodeUpdate, encodeWithFeedback } from '#federation/codecs/codec.ts'
 import { readTransferConfiguration } from '#federation/codecs/configuration.ts'
 import { updateLayout } from '#federation/codecs/layout.ts'
-import type { TrainingManifest } from '#training/index.ts'
-
+import type { ParameterLayout } from '#federation/parameter-layout.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import type { LocalResult } from './local-training.ts'
+
+type Vectors = Readonly<Record<string, Float32Array>>
+
+export interface RawUpdate {
+  /** The change in all parameters, followed by any sections that the strategy adds. */
+  readonly update: Float32Array
+  readonly state: Vectors
+}
 
 export interface EncodingSettings {
   /** JSON of a TransferConfiguration. */
@@ -17,18 +23,18 @@ export interface EncodingSettings {
 export interface Encoded {
   readonly bytes: Uint8Array
   /** The node's next state, including the residual. */
-  readonly state: LocalResult['state']
+  readonly state: Vectors
 }
 
 export async function encodeForUpload(
-  { update, state }: Pick<LocalResult, 'update' | 'state'>,
-  manifest: TrainingManifest,
+  { update, state }: RawUpdate,
+  { parameters, parameterCount }: ParameterLayout,
   { transfer, seed }: EncodingSettings,
 ): Promise<Encoded> {
   const { upload } = readTransferConfiguration(JSON.parse(transfer))
   const { codec } = upload
-  const section = update.length - manifest.parameterCount
-  const layout = updateLayout(manifest.parameters, section > 0 ? [section] : [])
+  const section = update.length - parameterCount
+  const layout = updateLayout(parameters, section > 0 ? [section] : [])
   try {
     if (!upload.errorFeedback) return { bytes: encodeUpdate(update, layout, codec, seed), state }
     const { residual: before, ...others } = state

@@ -1,0 +1,41 @@
+// Encodes a trained update and persists it with the node's next state, whichever engine trained it.
+import { join } from 'node:path'
+
+import type { ParameterLayout } from '#federation/parameter-layout.ts'
+import { computeDigest, digestHex } from '#lib/digest.ts'
+import { writeDurably } from '#lib/files/durable.ts'
+import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
+import { toBytes } from '#lib/safetensors/floats.ts'
+
+import type { TrainJob, TrainJobResult } from '../jobs.ts'
+import type { StateVector } from './client-state.ts'
+import { encodeForUpload, type RawUpdate } from './encoding.ts'
+
+type Destination = Pick<TrainJob, 'encoding' | 'stateFolder' | 'outputFolder' | 'outputName'>
+
+export async function writeUpdate(
+  raw: RawUpdate,
+  layout: ParameterLayout,
+  { encoding, stateFolder, outputFolder, outputName }: Destination,
+): Promise<Pick<TrainJobResult, 'digest' | 'size' | 'state'>> {
+  const { bytes, state: vectors } = await encodeForUpload(raw, layout, encoding)
+  const written = retryOnFullDisk(async () => await writeDurably(join(outputFolder, outputName), bytes))
+  // Compute the digest while the write is in progress.
+  const digest = computeDigest(bytes)
+  await written
+  const state: StateVector[] = []
+  for (const [name, values] of Object.entries(vectors))
+    state.push(await writeStateVector(stateFolder, name, toBytes(values)))
+  return { digest, size: bytes.byteLength, state }
+}
+
+/** The name includes the digest, so that an earlier update's state is never overwritten. */
+export function describeStateFile(name: string, digest: string): StateVector {
+  return { name, file: `${name}.${digestHex(digest).slice(0, 16)}`, digest }
+}
+
+async function writeStateVector(folder: string, name: string, bytes: Uint8Array): Promise<StateVector> {
+  const vector = describeStateFile(name, computeDigest(bytes))
+  await retryOnFullDisk(async () => await writeDurably(join(folder, vector.file), bytes))
+  return vector
+}
