@@ -13,6 +13,7 @@ export interface TrainFlags extends CommonFlags {
   dataFolder: string
   workFolder: string
   handoverFolder: string
+  trainerFolder?: string
 }
 
 export interface PrepareFlags extends CommonFlags {
@@ -117,6 +118,10 @@ function addCampaignCommands(edge: Command, { train, prepare, aggregate }: Actio
       '--handover-folder <path>',
       "directory from which the node's agent reads personal parameters",
       '/handover',
+    )
+    .option(
+      '--trainer-folder <path>',
+      'directory shared with a container trainer (default: $TRIBUTARY_TRAINER; without it, the built-in engine trains)',
     )
     .action(train)
   edge

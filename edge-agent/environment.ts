@@ -62,6 +62,8 @@ export const TrainSettings = HubSettings.extend(CampaignSettings.shape)
       .string()
       .min(1)
       .max(1024 * 1024),
+    /** The directory shared with a container trainer. A variable, because older releases reject unknown flags. */
+    TRIBUTARY_TRAINER: z.string().min(1).optional(),
     /** If set, personal parameters are handed over to the agent, bound to this UID. */
     TRIBUTARY_HANDOVER_MODEL: z
       .string()

@@ -122,6 +122,7 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
     bytesPerSecond: settings.TRIBUTARY_BYTES_PER_SECOND,
     dataFolder: flags.dataFolder,
     workFolder: flags.workFolder,
+    trainerFolder: flags.trainerFolder ?? settings.TRIBUTARY_TRAINER,
     handover: modelUid === undefined ? undefined : { folder: flags.handoverFolder, modelUid, everyRound },
     threadEntry: entry,
     shardEntry: entry,

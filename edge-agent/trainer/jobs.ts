@@ -1,12 +1,21 @@
-// Messages between the main thread and the training thread. They carry the paths of verified files.
+// The Trainer seam, and the messages between the main thread and the built-in engine's thread. Jobs carry the paths of
+// verified files.
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
-import type { HoldoutSplit, Statistics } from '#federation/wire/generated/tributary.ts'
+import type { Blob, CompiledGraphs, HoldoutSplit, Statistics } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
 import type { StateVector } from './outbox/client-state.ts'
 import type { EncodingSettings } from './outbox/encoding.ts'
+
+/** The files that every engine has. */
+export interface ModelFiles {
+  /** The graph descriptor or tensor descriptor. */
+  readonly manifest: string
+  /** Weights that never change. Absent if the model has none. */
+  readonly base?: string | undefined
+}
 
 export interface StepFiles {
   readonly manifest: string
@@ -14,10 +23,8 @@ export interface StepFiles {
   readonly gpuStep?: string | undefined
 }
 
-export interface GraphFiles extends StepFiles {
+export interface GraphFiles extends ModelFiles, StepFiles {
   readonly evaluation: string
-  /** The frozen weights: base weights, then the backbone. Absent if the model has neither. */
-  readonly base?: string | undefined
   /** The graphs of the node's personal model. Set only for Ditto. */
   readonly personal?: StepFiles | undefined
 }
@@ -31,8 +38,21 @@ export interface DataJob {
   readonly campaignSeed: number
 }
 
-export interface GraphJob extends DataJob {
-  readonly graphs: GraphFiles
+/** The parts of an assignment that only a container trainer needs. */
+export interface ContainerAssignment {
+  /** JSON of TrainerSettings. */
+  readonly settings: string
+  readonly round: number
+  readonly rounds: number
+  readonly epochs: number
+  readonly seed: number
+  /** The total time of the round's attempt or evaluation. */
+  readonly deadlineSeconds: number | undefined
+}
+
+export interface GraphJob<Files = GraphFiles> extends DataJob {
+  readonly graphs: Files
+  readonly container?: ContainerAssignment
   /** If set, the GPU must not be used again. The value is the reason. */
   readonly gpuFailure?: string | undefined
   /** Path of a flat little-endian float32 vector. */
@@ -41,7 +61,7 @@ export interface GraphJob extends DataJob {
   readonly state: Readonly<Record<string, string>>
 }
 
-export interface TrainJob extends GraphJob {
+export interface TrainJob<Files = GraphFiles> extends GraphJob<Files> {
   readonly kind: 'train'
   /** The campaign's round number. Growing data sets are reread for each round. */
   readonly round: number
@@ -60,7 +80,7 @@ export interface TrainJob extends GraphJob {
   readonly outputName: string
 }
 
-export interface EvaluateJob extends GraphJob {
+export interface EvaluateJob<Files = GraphFiles> extends GraphJob<Files> {
   readonly kind: 'evaluate'
   /** Learning rate for the benchmark that compares CPU and GPU. The benchmark runs in the pod's first job. */
   readonly learningRate?: number
@@ -121,16 +141,22 @@ export interface TrainerProgress {
 }
 
 /** Runs one job at a time, off the main thread. Rejects with a TrainingFailure. */
-export interface Trainer {
+export interface Trainer<Files = GraphFiles> {
   train(
-    job: TrainJob,
+    job: TrainJob<Files>,
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
   ): Promise<TrainJobResult>
-  evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult>
+  evaluate(job: EvaluateJob<Files>, signal: AbortSignal): Promise<EvaluateJobResult>
   survey(job: SurveyJob, signal: AbortSignal): Promise<Summary>
   computeStatistics(job: StatisticsJob, signal: AbortSignal): Promise<EvaluateJobResult>
   close(): Promise<void>
+}
+
+/** A trainer, with the function that finds the files it needs among an assignment's blobs. */
+export interface Engine<Files extends ModelFiles = ModelFiles> {
+  readonly trainer: Trainer<Files>
+  readonly resolveFiles: (graphs: CompiledGraphs, toPath: (blob: Blob) => string) => Files
 }
 
 export type ThreadReply =

@@ -2,54 +2,38 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import type { Logger } from 'pino'
-
-import { loadKernels } from '#kernels/native-kernels.ts'
 import { CrashJournal } from '#lib/process/crash-journal.ts'
-import { memoryLimit } from '#lib/process/memory.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { Pacer } from '#federation/wire/transfer/pacer.ts'
 import { VerifiedFiles } from '#federation/wire/verified-files.ts'
 
 import { reclaimCachesOnFullDisk, removeCaches } from '../state-dir/cache-dir.ts'
-import { createDataLog } from './data/data-log.ts'
 import { type HandoverSettings, HandoverState } from './handover/handover.ts'
 import { ClientState } from './outbox/client-state.ts'
-import { chooseHeapLimits } from './thread/heap-limits.ts'
-import { JournaledTrainer } from './thread/journaled-trainer.ts'
+import type { Engine } from './jobs.ts'
 import { UpdateResender } from './outbox/update-resender.ts'
 import { JsonFile } from '#lib/json-file.ts'
 import { recoverLastUpdate } from './outbox/submit-update.ts'
 import { Outbox } from './outbox/outbox.ts'
 import { Participant } from './participant/participant.ts'
-import { TrainerThread } from './thread/trainer-thread.ts'
+import { type BuiltinOptions, createBuiltinEngine } from './thread/builtin-engine.ts'
 import { UnsettledUpdates } from './outbox/unsettled.ts'
 import { type UplinkListener, Uplink } from './uplink/uplink.ts'
 import { type WorkContext, executeWork } from './participant/execute-work.ts'
 import { AcceptancesRecord, ParentRecord } from './state-files.ts'
 
-export interface TrainOptions {
+export interface TrainOptions extends BuiltinOptions {
   /** Every pod connects to the hub first, and falls back to the hub when an edge controller fails. */
   readonly hub: HubEndpoint
   readonly campaign: string
   readonly node: string
-  /** The pod's UID, if known. */
-  readonly pod?: string | undefined
-  /** JSON; see DatasetConfiguration. */
-  readonly dataset: string
+  /** The directory that the pod shares with a container trainer. If absent, the built-in engine trains. */
+  readonly trainerFolder?: string | undefined
   /** Bandwidth limit for transfers. */
   readonly bytesPerSecond?: number | undefined
-  readonly dataFolder: string
-  readonly workFolder: string
   /** Set if the agent serves this campaign's personalized models. */
   readonly handover?: HandoverSettings | undefined
-  /** A module that imports worker.ts. */
-  readonly threadEntry: URL
-  /** A module that imports the training runtime's shard worker. Needed only in a bundle. */
-  readonly shardEntry?: URL
-  readonly softwareVersion: string
-  readonly log: Logger
   readonly random: () => number
   /** Monotonic time in milliseconds. Defaults to `performance.now`. */
   readonly now?: () => number
@@ -61,20 +45,14 @@ const LAST_UPDATE_TIMEOUT_MS = 5_000
 
 /** Resolves with the reason once the campaign has finished. Rejects on abort. */
 export async function runTraining(options: TrainOptions): Promise<string> {
-  const { campaign, node, dataset, log, random } = options
+  const { campaign, node, log, random } = options
   const { outbox, state, unsettled, memories, blobFolder, journal } = await openStores(options)
   const { hub, now = () => performance.now() } = options
   const pacer = createPacer(options)
   const connect = (endpoint: HubEndpoint) => new HubHttp(endpoint, { pacer })
   const uplink = await Uplink.open({ hub, connect, stateFile: memories.parent, log, random, now })
-  logKernels(log)
   reclaimCachesOnFullDisk(options.workFolder)
-  const trainer = new JournaledTrainer(createThread(options), journal, {
-    dataset,
-    softwareVersion: options.softwareVersion,
-    pod: options.pod,
-    memoryBytes: memoryLimit(),
-  })
+  const engine = await openEngine(options, journal)
   const participant: Participant = new Participant(async (work, key, signal) => {
     if (work.kind === 'train' && state instanceof HandoverState) await state.recordAssignment(work.value)
     return await executeWork(context, work, key, signal)
@@ -96,7 +74,14 @@ export async function runTraining(options: TrainOptions): Promise<string> {
     if (uplink.hasSeenController) notify({ kind: { $case: 'kept', value: resender.listKept() } })
   }
   const callbacks = { notify, reportKept, onAccepted } satisfies Partial<WorkContext>
-  const context: WorkContext = { ...shared, ...files, ...callbacks, http: uplink, trainer, hasSeenController }
+  const context: WorkContext = {
+    ...shared,
+    ...files,
+    ...callbacks,
+    ...engine,
+    http: uplink,
+    hasSeenController,
+  }
   let isFinished = false
   try {
     const listener = createListener({ participant, outbox, unsettled, resender, hasSeenController }, options)
@@ -108,7 +93,7 @@ export async function runTraining(options: TrainOptions): Promise<string> {
     await journal.close()
     shutdown.abort(new Error('the campaign is over'))
     participant.stop('the process is stopping')
-    await trainer.close()
+    await engine.trainer.close()
     // Wait for pending writes. Otherwise they could corrupt the state of the next pod that uses this directory.
     await Promise.all([participant.idle(), resender.idle()])
     await Promise.all([memories.parent.flush(), memories.acceptances.flush()])
@@ -117,18 +102,11 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   }
 }
 
-function createThread(options: TrainOptions): TrainerThread {
-  const { dataset, dataFolder, log } = options
-  const shardEntry = options.shardEntry?.href
-  const samplesFile = join(options.workFolder, 'samples.json')
-  const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
-  return new TrainerThread(options.threadEntry, settings, {
-    limits: chooseHeapLimits(dataset),
-    onRead: createDataLog(log),
-    onDecode: (progress) => {
-      log.info(progress, "decoding the data set's files")
-    },
-  })
+async function openEngine(options: TrainOptions, journal: CrashJournal): Promise<Engine> {
+  const { trainerFolder: folder, node, log } = options
+  if (folder === undefined) return createBuiltinEngine(options, journal)
+  const { openContainerEngine } = await import('./container/container-trainer.ts')
+  return await openContainerEngine({ folder, node, log })
 }
 
 /** The campaign can finish before the response to an accepted upload arrives. */
@@ -162,13 +140,6 @@ async function openStores({ workFolder, campaign, handover, log }: TrainOptions)
   return { outbox, state, unsettled, blobFolder, memories, journal }
 }
 
-/** Logs on behalf of the training thread, which loads the same kernels but has no logger. */
-function logKernels(log: Logger): void {
-  const { native, description } = loadKernels()
-  if (native) log.info({ kernels: description }, 'loaded native optimizer kernels')
-  else log.warn({ kernels: description }, 'failed to load native kernels; training will be slower')
-}
-
 interface Parts {
   readonly participant: Participant
   readonly outbox: Outbox
@@ -179,7 +150,7 @@ interface Parts {
 
 function createListener(
   { participant, outbox, unsettled, resender, hasSeenController }: Parts,
-  { campaign, softwareVersion, log }: TrainOptions,
+  { campaign, softwareVersion, trainerFolder, log }: TrainOptions,
 ): UplinkListener {
   return {
     hello: () => {
@@ -190,6 +161,7 @@ function createListener(
         softwareVersion,
         round,
         runsTasks: true,
+        ...(trainerFolder !== undefined && { hasTrainer: true }),
         ...(hasSeenController() && { kept: resender.listKept() }),
       }
     },

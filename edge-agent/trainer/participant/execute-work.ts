@@ -21,17 +21,20 @@ import { describeDataFreeError } from '#lib/redact-errors.ts'
 import { requireField, TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
 import { blobFile, DownloadError } from '#federation/wire/blob-files.ts'
-import { resolveGraphFiles } from './graph-files.ts'
 import { evaluateInitial, InitialEvaluationFile } from './initial-evaluation.ts'
-import { getEvaluationSettings, getSplitSettings, getTrainSettings } from './job-settings.ts'
-import type { EvaluateJob, GraphFiles, TrainJob, Trainer, TrainerProgress } from '../jobs.ts'
+import {
+  getContainerSettings,
+  getEvaluationSettings,
+  getSplitSettings,
+  getTrainSettings,
+} from './job-settings.ts'
+import type { Engine, EvaluateJob, ModelFiles, TrainJob, TrainerProgress } from '../jobs.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'
 import { reconstructParameters } from './parameter-deltas.ts'
 import { type SendContext, retryLogger, submitUpdate, recoverLastUpdate } from '../outbox/submit-update.ts'
 import type { StoredUpdate, UnsettledUpdates } from '../outbox/unsettled.ts'
 
-export interface WorkContext extends SendContext {
-  readonly trainer: Trainer
+export interface WorkContext extends SendContext, Engine {
   readonly blobFolder: string
   readonly verified: VerifiedFiles
   readonly unsettled: UnsettledUpdates
@@ -45,7 +48,8 @@ export interface WorkContext extends SendContext {
 
 /** An assignment whose blobs are all on disk, in the form that the trainer needs. */
 interface Prepared {
-  readonly graphs: GraphFiles
+  readonly round: number
+  readonly graphs: ModelFiles
   readonly parameters: string
   readonly parametersDigest: string
   readonly training: LocalTraining
@@ -103,7 +107,7 @@ async function train(
   const prepared = await prepare(context, assignment, signal)
   const { training, serverControl, parametersDigest } = prepared
   const file = `${round}.update`
-  const job: TrainJob = {
+  const job: TrainJob<ModelFiles> = {
     kind: 'train',
     ...(await getCommonJobFields(context, prepared)),
     ...getTrainSettings(assignment, training, context.node),
@@ -134,7 +138,7 @@ function openInitial({ blobFolder, campaign }: WorkContext): InitialEvaluationFi
 /** Rejects only on abort. */
 async function recordInitial(
   context: WorkContext,
-  job: TrainJob,
+  job: TrainJob<ModelFiles>,
   training: LocalTraining,
   signal: AbortSignal,
 ): Promise<void> {
@@ -166,7 +170,7 @@ async function evaluate(
   // The local parameters must reflect the last accepted update.
   await recoverLastUpdate(context, signal)
   const prepared = await prepare(context, assignment, signal)
-  const job: EvaluateJob = {
+  const job: EvaluateJob<ModelFiles> = {
     kind: 'evaluate',
     ...(await getCommonJobFields(context, prepared)),
     ...getEvaluationSettings(prepared.training),
@@ -206,12 +210,16 @@ async function survey(
   return { kind: { $case: 'summary', value: { round, ...answer } } }
 }
 
-async function getCommonJobFields({ state }: WorkContext, { graphs, parameters, training }: Prepared) {
+async function getCommonJobFields(
+  { state, node }: WorkContext,
+  { round, graphs, parameters, training }: Prepared,
+) {
   return {
     graphs,
     parameters,
     learningRate: training.learningRate,
     ...getSplitSettings(training),
+    ...getContainerSettings(round, training, node),
     state: await state.vectors(),
   }
 }
@@ -230,7 +238,7 @@ async function prepare(
   const { blobFolder, verified } = context
   const fetched: string[] = []
   for (const blob of Object.values(listGraphBlobs(graphs))) fetched.push(await fetch(blob))
-  const files = resolveGraphFiles(graphs, (blob) => blobFile(blobFolder, blob))
+  const files = context.resolveFiles(graphs, (blob) => blobFile(blobFolder, blob))
   const deltaContext = { blobFolder, verified, manifest: files.manifest, fetch }
   const reconstructed = await reconstructParameters(parameters, assignment.deltas, deltaContext)
   const path = reconstructed ?? (await fetch(parameters, 'parameters'))
@@ -243,7 +251,15 @@ async function prepare(
     ...(serverControl ? [serverControl] : []),
     ...(kept ? [blobFile(blobFolder, kept)] : []),
   ])
-  return { graphs: files, parameters: path, parametersDigest: parameters.digest, training, serverControl }
+  const { round } = assignment
+  return {
+    round,
+    graphs: files,
+    parameters: path,
+    parametersDigest: parameters.digest,
+    training,
+    serverControl,
+  }
 }
 
 async function fetchBlob(context: WorkContext, blob: Blob, signal: AbortSignal): Promise<string> {

@@ -2,7 +2,14 @@
 import type { Blob, CompiledGraphs } from '#federation/wire/generated/tributary.ts'
 
 import { requireField } from '#federation/wire/training-failures.ts'
-import type { GraphFiles } from '../jobs.ts'
+import type { GraphFiles, ModelFiles } from '../jobs.ts'
+
+export function resolveModelFiles(graphs: CompiledGraphs, toPath: (blob: Blob) => string): ModelFiles {
+  return {
+    manifest: toPath(requireField(graphs.manifest, 'graphs.manifest')),
+    base: graphs.base && toPath(graphs.base),
+  }
+}
 
 export function resolveGraphFiles(graphs: CompiledGraphs, toPath: (blob: Blob) => string): GraphFiles {
   const path = (blob: Blob | undefined, field: string): string =>

@@ -25,9 +25,9 @@ const InitialRecord = z.object({
 type InitialRecord = z.infer<typeof InitialRecord>
 
 /** Returns undefined unless `job` trains round 1 and the campaign asks for statistics. */
-export async function evaluateInitial(
-  trainer: Pick<Trainer, 'evaluate'>,
-  job: TrainJob,
+export async function evaluateInitial<Files>(
+  trainer: Pick<Trainer<Files>, 'evaluate'>,
+  job: TrainJob<Files>,
   evaluation: EvaluateJob['evaluation'],
   signal: AbortSignal,
 ): Promise<InitialEvaluation | undefined> {

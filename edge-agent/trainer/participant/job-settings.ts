@@ -16,6 +16,17 @@ export function getEvaluationSettings({ evaluation }: LocalTraining): Pick<Evalu
   return evaluation === undefined ? {} : { evaluation: readEvaluationSettings(evaluation) }
 }
 
+export function getContainerSettings(
+  round: number,
+  { trainer: settings, rounds = round, epochs, seed, deadlineSeconds }: LocalTraining,
+  node: string,
+): Pick<EvaluateJob, 'container'> {
+  if (settings === undefined) return {}
+  return {
+    container: { settings, round, rounds, epochs, deadlineSeconds, seed: roundSeed(seed, round, node) },
+  }
+}
+
 export function getTrainSettings(
   { round, transfer, measureInitialLoss }: TrainAssignment,
   { epochs, learningRate, seed }: LocalTraining,
