@@ -1,19 +1,38 @@
 // The job that decides whether a file can be a version of an EdgeModel.
 import { readFile } from 'node:fs/promises'
 import type { OutputFile } from '#federation/coordinator/compiler.ts'
+import { isFloatDtype } from '#lib/safetensors/floats.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { prepareForServing } from '#training/data/data.ts'
 import { assertLoadable, assertServable, countParameters, ModelError } from '#training/index.ts'
 import type { CompilerJob, CompilerResults } from './jobs.ts'
 import type { WriteOutput } from './output.ts'
+import { countElements } from './tensors/describe.ts'
+import { detectFileFormat } from './tensors/read.ts'
+import { readSafetensorsFile } from './tensors/safetensors-file.ts'
 
 export async function admit(
   { model, data }: CompilerJob & { kind: 'admit' },
   output: WriteOutput,
 ): Promise<CompilerResults['admit']> {
+  if ((await detectFileFormat(model)) === 'safetensors') return admitSafetensors(model, data)
   const described = await rewriteForServing(model, data, output)
   globalThis.gc?.()
   return { parameterCount: await checkServable(described?.path ?? model), ...(described && { described }) }
+}
+
+async function admitSafetensors(path: string, data: string): Promise<CompilerResults['admit']> {
+  if (data !== '') {
+    throw new ModelError(
+      'spec.inputs and spec.outputs describe how nodes serve an ONNX model, but the source is a safetensors file, ' +
+        'which nodes only store; remove both fields, or export an ONNX file with tributary_fl.torch.export',
+    )
+  }
+  const tensors = [...readSafetensorsFile(await readFile(path)).tensors.values()]
+  return {
+    format: 'safetensors',
+    parameterCount: countElements(tensors.filter(({ dtype }) => isFloatDtype(dtype))),
+  }
 }
 
 /** Returns undefined if the file is served as it is. */

@@ -8,6 +8,7 @@ import {
   type CompiledModel,
   compileEvaluation,
   type Model,
+  ModelError,
   Personalization,
   readModel,
   type TrainingConfigurationInput,
@@ -15,6 +16,7 @@ import {
 import { joinFrozenFile } from '#training/runtime/features/frozen-file.ts'
 import type { CompilerJob } from './jobs.ts'
 import { toJsonBytes, type WriteOutput } from './output.ts'
+import { detectFileFormat } from './tensors/read.ts'
 
 /** A separate function lets the caller garbage-collect the file's bytes. V8 ignores native memory pressure. */
 async function loadModel(path: string): Promise<Model> {
@@ -26,6 +28,12 @@ export async function compile(
   { model: path, settings }: CompilerJob & { kind: 'compile' },
   output: WriteOutput,
 ): Promise<CompiledTraining> {
+  if ((await detectFileFormat(path)) === 'safetensors') {
+    throw new ModelError(
+      'the model is a safetensors file, which has no graph for the built-in engine; set trainer.type to Container, ' +
+        'or export an ONNX file with tributary_fl.torch.export',
+    )
+  }
   const { survey, unsurveyed, ...others } = settings
   if (unsurveyed !== undefined) {
     const warnings = warnOfUnlearnedScales(listUnlearnedScales(await readFile(path), unsurveyed))

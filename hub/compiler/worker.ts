@@ -3,6 +3,7 @@ import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
 import { admit, rejectModel } from './admit.ts'
 import { compile } from './compile.ts'
+import { compileTensors } from './compile-tensors.ts'
 import { encodeDelta, encodeVersionDelta, quantize } from './deltas.ts'
 import type { CompilerResults, CompilerWork } from './jobs.ts'
 import { createOutputWriter } from './output.ts'
@@ -14,7 +15,7 @@ async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[k
     case 'admit':
       return admit(job, output).catch(rejectModel)
     case 'compile':
-      return compile(job, output)
+      return job.settings.trainer ? compileTensors(job.model, job.settings, output) : compile(job, output)
     case 'publish':
       return publish(job, output)
     case 'delta':

@@ -97,6 +97,19 @@ export function readExporterMetadata({ graph, producerName, producerVersion }: M
   }
 }
 
+export interface StateDict {
+  readonly parameters: readonly string[]
+  readonly buffers: readonly string[]
+}
+
+/** Lists the module's parameters and persistent buffers. Returns undefined unless the dynamo exporter listed them. */
+export function readStateDict({ graph }: ModelProto): StateDict | undefined {
+  const { parameters, buffers } = new Signature((graph && getMetadataValue(graph, SIGNATURE)) ?? '')
+  return parameters.size === 0
+    ? undefined
+    : { parameters: [...new Set(parameters.values())], buffers: [...buffers] }
+}
+
 function isLostDropout(node: NodeProto): boolean {
   return node.opType === 'Identity' && getMetadataValue(node, CLASSES)?.includes(".Dropout'") === true
 }
@@ -125,6 +138,8 @@ function collectDefined<Entry, Value>(
 class Signature {
   /** Maps placeholder names (`p_body_0_weight`) to parameter names (`body.0.weight`). */
   readonly parameters = new Map<string, string>()
+  /** The buffers that are part of the module's state_dict. */
+  readonly buffers = new Set<string>()
   readonly #targets = new Set<string>()
   readonly #others = new Set<string>()
 
@@ -133,6 +148,7 @@ class Signature {
       const [, name = '', kind, target] = /^(\w+): (\w+) target='([^']*)'/.exec(line) ?? []
       if (target === undefined) continue
       if (kind === 'PARAMETER') this.parameters.set(name, target)
+      if (kind === 'BUFFER' && !line.includes('persistent=False')) this.buffers.add(target)
       ;(kind === 'PARAMETER' ? this.#targets : this.#others).add(target)
     }
   }

@@ -59,7 +59,11 @@ function listStoredLossReads(model: ModelProto): ValueInfoProto[] {
   return stored ? [...getUsedValues(stored)].map((name) => create(ValueInfoProtoSchema, { name })) : []
 }
 
-function readVector(parameters: Uint8Array, manifest: TrainingManifest): Float32Array {
+/** Returns a view of `parameters` if they are aligned. Throws unless they have the right length and are finite. */
+export function readVector(
+  parameters: Uint8Array,
+  manifest: Pick<TrainingManifest, 'parameterCount'>,
+): Float32Array {
   if (parameters.byteLength !== manifest.parameterCount * 4) {
     throw new ModelError(
       `parameters have ${parameters.byteLength} bytes; the manifest's ${manifest.parameterCount} elements ` +
@@ -121,7 +125,7 @@ function writeParameter(
   else weights.replace(initializer, tensor)
 }
 
-function putInInferenceMode(graph: GraphProto): void {
+export function putInInferenceMode(graph: GraphProto): void {
   for (const node of graph.node) {
     if (node.opType === 'BatchNormalization') {
       node.attribute = node.attribute.filter(({ name }) => name !== 'training_mode')

@@ -21,8 +21,13 @@ const INITIALIZER = GraphProtoSchema.field.initializer.number
 const RAW_DATA = TensorProtoSchema.field.rawData.number
 
 export function serializeModel(model: ModelProto): Uint8Array {
+  return Buffer.concat(serializePieces(model))
+}
+
+/** The pieces share memory with the initializers. */
+export function serializePieces(model: ModelProto): Uint8Array[] {
   const graph = model.graph ? encodeDelimited(GRAPH, encodeGraph(model.graph)) : []
-  return Buffer.concat(encodeWithField(ModelProtoSchema, model, GRAPH, graph))
+  return encodeWithField(ModelProtoSchema, model, GRAPH, graph)
 }
 
 function encodeGraph(graph: GraphProto): Uint8Array[] {
