@@ -50,7 +50,14 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
     const address = formatHubAddress({ host: options.nodeAddress, port: server.port })
     log.info({ address, tier: options.zone }, 'edge controller is serving')
     const { campaign, zone: tier, softwareVersion } = options
-    const following = controller.follow({ campaign, tier, softwareVersion, address, certificate })
+    const following = controller.follow({
+      campaign,
+      tier,
+      softwareVersion,
+      address,
+      certificate,
+      supportsTrainers: true,
+    })
     return await Promise.race([done.promise, following])
   } finally {
     await journal.close()

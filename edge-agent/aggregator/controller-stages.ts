@@ -6,6 +6,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { buildCommit } from '#federation/coordinator/campaign/commit.ts'
 import { Round } from '#federation/coordinator/campaign/round.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
+import { usesTrainer } from '#federation/coordinator/plan/trainer.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
 import type { WallClock } from '#lib/clock.ts'
@@ -68,7 +69,7 @@ export class ControllerStages implements Stages {
 
   async #start(campaign: Campaign, { start }: TierPlan): Promise<boolean> {
     if (!start || campaign.start) return false
-    await campaign.saveStart(toStartRecord(start))
+    await campaign.saveStart(toStartRecord(start, usesTrainer(campaign.plan)))
     return true
   }
 

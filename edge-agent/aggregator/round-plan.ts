@@ -2,6 +2,7 @@
 // end.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { recordLimits } from '#federation/coordinator/nodes/trainer-limits.ts'
 import type {
   AttemptRecord,
   Deltas,
@@ -19,11 +20,12 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
 
-export function toStartRecord(start: CampaignStart): StartRecord {
+/** @param hasTrainer whether a container trains, which needs no graphs */
+export function toStartRecord(start: CampaignStart, hasTrainer = false): StartRecord {
   return {
     baseVersion: start.baseVersion,
     baseDigest: start.baseDigest,
-    graphs: toGraphsRecord(start.graphs),
+    graphs: toGraphsRecord(start.graphs, hasTrainer),
     parameters: requireField(start.parameters, 'start.parameters'),
     trainableCount: start.trainableCount,
     tensors: start.tensors.map(({ dimensions, trainable }) => ({ shape: dimensions, trainable })),
@@ -31,11 +33,12 @@ export function toStartRecord(start: CampaignStart): StartRecord {
   }
 }
 
-function toGraphsRecord(graphs: CompiledGraphs | undefined): StartRecord['graphs'] {
+function toGraphsRecord(graphs: CompiledGraphs | undefined, hasTrainer: boolean): StartRecord['graphs'] {
   const { manifest, trainingStep, evaluation } = requireField(graphs, 'start.graphs')
+  const record = { ...listGraphBlobs(graphs), manifest: requireField(manifest, 'start.graphs.manifest') }
+  if (hasTrainer) return record
   return {
-    ...listGraphBlobs(graphs),
-    manifest: requireField(manifest, 'start.graphs.manifest'),
+    ...record,
     trainingStep: requireField(trainingStep, 'start.graphs.training_step'),
     evaluation: requireField(evaluation, 'start.graphs.evaluation'),
   }
@@ -64,7 +67,7 @@ export function decideAttempt(
     const carriedOver = hubRules?.takesLate ? trackCountedNodes(known.attempt, basis) : {}
     return { ...known.attempt, ...roster, ...carriedOver }
   }
-  return createAttempt(wanted, basis, { ...roster, nowMs })
+  return { ...createAttempt(wanted, basis, { ...roster, nowMs }), ...recordLimits(plan, wanted) }
 }
 
 /** A round is `over` once it is merged or superseded. The hub may still reopen a locally committed round. */
@@ -120,7 +123,7 @@ function createAttempt(
 
 /** Creates a placeholder attempt, so that the zone's pods can evaluate a round this controller did not run. */
 export function createEvalOnlyAttempt(
-  { round, parameters }: MergedRound,
+  { round, parameters, rounds }: MergedRound,
   nowMs: number,
 ): AttemptRecord | undefined {
   if (!parameters) return undefined
@@ -135,6 +138,7 @@ export function createEvalOnlyAttempt(
     state: {},
     learningRate: 1,
     population: 1,
+    ...(rounds !== undefined && { limits: { rounds, deadlineSeconds: 0 } }),
   }
 }
 

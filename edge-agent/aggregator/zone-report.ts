@@ -79,7 +79,7 @@ export function listNodeMessages({ rounds, current }: Pick<Campaign, 'rounds' | 
 function listNodeResults(round: Round): KeyedMessage[] {
   const { number, result } = round
   const evaluations = [...round.evaluations.values()].map(
-    ({ participant: node, stored: _stored, zone: _zone, ...payload }) => {
+    ({ participant: node, stored: _stored, zone: _zone, ratios: _ratios, ...payload }) => {
       const parametersDigest = result?.parameters.digest ?? ''
       const value = { node, result: { round: number, parametersDigest, ...payload } }
       const message: AggregatorMessage = { kind: { $case: 'evaluation', value } }

@@ -20,7 +20,10 @@ export interface PredictedBatch {
   readonly lastKnown?: Numbers | undefined
 }
 
-export function withhold(reason: 'TooFewSamples' | 'NoPredictions' | 'NotFinite'): Statistics {
+/** Why a node sends no statistics. Only a container trainer's are NotSent or Invalid. */
+export const WITHHELD_REASONS = ['TooFewSamples', 'NoPredictions', 'NotFinite', 'NotSent', 'Invalid'] as const
+
+export function withhold(reason: (typeof WITHHELD_REASONS)[number]): Statistics {
   return { values: {}, withheld: reason }
 }
 

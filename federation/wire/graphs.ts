@@ -6,3 +6,9 @@ export function listGraphBlobs(graphs: CompiledGraphs | undefined): Record<strin
   const fields: Record<string, Blob | undefined> = { ...graphs }
   return Object.fromEntries(Object.entries(fields).flatMap(([field, blob]) => (blob ? [[field, blob]] : [])))
 }
+
+/** A container trainer's campaign has no training step and no evaluation graph. */
+export function toCompiledGraphs(blobs: Partial<CompiledGraphs>): CompiledGraphs {
+  const { manifest, trainingStep, evaluation, ...others } = blobs
+  return { manifest, trainingStep, evaluation, ...others }
+}

@@ -14,6 +14,7 @@ import { getRoundFacts } from '#federation/coordinator/campaign/round-facts.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
 import { RETAINED_ROUNDS } from '#federation/coordinator/placement.ts'
+import { isMeasuredLoss, usesTrainer } from '#federation/coordinator/plan/trainer.ts'
 import { sumFleetData } from './fleet-data.ts'
 import { groupByAccelerator } from './accelerator-usage.ts'
 import { buildCampaignResults, buildRoundResults } from './results/result-state.ts'
@@ -62,6 +63,7 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
     ...buildCampaignResults(campaign),
     ...describeCompilation(campaign),
     supportsTasks: true,
+    supportsTrainers: true,
   }
 }
 
@@ -115,6 +117,7 @@ export function unknownCampaign(uid: string): CampaignState {
     survey: undefined,
     problem: '',
     supportsTasks: true,
+    supportsTrainers: true,
   }
 }
 
@@ -124,7 +127,7 @@ function buildRoundState(campaign: Campaign, round: Round): RoundState {
     round: round.number,
     attempt: round.attempt.attempt,
     phase: PHASES[getPhase(getRoundFacts(campaign, round))],
-    ...sumContributions(listContributions(campaign, round)),
+    ...sumContributions(campaign, listContributions(campaign, round)),
     wanted: campaign.lateRule?.bufferSize ?? countExpected(campaign, round),
     ...buildSurveyState(campaign, round),
     minimumUpdates: round.attempt.minimumUpdates,
@@ -180,11 +183,18 @@ function listContributions({ counted, plan }: Campaign, round: Round): readonly 
 }
 
 function sumContributions(
+  { plan }: Campaign,
   updates: readonly Contribution[],
 ): Pick<RoundState, 'received' | 'samples' | 'trainingLoss'> {
-  const samples = updates.reduce((sum, update) => sum + update.samples, 0)
+  const countSamples = (all: readonly Contribution[]) => all.reduce((sum, update) => sum + update.samples, 0)
   const weightedLoss = updates.reduce((sum, update) => sum + update.samples * update.loss, 0)
-  return { received: updates.length, samples, trainingLoss: samples > 0 ? weightedLoss / samples : 0 }
+  const weight = countSamples(updates.filter(({ loss }) => isMeasuredLoss(plan, loss)))
+  const unknown = usesTrainer(plan) ? Number.NaN : 0
+  return {
+    received: updates.length,
+    samples: countSamples(updates),
+    trainingLoss: weight > 0 ? weightedLoss / weight : unknown,
+  }
 }
 
 function getClosedAtMs(round: Round): number {

@@ -20,10 +20,11 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { type MergedWithDeltas, withDeltas, withoutDeltas } from '#federation/coordinator/merging/deltas.ts'
 import { chooseDeltaBase, type Published } from '#federation/coordinator/merging/delta-base.ts'
 import { getEvaluatedVersion, getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
+import { getTrainer } from '#federation/coordinator/plan/trainer.ts'
 import { describeLargestUpdate } from '#federation/coordinator/summary/largest-update.ts'
 import { listSurveyOutliers } from './results/round-outliers.ts'
 import { dropFinalStatistics, dropStatistics, summarizeRound } from './results/summarize-round.ts'
-import { failOutdatedPods, skipMerge, validateVersion } from './tasks.ts'
+import { skipMerge, validateVersion } from './tasks.ts'
 import { selectEvaluators } from './evaluators.ts'
 import { mergeRound, type Merged } from '#federation/coordinator/merging/merging.ts'
 import { attemptToOpen } from './open-attempt.ts'
@@ -65,7 +66,6 @@ export class HubStages implements Stages {
   async prepare(campaign: Campaign): Promise<void> {
     const { clock } = this.#context
     const { plan } = campaign
-    await failOutdatedPods(campaign)
     await dropFinalStatistics(campaign)
     if (campaign.start) return beginTraining(campaign, clock)
     if (campaign.failure || plan.finished || getStatisticsRequest(plan) !== undefined) return
@@ -192,6 +192,16 @@ function getCompileSettings(
   surveyed: Statistics | undefined,
 ): CompileSettings {
   const { task, training, podLimitBytes } = campaign.plan
+  const trainer = getTrainer(campaign.plan)
+  if (trainer) {
+    const { runningState } = trainer
+    return {
+      configuration: training.training,
+      trainer: { runningState },
+      unsurveyed: data,
+      ...(task && { evaluationOnly: true }),
+    }
+  }
   if (task) return { configuration: training.training, evaluationOnly: true, unsurveyed: data }
   const survey = surveyed &&
     data !== undefined && { survey: { data, columns: surveyed.columns, labels: surveyed.labels?.columns } }
@@ -228,8 +238,8 @@ async function putGraphs(
 ): Promise<StartRecord['graphs']> {
   return {
     manifest: await blobs.put(manifest),
-    trainingStep: await blobs.put(trainingStep),
-    evaluation: await blobs.put(evaluation),
+    ...(trainingStep && { trainingStep: await blobs.put(trainingStep) }),
+    ...(evaluation && { evaluation: await blobs.put(evaluation) }),
     ...(base && { base: await blobs.put(base) }),
     ...(gpuStep && { gpuStep: await blobs.put(gpuStep) }),
     ...(personal?.gpuStep && { personalGpuStep: await blobs.put(personal.gpuStep) }),

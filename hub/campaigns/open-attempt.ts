@@ -1,6 +1,7 @@
 // Builds the record that opens a round or a new attempt. A round keeps its parameters and settings across attempts,
 // even if the plan changes later.
 import { learningRateAt } from '#training/runtime/schedule.ts'
+import { recordLimits } from '#federation/coordinator/nodes/trainer-limits.ts'
 import { parseSchedule } from '#federation/coordinator/plan/plan.ts'
 import { getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { findBestRound } from '#federation/coordinator/summary/finished-rounds.ts'
@@ -21,7 +22,16 @@ export function attemptToOpen(campaign: Campaign, openedMs: number): AttemptReco
   if (!basis) return undefined
   const { round, attempt, participants, minimumUpdates, deadlineSeconds } = planned
   const deadlineMs = openedMs + deadlineSeconds * 1000
-  return { round, attempt, participants, minimumUpdates, openedMs, deadlineMs, ...basis }
+  return {
+    round,
+    attempt,
+    participants,
+    minimumUpdates,
+    openedMs,
+    deadlineMs,
+    ...basis,
+    ...recordLimits(plan, planned),
+  }
 }
 
 function getAttemptBasis({ plan, current }: Campaign): Basis | undefined {

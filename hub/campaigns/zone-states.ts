@@ -6,6 +6,12 @@ import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
 
 const MAX_NAMED_NODES = 5
 
+const OUTDATED = {
+  problemReason: 'TrainerNotSupported',
+  problemMessage:
+    "the edge controller's release cannot run a container trainer's campaign, so the zone's nodes use the hub: upgrade the edge image",
+}
+
 export function buildZoneStates(campaign: Campaign): TierState[] {
   return campaign.plan.tiers.map((zone) => buildZoneState(campaign, zone))
 }
@@ -28,7 +34,7 @@ function buildZoneState(campaign: Campaign, zone: PlannedZone): TierState {
     received: received.length,
     wanted: current?.attempt.participants.filter((node) => members.has(node)).length ?? 0,
     delivered: [...(current?.sums.values() ?? [])].some(({ tier }) => tier === name),
-    ...getZoneProblem(campaign, zone),
+    ...(controllers.isOutdated(name) ? OUTDATED : getZoneProblem(campaign, zone)),
   }
 }
 

@@ -4,6 +4,7 @@ import { isQuantized } from '#federation/codecs/configuration.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { isLastRound, parseTraining } from '../plan/plan.ts'
+import { usesTrainer } from '../plan/trainer.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import type { VersionRecord } from '../store/records.ts'
 import type { DeltaBase } from './deltas.ts'
@@ -48,7 +49,7 @@ function getPreviousVersion(
   published: Published,
 ): { readonly digest: string; readonly parameters: BlobReference } | undefined {
   // Versions do not contain adapters. One delta across all adapter rounds would lose accuracy and save nothing.
-  if (start?.graphs.base && parseTraining(plan.training).adapters) return undefined
+  if (start?.graphs.base && !usesTrainer(plan) && parseTraining(plan.training).adapters) return undefined
   const digest = published?.digest ?? start?.baseDigest
   const parameters = published ? rounds.get(published.round)?.result?.parameters : start?.parameters
   return digest !== undefined && parameters ? { digest, parameters } : undefined

@@ -1,11 +1,7 @@
 // Computes a training pod's assignment as a pure function of the campaign. A changed assignment is resent.
 import { isQuantized } from '#federation/codecs/configuration.ts'
-import type {
-  Assignment,
-  CompiledGraphs,
-  LocalTraining,
-  TrainAssignment,
-} from '#federation/wire/generated/tributary.ts'
+import type { Assignment, LocalTraining, TrainAssignment } from '#federation/wire/generated/tributary.ts'
+import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import type { Survey } from '../campaign/survey.ts'
@@ -19,8 +15,10 @@ import {
   findTrainingRound,
 } from '../placement.ts'
 import { withReleasedSplit } from '../plan/plan.ts'
+import { usesTrainer } from '../plan/trainer.ts'
 import type { StartRecord } from '../store/records.ts'
 import { assignTask } from './task-responses.ts'
+import { withLimits } from './trainer-limits.ts'
 
 export function computeAssignment(campaign: Campaign, node: string): Assignment {
   const { kind } = assignWork(campaign, node)
@@ -62,6 +60,11 @@ function assignRound(campaign: Campaign, node: string): Assignment {
   const { start, current } = campaign
   if (!start) return idle('CompilingTraining')
   if (!current) return idle('WaitingForRound')
+  if (usesTrainer(campaign.plan) && campaign.presence.get(node).lacksTrainer) return idle('FailedInThisRound')
+  return assignOpenRound(campaign, current, start, node)
+}
+
+function assignOpenRound(campaign: Campaign, current: Round, start: StartRecord, node: string): Assignment {
   if (!current.closed && current.awaitsEvaluation(node))
     return assignEvaluation(campaign, current, start, node)
   if (current.attempt.pausedMs !== undefined) return idle('RoundPaused')
@@ -85,9 +88,9 @@ function getIdleReason(campaign: Campaign, current: Round, node: string): string
 function assignTraining(campaign: Campaign, round: Round, start: StartRecord, node: string): Assignment {
   const value = {
     round: round.number,
-    graphs: getGraphs(start),
+    graphs: toCompiledGraphs(start.graphs),
     parameters: round.attempt.base,
-    training: getLocalTraining(campaign, round, node),
+    training: withLimits(getLocalTraining(campaign, round, node), round.attempt),
     deadlineUnixMs: campaign.getDeadline(round),
     serverControl: campaign.strategy.sections.includes('control')
       ? round.attempt.state['control']
@@ -104,9 +107,13 @@ function assignTraining(campaign: Campaign, round: Round, start: StartRecord, no
 function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord, node: string): Assignment {
   const value = {
     round: round.number,
-    graphs: getGraphs(start),
+    graphs: toCompiledGraphs(start.graphs),
     parameters: round.result?.parameters,
-    training: getLocalTraining(campaign, round, node),
+    training: withLimits(
+      getLocalTraining(campaign, round, node),
+      round.attempt,
+      campaign.plan.evaluationDeadlineSeconds,
+    ),
     deadlineUnixMs: round.result?.evaluationDeadlineMs ?? 0,
     deltas: round.result?.deltas ?? [],
     ...getKeptParameters(campaign, start),
@@ -120,10 +127,6 @@ function getKeptParameters(
   { parameters }: StartRecord,
 ): Pick<TrainAssignment, 'keptParameters'> {
   return isQuantized(download) ? { keptParameters: parameters.digest } : {}
-}
-
-function getGraphs(start: StartRecord): CompiledGraphs {
-  return { ...start.graphs }
 }
 
 /** Uses the scheduled learning rate that was fixed when the round opened. */

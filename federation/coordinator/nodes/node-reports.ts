@@ -16,6 +16,7 @@ import { saveConflict, recordZoneDrop } from '../updates/accept-update.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import type { EvaluationRecord } from '../store/results.ts'
+import { getTrainer } from '../plan/trainer.ts'
 import { findTrainingRound } from '../placement.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
@@ -69,15 +70,20 @@ export async function recordEvaluation(
   result: EvaluationResult,
 ): Promise<void> {
   const { task } = campaign.plan
-  const message = task ? validateResponse(task, result) : validateEvaluation(result)
+  const message = validateResponse(campaign.plan, result)
   if (message !== undefined) {
     return recordFailure(campaign, node, { round: result.round, reason: 'EvaluationRefused', message })
   }
   await campaign.lockedFor(node, async () => {
     const round = campaign.rounds.get(result.round)
     if (!round || round.evaluations.has(node)) return
-    if ((task ? acceptsResponse : acceptsEvaluation)(round, node, result))
-      await saveEvaluation(round, { participant: node, zone: findTaskZone(campaign.plan, node) }, result)
+    if (!(task ? acceptsResponse : acceptsEvaluation)(round, node, result)) return
+    const initial = result.initial && sanitizeInitial(result.initial, campaign)
+    await saveEvaluation(
+      round,
+      { participant: node, zone: findTaskZone(campaign.plan, node) },
+      { ...result, initial },
+    )
   })
   campaign.changedFor(node)
 }
@@ -96,19 +102,19 @@ async function saveEvaluation(
   sender: Pick<EvaluationRecord, 'participant' | 'zone'>,
   result: EvaluationResult,
 ): Promise<void> {
-  const { samples, metrics, columns, statistics } = result
+  const { samples, metrics, columns, statistics, initial } = result
   // A newer release may send unknown values. Drop the affected status details, but keep the evaluation.
   const { data: device } = AcceleratorUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
-  const initial = result.initial && sanitizeInitial(result.initial)
   const stored = (statistics ?? initial) && { initial: initial !== undefined }
   if (stored) await round.statistics.write(sender.participant, { statistics, initial })
-  await round.addEvaluation({ ...sender, samples, metrics, columns, device, data, stored })
+  const ratios = statistics?.ratios && { ratios: statistics.ratios.values }
+  await round.addEvaluation({ ...sender, samples, metrics, ...ratios, columns, device, data, stored })
 }
 
 /** An invalid initial evaluation must not cost the node its evaluation. It is counted as withheld instead. */
-function sanitizeInitial(initial: InitialEvaluation): InitialEvaluation {
-  if (validateEvaluation(initial) === undefined) return initial
+function sanitizeInitial(initial: InitialEvaluation, { plan }: Campaign): InitialEvaluation {
+  if (validateEvaluation(initial, getTrainer(plan)) === undefined) return initial
   return { samples: 0, metrics: {}, statistics: { values: {}, withheld: 'EvaluationRefused' } }
 }
 

@@ -39,6 +39,7 @@ export class ParticipantHandler {
       trainsFrom: hello.round,
       kept,
       lacksTasks: hello.runsTasks !== true,
+      lacksTrainer: hello.hasTrainer !== true,
     })
     this.#recordLeftController(hello)
   }
@@ -88,7 +89,7 @@ export class ParticipantHandler {
   end(): void {
     // A newer stream from the same pod may have replaced this one.
     if (this.#campaign.presence.get(this.#node).stream !== this) return
-    this.#updatePresence({ stream: undefined, lacksTasks: false })
+    this.#updatePresence({ stream: undefined, lacksTasks: false, lacksTrainer: false })
     this.#campaign.changedFor(this.#node)
   }
 

@@ -1,20 +1,27 @@
 // Validates a node's evaluation, which feeds the status, early stopping and the signed version manifest.
 import { MEAN_METRICS } from '#federation/metrics/settings.ts'
 import { validateStatistics } from '#federation/metrics/validate.ts'
+import type { TrainerSettings } from '#federation/trainer/settings.ts'
 import { isDigest } from '#lib/digest.ts'
 import type { EvaluationResult } from '../../wire/generated/tributary.ts'
 import { MAX_METRIC, MAX_SAMPLES } from '../updates/bounds.ts'
 
 type Evaluation = Pick<EvaluationResult, 'samples' | 'metrics' | 'columns' | 'statistics'>
 
-const METRICS: readonly string[] = MEAN_METRICS
 const MAX_QUOTED_LENGTH = 64
 
 /** Returns an error message for an invalid evaluation. A node without held-out samples reports no metrics. */
-export function validateEvaluation(evaluation: Evaluation): string | undefined {
+export function validateEvaluation(
+  evaluation: Evaluation,
+  trainer?: Pick<TrainerSettings, 'metrics'>,
+): string | undefined {
   const { metrics, statistics } = evaluation
+  const names = trainer ? [...new Set(trainer.metrics.map(({ as }) => as))] : MEAN_METRICS
   return (
-    validateSamples(evaluation) ?? validateMetrics(metrics) ?? (statistics && validateStatistics(statistics))
+    validateSamples(evaluation) ??
+    validateMetrics(Object.entries(metrics), names) ??
+    validateRatios(evaluation, trainer ? names : []) ??
+    (statistics && validateStatistics(statistics))
   )
 }
 
@@ -28,11 +35,28 @@ export function validateSamples({ samples, metrics, columns }: Evaluation): stri
   return "the evaluation's columns field is not a digest"
 }
 
-function validateMetrics(metrics: Evaluation['metrics']): string | undefined {
-  const entries = Object.entries(metrics)
-  const unknown = entries.find(([name]) => !METRICS.includes(name))
+function validateRatios({ samples, statistics }: Evaluation, names: readonly string[]): string | undefined {
+  const ratios = Object.entries(statistics?.ratios?.values ?? {})
+  if (ratios.length > 0 && samples === 0) return 'the evaluation has ratios but no samples'
+  const problem = validateMetrics(
+    ratios.map(([name, { sum }]) => [name, sum]),
+    names,
+  )
+  const invalid = ratios.find(([, { count }]) => !(count >= 0 && count <= MAX_METRIC))
+  return (
+    problem ??
+    (invalid &&
+      `the evaluation's ratio ${invalid[0]} has the count ${invalid[1].count}; expected 0 to ${MAX_METRIC}`)
+  )
+}
+
+function validateMetrics(
+  entries: readonly (readonly [string, number])[],
+  names: readonly string[],
+): string | undefined {
+  const unknown = entries.find(([name]) => !names.includes(name))
   if (unknown) {
-    return `the evaluation's metric "${unknown[0].slice(0, MAX_QUOTED_LENGTH)}" is not known; expected ${METRICS.join(', ')}`
+    return `the evaluation's metric "${unknown[0].slice(0, MAX_QUOTED_LENGTH)}" is not known; expected ${names.join(', ') || 'none'}`
   }
   const outOfRange = entries.find(([, value]) => !(Math.abs(value) <= MAX_METRIC))
   if (!outOfRange) return undefined

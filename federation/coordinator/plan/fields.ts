@@ -14,6 +14,7 @@ export const name = z
     /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/,
     `is not a Kubernetes name of at most ${MAX_NAME_LENGTH} characters`,
   )
+export const positiveInt = z.int().min(1)
 export const seconds = z
   .int()
   .min(1)

@@ -1,11 +1,10 @@
 // Validates the operator's plans. Errors name the field, its value and what is expected.
-import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { StrategyConfiguration } from '../../aggregation/configuration.ts'
 import { validateUpdateCount } from '../../aggregation/preconditions.ts'
-import { getLocalObjective, createStrategy } from '../../aggregation/create-strategy.ts'
+import { createStrategy } from '../../aggregation/create-strategy.ts'
 import { TransferConfiguration } from '../../codecs/configuration.ts'
-import { Personalization, TrainingConfiguration } from '#training/configuration.ts'
+import { TrainingConfiguration } from '#training/configuration.ts'
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
 import {
   HoldoutSplit,
@@ -15,49 +14,9 @@ import {
 } from '../../wire/generated/tributary.ts'
 import { RequestError } from '../errors.ts'
 import { MAX_ZONES, PlannedZone, validateZones } from './zones.ts'
-import { configuration, evaluationSettings, MAX_JSON_LENGTH, name, seconds, uid } from './fields.ts'
+import { MAX_JSON_LENGTH, name, positiveInt, seconds, uid } from './fields.ts'
 import { Task, TaskTraining } from './task.ts'
-
-const positiveInt = z.int().min(1)
-
-const LocalTraining = z.object({
-  epochs: positiveInt,
-  learningRate: z.number().gt(0),
-  seed: z.int().min(0),
-  holdoutFraction: z.number().min(0).lt(1),
-  holdoutSplit: z.enum([
-    HoldoutSplit.UNSPECIFIED,
-    HoldoutSplit.TAIL,
-    HoldoutSplit.RANDOM,
-    HoldoutSplit.STRATIFIED,
-  ]),
-  evaluation: evaluationSettings,
-})
-
-const TrainingPlan = z
-  .object({
-    training: configuration(TrainingConfiguration),
-    local: LocalTraining,
-    schedule: configuration(LearningRateSchedule),
-    strategy: configuration(StrategyConfiguration),
-    transfer: configuration(TransferConfiguration),
-    personalization: configuration(Personalization).optional(),
-    survey: z
-      .object({
-        minimumSamples: positiveInt,
-        columns: z.int().min(0).max(4096),
-        classes: z.int().min(0).max(1024),
-        labels: z.int().min(0).max(4096).optional(),
-      })
-      .optional(),
-  })
-  .superRefine((plan, context) => {
-    const { objective } = parseTraining(plan)
-    const required = getLocalObjective(parseStrategy(plan))
-    if (isDeepStrictEqual(objective, required)) return
-    const message = `objective is ${JSON.stringify(objective)}; the strategy needs ${JSON.stringify(required)}`
-    context.addIssue({ code: 'custom', path: ['training'], message })
-  })
+import { TrainingPlan } from './training.ts'
 
 const RoundPlan = z
   .object({
@@ -108,10 +67,15 @@ const TaskPlanSchema = CampaignFields.extend({
   training: TaskTraining,
   tiers: z.array(PlannedZone).max(0, 'must be empty: a task has no edge controllers').default([]),
   round: RoundPlan.refine(({ round }) => round === 1, 'must be round 1: a task has one round').optional(),
-}).refine(({ task, modelUid }) => (task?.kind.$case === 'statistics') === (modelUid === ''), {
-  path: ['modelUid'],
-  message: 'must be set for an Evaluation task and empty for a Statistics task',
 })
+  .refine(({ task, modelUid }) => (task?.kind.$case === 'statistics') === (modelUid === ''), {
+    path: ['modelUid'],
+    message: 'must be set for an Evaluation task and empty for a Statistics task',
+  })
+  .refine(({ task, training }) => task?.kind.$case !== 'statistics' || training.local.trainer === undefined, {
+    path: ['training', 'local', 'trainer'],
+    message: 'must be absent: a Statistics task runs no trainer',
+  })
 
 const TrainingPlanSchema = CampaignFields.superRefine(({ training, round }, context) => {
   const problem = round && validateUpdateCount(parseStrategy(training), round.minimumUpdates)

@@ -2,8 +2,9 @@
 // code for rounds, quorum and attempts needs no special cases.
 import { z } from 'zod'
 import { StatisticsRequest } from '#federation/statistics/request.ts'
-import { HoldoutSplit } from '../../wire/generated/tributary.ts'
-import { configuration, evaluationSettings } from './fields.ts'
+import { HoldoutSplit, type LocalTraining } from '../../wire/generated/tributary.ts'
+import { configuration, evaluationSettings, positiveInt } from './fields.ts'
+import { byEngine, emptyTraining, trainerSettings } from './trainer.ts'
 
 const MAX_REQUEST_LENGTH = 1024 * 1024
 
@@ -18,15 +19,33 @@ export const Task = z.object({
 })
 export type Task = z.infer<typeof Task>
 
+interface TaskSettings {
+  readonly training: string
+  readonly local?:
+    Partial<Pick<LocalTraining, 'epochs' | 'learningRate' | 'seed' | 'evaluation' | 'trainer'>> | undefined
+}
+
+const jsonOrEmpty = z.string().transform((text) => text || '{}')
+
 /** The compiler validates `training`, which may lack any field. */
-export const TaskTraining = z
-  .object({
-    training: z
-      .string()
-      .transform((text) => text || '{}')
-      .pipe(configuration(z.looseObject({}))),
-    local: z.object({ evaluation: evaluationSettings }).optional(),
-  })
+const BuiltinTask = z.object({
+  training: jsonOrEmpty.pipe(configuration(z.looseObject({}))),
+  local: z.object({ evaluation: evaluationSettings }).optional(),
+})
+
+/** A container trainer receives the plan's own values with each task, so they are not replaced by neutral ones. */
+const ContainerTask = z.object({
+  training: jsonOrEmpty.pipe(emptyTraining),
+  local: z.object({
+    epochs: positiveInt,
+    learningRate: z.number().gt(0),
+    seed: z.int().min(0),
+    evaluation: evaluationSettings,
+    trainer: trainerSettings,
+  }),
+})
+
+export const TaskTraining = byEngine<TaskSettings>(BuiltinTask, ContainerTask)
   .default({ training: '{}' })
   .transform(({ training, local }) => ({
     training,

@@ -28,6 +28,8 @@ interface ControllerState {
   connection?: Connection | undefined
   lastSeenMs?: number
   report?: CheckedReport | undefined
+  /** The last controller to connect cannot run the campaign. Its successor counts as outdated until it connects. */
+  isOutdated?: boolean
   /** Set while a disconnected controller is in its grace period. */
   grace?: NodeJS.Timeout | undefined
 }
@@ -66,7 +68,7 @@ export class EdgeControllers {
   getEndpoint(zone: PlannedZone): Parent | undefined {
     const hello = this.#getHello(zone)
     const state = this.#states.get(zone.name)
-    if (!hello || (!state?.connection && !state?.grace)) return undefined
+    if (!hello || state?.isOutdated || (!state?.connection && !state?.grace)) return undefined
     const { address, certificate } = hello
     return { tier: zone.name, epoch: zone.epoch, address, certificate }
   }
@@ -78,6 +80,10 @@ export class EdgeControllers {
 
   isConnected(zone: string): boolean {
     return this.#states.get(zone)?.connection !== undefined
+  }
+
+  isOutdated(zone: string): boolean {
+    return this.#states.get(zone)?.isOutdated ?? false
   }
 
   /** Returns 0 if the controller never connected. Returns `processStartMs` if a restart has erased the time. */
@@ -128,7 +134,16 @@ export class EdgeControllers {
     if (JSON.stringify(state.record.hello) !== JSON.stringify(hello))
       await this.#save(zone.name, { ...state.record, hello })
     state.connection = connection
+    state.isOutdated = false
     this.#fallback.clear(zone.name)
+    endGrace(state)
+  }
+
+  /** The controller counts as connected, so that it is not replaced in vain. Nobody learns its endpoint. */
+  connectOutdated(zone: PlannedZone, connection: Connection): void {
+    const state = this.#getOrCreate(zone.name)
+    state.connection = connection
+    state.isOutdated = true
     endGrace(state)
   }
 

@@ -25,6 +25,8 @@ export interface NodeRecord {
   readonly kept: readonly KeptUpdate[]
   /** The pod is from a release that cannot run tasks. */
   readonly lacksTasks: boolean
+  /** The pod has no container trainer, or is from a release that cannot use one. */
+  readonly lacksTrainer: boolean
 }
 
 const UNKNOWN: NodeRecord = {
@@ -35,6 +37,7 @@ const UNKNOWN: NodeRecord = {
   assignedMs: Number.NEGATIVE_INFINITY,
   kept: [],
   lacksTasks: false,
+  lacksTrainer: false,
 }
 
 export type NodeRoute =
@@ -76,7 +79,7 @@ export class Presence {
     if (!zone || this.controllers.hasFallenBack(node, zone)) return { to: 'here' }
     const parent = this.controllers.getEndpoint(zone)
     if (parent) return { to: 'controller', parent }
-    return { to: zone.replacedWhenLost ? 'nowhere' : 'here' }
+    return { to: zone.replacedWhenLost && !this.controllers.isOutdated(zone.name) ? 'nowhere' : 'here' }
   }
 
   /** The node's state as last reported by its edge controller, if any. */

@@ -47,8 +47,9 @@ export const StartRecord = z.object({
   baseDigest: z.string(),
   graphs: z.object({
     manifest: BlobRecord,
-    trainingStep: BlobRecord,
-    evaluation: BlobRecord,
+    /** Both are absent with a container trainer. */
+    trainingStep: BlobRecord.optional(),
+    evaluation: BlobRecord.optional(),
     /** Graphs of each node's personal model. Either both fields are present or neither is. */
     personalManifest: BlobRecord.optional(),
     personalTrainingStep: BlobRecord.optional(),
@@ -117,6 +118,8 @@ export const AttemptRecord = z.object({
   population: z.number(),
   /** The campaign's best round when this round opened. */
   bestRound: z.number().optional(),
+  /** Only with a container trainer: the planned rounds, and the attempt's total time without pauses. */
+  limits: z.object({ rounds: z.number(), deadlineSeconds: z.number() }).optional(),
 })
 export type AttemptRecord = z.infer<typeof AttemptRecord>
 
@@ -241,6 +244,8 @@ export const VersionRecord = z.object({
   version: z.number(),
   digest: z.string(),
   size: z.number(),
+  /** Absent for ONNX. */
+  format: z.literal('safetensors').optional(),
   parentDigest: z.string(),
   createdMs: z.number(),
   campaign: z.string(),

@@ -11,6 +11,8 @@ export const EvaluationRecord = z.object({
   participant: z.string(),
   samples: z.number(),
   metrics: Metrics,
+  /** The metrics that a container trainer reported as ratios. Its statistics file has them too. */
+  ratios: z.record(z.string(), z.object({ sum: z.number(), count: z.number() })).optional(),
   /** Digest of the node's feature column names. */
   columns: z.string().optional(),
   device: AcceleratorUse.optional(),

@@ -37,6 +37,22 @@ export function isConfusionMatrix(vector: Statistic, target: Target): boolean {
   return hasConfusion(target) && isCountVector(vector, target.size ** 2)
 }
 
+/** @param rows counts by label, then by prediction */
+export function fromConfusion(rows: readonly (readonly number[])[], target: Target): Vectors {
+  const counts = new Map<number, number>()
+  for (const [label, row] of rows.entries()) {
+    for (const [prediction, cell] of row.entries()) {
+      if (cell === 0) continue
+      increment(counts, SLOTS * label + (label === prediction ? TRUE_POSITIVE : FALSE_NEGATIVE), cell)
+      if (label !== prediction) increment(counts, SLOTS * prediction + FALSE_POSITIVE, cell)
+    }
+  }
+  return {
+    classes: toSparse(SLOTS * target.size, counts),
+    ...(hasConfusion(target) && { confusion: toSparse(target.size ** 2, rows.flat().entries()) }),
+  }
+}
+
 function hasConfusion({ kind, size }: Target): boolean {
   return kind === 'Classes' && size <= MAX_CONFUSION_CLASSES
 }

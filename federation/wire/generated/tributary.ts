@@ -250,11 +250,29 @@ export interface Statistics {
   values: { [key: string]: Statistic };
   /** CamelCase reason why `values` is empty, such as TooFewSamples */
   withheld: string;
+  /** only from a container trainer; independent of `values` and `withheld` */
+  ratios?: Ratios | undefined;
 }
 
 export interface Statistics_ValuesEntry {
   key: string;
   value: Statistic | undefined;
+}
+
+/** The metrics that a container trainer reported as ratios, by declared name. They replace the node's means in the total. */
+export interface Ratios {
+  values: { [key: string]: Ratio };
+}
+
+export interface Ratios_ValuesEntry {
+  key: string;
+  value: Ratio | undefined;
+}
+
+export interface Ratio {
+  sum: number;
+  /** 0 or more */
+  count: number;
 }
 
 /** A vector. If `indices` is not empty, it lists the positions of `values` in ascending order, and all others are 0. */
@@ -668,6 +686,8 @@ export interface MergedRound {
   evaluationDeadlineUnixMs: number;
   /** the zone's nodes that have not yet sent an evaluation */
   evaluators: string[];
+  /** see LocalTraining; only with a container trainer */
+  rounds?: number | undefined;
 }
 
 /** The cluster's service-account signing keys (RFC 7517), so that a controller can verify tokens offline. */
@@ -1829,7 +1849,7 @@ export interface RoundState {
   closedUnixMs: number;
   /** merged parameters, once merged */
   parametersDigest: string;
-  /** sample-weighted mean of the participants' local loss */
+  /** sample-weighted mean of the participants' local loss; NaN if no container trainer reported one */
   trainingLoss: number;
   /** nodes of this attempt; only in CampaignState.current */
   participants: string[];
@@ -2790,7 +2810,7 @@ export const EvaluationResult_MetricsEntry: MessageFns<EvaluationResult_MetricsE
 };
 
 function createBaseStatistics(): Statistics {
-  return { values: {}, withheld: "" };
+  return { values: {}, withheld: "", ratios: undefined };
 }
 
 export const Statistics: MessageFns<Statistics> = {
@@ -2800,6 +2820,9 @@ export const Statistics: MessageFns<Statistics> = {
     });
     if (message.withheld !== "") {
       writer.uint32(18).string(message.withheld);
+    }
+    if (message.ratios !== undefined) {
+      Ratios.encode(message.ratios, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -2836,6 +2859,14 @@ export const Statistics: MessageFns<Statistics> = {
             message.withheld = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.ratios = Ratios.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2863,6 +2894,9 @@ export const Statistics: MessageFns<Statistics> = {
       {},
     );
     message.withheld = object.withheld ?? "";
+    message.ratios = (object.ratios !== undefined && object.ratios !== null)
+      ? Ratios.fromPartial(object.ratios)
+      : undefined;
     return message;
   },
 };
@@ -2932,6 +2966,206 @@ export const Statistics_ValuesEntry: MessageFns<Statistics_ValuesEntry> = {
     message.value = (object.value !== undefined && object.value !== null)
       ? Statistic.fromPartial(object.value)
       : undefined;
+    return message;
+  },
+};
+
+function createBaseRatios(): Ratios {
+  return { values: {} };
+}
+
+export const Ratios: MessageFns<Ratios> = {
+  encode(message: Ratios, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    globalThis.Object.entries(message.values).forEach(([key, value]: [string, Ratio]) => {
+      Ratios_ValuesEntry.encode({ key: key as any, value }, writer.uint32(10).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Ratios {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRatios();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            const entry1 = Ratios_ValuesEntry.decode(reader, reader.uint32());
+            if (entry1.value !== undefined) {
+              message.values[entry1.key] = entry1.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Ratios>): Ratios {
+    return Ratios.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Ratios>): Ratios {
+    const message = createBaseRatios();
+    message.values = (globalThis.Object.entries(object.values ?? {}) as [string, Ratio][]).reduce(
+      (acc: { [key: string]: Ratio }, [key, value]: [string, Ratio]) => {
+        if (value !== undefined) {
+          acc[key] = Ratio.fromPartial(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseRatios_ValuesEntry(): Ratios_ValuesEntry {
+  return { key: "", value: undefined };
+}
+
+export const Ratios_ValuesEntry: MessageFns<Ratios_ValuesEntry> = {
+  encode(message: Ratios_ValuesEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== undefined) {
+      Ratio.encode(message.value, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Ratios_ValuesEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRatios_ValuesEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = Ratio.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Ratios_ValuesEntry>): Ratios_ValuesEntry {
+    return Ratios_ValuesEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Ratios_ValuesEntry>): Ratios_ValuesEntry {
+    const message = createBaseRatios_ValuesEntry();
+    message.key = object.key ?? "";
+    message.value = (object.value !== undefined && object.value !== null) ? Ratio.fromPartial(object.value) : undefined;
+    return message;
+  },
+};
+
+function createBaseRatio(): Ratio {
+  return { sum: 0, count: 0 };
+}
+
+export const Ratio: MessageFns<Ratio> = {
+  encode(message: Ratio, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sum !== 0) {
+      writer.uint32(9).double(message.sum);
+    }
+    if (message.count !== 0) {
+      writer.uint32(17).double(message.count);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Ratio {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRatio();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 9) {
+              break;
+            }
+
+            message.sum = reader.double();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.count = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Ratio>): Ratio {
+    return Ratio.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Ratio>): Ratio {
+    const message = createBaseRatio();
+    message.sum = object.sum ?? 0;
+    message.count = object.count ?? 0;
     return message;
   },
 };
@@ -6518,7 +6752,14 @@ export const RoundBasis: MessageFns<RoundBasis> = {
 };
 
 function createBaseMergedRound(): MergedRound {
-  return { round: 0, parameters: undefined, deltas: [], evaluationDeadlineUnixMs: 0, evaluators: [] };
+  return {
+    round: 0,
+    parameters: undefined,
+    deltas: [],
+    evaluationDeadlineUnixMs: 0,
+    evaluators: [],
+    rounds: undefined,
+  };
 }
 
 export const MergedRound: MessageFns<MergedRound> = {
@@ -6537,6 +6778,9 @@ export const MergedRound: MessageFns<MergedRound> = {
     }
     for (const v of message.evaluators) {
       writer.uint32(42).string(v!);
+    }
+    if (message.rounds !== undefined) {
+      writer.uint32(48).uint32(message.rounds);
     }
     return writer;
   },
@@ -6594,6 +6838,14 @@ export const MergedRound: MessageFns<MergedRound> = {
             message.evaluators.push(reader.string());
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.rounds = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6618,6 +6870,7 @@ export const MergedRound: MessageFns<MergedRound> = {
     message.deltas = object.deltas?.map((e) => ParameterDelta.fromPartial(e)) || [];
     message.evaluationDeadlineUnixMs = object.evaluationDeadlineUnixMs ?? 0;
     message.evaluators = object.evaluators?.map((e) => e) || [];
+    message.rounds = object.rounds ?? undefined;
     return message;
   },
 };

@@ -19,7 +19,8 @@ export interface RoundValues {
 interface UpdateValues {
   readonly participant: string
   readonly steps: number
-  readonly loss: number
+  /** Absent if a container trainer reported none. */
+  readonly loss: number | undefined
   /** Absent if the update came through an edge controller of an older release. */
   readonly norm?: number | undefined
 }
@@ -48,7 +49,9 @@ export function addOutliers(values: RoundValues, earlier = NO_OUTLIERS): Outlier
   const { round, updates, evaluationLosses, isClassification } = values
   const peaks = { ...earlier.peaks }
   const loss = isClassification ? CROSS_ENTROPY : OTHER_LOSS
-  const trainingLosses = updates.map(({ participant, loss: value }): NodeValue => [participant, value])
+  const trainingLosses = updates.flatMap(({ participant, loss: value }): NodeValue[] =>
+    value === undefined ? [] : [[participant, value]],
+  )
   const largeUpdates = findLargeUpdates(updates, peaks)
   const training = compare(trainingLosses, { ...loss, label: 'training loss' }, peaks)
   const evaluation = compare(evaluationLosses, { ...loss, label: 'evaluation loss' }, peaks)

@@ -2,13 +2,14 @@
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
-import type { Outlier, OutliersRecord } from '#federation/coordinator/store/results.ts'
+import { getTrainer, isMeasuredLoss } from '#federation/coordinator/plan/trainer.ts'
+import type { EvaluationRecord, Outlier, OutliersRecord } from '#federation/coordinator/store/results.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import { formatValue } from '#federation/coordinator/summary/largest-update.ts'
-import { readEvaluationSettings } from '#federation/metrics/settings.ts'
+import { findMetric, readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { Outliers } from '#federation/wire/generated/tributary.ts'
 import { memoizeLast } from '#lib/memoize.ts'
-import { getLossActivation } from '#training/configuration.ts'
+import { getLossActivation, listLosses } from '#training/configuration.ts'
 import { listSurveyedColumns } from '#training/data/learned-scales.ts'
 import { addOutliers, MAX_OUTLIERS } from './outliers.ts'
 
@@ -33,15 +34,15 @@ export function addRoundOutliers(
   evaluations = [...round.evaluations.values()],
 ): OutliersRecord {
   const { plan, counted } = campaign
-  const isClassification = plan.task
-    ? evaluations.some(({ metrics }) => 'accuracy' in metrics)
-    : getLossActivation(parseTraining(plan.training).loss) !== undefined
+  const updates = round.commit?.updates ?? [...counted.get(round.number).values()]
   // The loss of a node with few samples is noise, and would reveal those samples in the status.
   const minimumSamples = readEvaluationSettings(plan.training.local.evaluation)?.minimumSamples ?? 0
   const values = {
     round: round.number,
-    isClassification,
-    updates: round.commit?.updates ?? [...counted.get(round.number).values()],
+    isClassification: isClassification(campaign, evaluations),
+    updates: updates.map((update) =>
+      isMeasuredLoss(plan, update.loss) ? update : { ...update, loss: undefined },
+    ),
     evaluationLosses: evaluations.flatMap(({ participant, samples, metrics: { loss } }) =>
       loss === undefined || samples < minimumSamples ? [] : [[participant, loss] as const],
     ),
@@ -50,6 +51,16 @@ export function addRoundOutliers(
     ),
   }
   return addOutliers(values, getEarlierOutliers(campaign))
+}
+
+/** A container trainer's loss is unknown unless the campaign names it. Its declared metrics then decide. */
+function isClassification({ plan }: Campaign, evaluations: readonly EvaluationRecord[]): boolean {
+  const trainer = getTrainer(plan)
+  if (trainer?.training?.loss)
+    return listLosses('Classes').some((type) => type === trainer.training?.loss?.type)
+  if (trainer) return trainer.metrics.some(({ as }) => findMetric(as)?.appliesTo === 'Classes')
+  if (plan.task) return evaluations.some(({ metrics }) => 'accuracy' in metrics)
+  return getLossActivation(parseTraining(plan.training).loss) !== undefined
 }
 
 function getEarlierOutliers(campaign: Campaign): OutliersRecord {

@@ -9,6 +9,7 @@ import type {
   TokenKeys,
 } from '#federation/wire/generated/tributary.ts'
 import { hasControllers } from '#federation/coordinator/plan/plan.ts'
+import { usesTrainer } from '#federation/coordinator/plan/trainer.ts'
 import { requireController } from '#federation/coordinator/campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '#federation/coordinator/campaign/campaign.ts'
 import { zoneKey } from '#federation/coordinator/campaign/observers.ts'
@@ -50,6 +51,8 @@ const MAX_CERTIFICATE_LENGTH = 16 * 1024
 export class ControllerSession implements Listener<AggregatorMessage> {
   readonly #parts: SessionParts
   readonly #name: string
+  /** The controller cannot run this campaign, so it gets no plan. */
+  readonly #isOutdated: boolean
   #stopObserving: () => void = () => undefined
   #keys: TokenKeys | undefined
   #keysTimer: NodeJS.Timeout | undefined
@@ -61,19 +64,21 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   static async open(parts: SessionParts, hello: AggregatorHello): Promise<ControllerSession> {
     const { campaign, identity } = parts
     const endpoint = parseEndpoint(hello)
-    const session = new ControllerSession(parts, hello.tier)
+    const session = new ControllerSession(parts, hello)
     await campaign.locked(async () => {
       const zone = requireController(identity, campaign, hello.tier)
       const connection = { session, sinceMs: parts.context.clock.now() }
-      await campaign.presence.controllers.connect(zone, endpoint, connection)
+      if (session.#isOutdated) campaign.presence.controllers.connectOutdated(zone, connection)
+      else await campaign.presence.controllers.connect(zone, endpoint, connection)
     })
     session.#begin()
     return session
   }
 
-  private constructor(parts: SessionParts, name: string) {
+  private constructor(parts: SessionParts, hello: AggregatorHello) {
     this.#parts = parts
-    this.#name = name
+    this.#name = hello.tier
+    this.#isOutdated = usesTrainer(parts.campaign.plan) && hello.supportsTrainers !== true
   }
 
   async receive({ kind }: AggregatorMessage): Promise<void> {
@@ -150,7 +155,9 @@ export class ControllerSession implements Listener<AggregatorMessage> {
       if (campaign.signal.aborted && hasControllers(campaign.plan)) {
         throw new RequestError('unavailable', 'CampaignGone', 'the campaign or the hub is shutting down')
       }
-      const assignment = this.#buildAssignment(this.#requireZone())
+      const zone = this.#requireZone()
+      if (this.#isOutdated) return
+      const assignment = this.#buildAssignment(zone)
       const text = JSON.stringify(assignment)
       if (text === this.#sent) return
       this.#sent = text

@@ -7,6 +7,7 @@ import type {
   RoundPlan,
   TierPlan,
 } from '#federation/wire/generated/tributary.ts'
+import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getSettledRound } from '#federation/coordinator/placement.ts'
@@ -57,7 +58,7 @@ function buildZoneRound(
     minimumUpdates: Math.min(zone.minimumUpdates, participants.length),
     // A controller that starts mid-round gets less time. Otherwise its sum would arrive after the round closes.
     deadlineSeconds: Math.max(1, Math.ceil(zone.deadlineSeconds * left)),
-    rounds: Math.max(attempt.round, plan.round?.rounds ?? 0),
+    rounds: Math.max(attempt.round, attempt.limits?.rounds ?? plan.round?.rounds ?? 0),
     population: attempt.population,
   }
 }
@@ -73,9 +74,9 @@ function buildCampaignPlan(
   return { ...plan, training, participants, round, tiers: [] }
 }
 
-function toCampaignStart({ tensors, localRanges, ...start }: StartRecord): CampaignStart {
+function toCampaignStart({ tensors, localRanges, graphs, ...start }: StartRecord): CampaignStart {
   const shapes = tensors.map(({ shape, trainable }) => ({ dimensions: shape, trainable }))
-  return { ...start, tensors: shapes, localRanges }
+  return { ...start, graphs: toCompiledGraphs(graphs), tensors: shapes, localRanges }
 }
 
 function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<string>): RoundBasis {
@@ -107,5 +108,10 @@ function getMergedRound({ rounds }: Campaign, members: ReadonlySet<string>): Mer
   const missing = newest.closed ? [] : newest.missingEvaluations()
   const evaluators = missing.filter((node) => members.has(node))
   const shared = { round: newest.number, parameters, deltas, evaluators }
-  return { ...shared, evaluationDeadlineUnixMs: evaluationDeadlineMs }
+  const { limits } = newest.attempt
+  return {
+    ...shared,
+    evaluationDeadlineUnixMs: evaluationDeadlineMs,
+    ...(limits && { rounds: limits.rounds }),
+  }
 }

@@ -1,0 +1,186 @@
+// Turns a container trainer's metrics and statistics into what may leave the node. Only declared names do: any other
+// name or text could contain data.
+import { z } from 'zod'
+
+import { MAX_METRIC } from '../coordinator/updates/bounds.ts'
+import { withhold } from '../metrics/accumulator.ts'
+import type { EvaluationSettings } from '../metrics/settings.ts'
+import type { Ratio, Statistics } from '../wire/generated/tributary.ts'
+import { TrainingFailure } from '../wire/training-failures.ts'
+import type { DeclaredMetric, TrainerSettings } from './settings.ts'
+import { STATISTIC_NAMES, toTrainerStatistics } from './statistics.ts'
+
+/** The fields of a result that this file reads. Their values are validated only if they are forwarded. */
+export const MetricsReport = z.object({
+  samples: z.int().min(0),
+  metrics: z.record(z.string(), z.unknown()).nullish(),
+  statistics: z.record(z.string(), z.unknown()).nullish(),
+})
+export type MetricsReport = z.infer<typeof MetricsReport>
+
+export interface TrainerEvaluation {
+  readonly metrics: Record<string, number>
+  /** Includes the sums and counts of the metrics that are ratios. */
+  readonly statistics?: Statistics
+  /** For the status: counts and declared names only. */
+  readonly notes: string[]
+  /** For the trainer's own log. They may quote the result. */
+  readonly trainerNotes: string[]
+}
+
+/** A scaled value. A ratio with the count 0 has no mean. */
+interface Reading {
+  readonly mean?: number
+  readonly ratio?: Ratio
+}
+type Problem = 'NotFinite' | 'NotANumber'
+
+/** JSON has no NaN, so Python sends null. */
+const ReportedRatio = z.strictObject({
+  sum: z.custom<number | null>((sum) => sum === null || typeof sum === 'number'),
+  count: z.number().min(0).max(MAX_METRIC),
+})
+
+const EXPECTED = 'a finite number, or a sum with a count of at least 0'
+const MAX_QUOTED_NAMES = 20
+const MAX_QUOTED_LENGTH = 64
+/** A mean of float32 values can exceed 1 by rounding. */
+const MAX_ACCURACY = 1.0001
+
+/** Throws TrainingFailure, whose message quotes nothing but declared names. */
+export function toTrainerEvaluation(
+  report: MetricsReport,
+  trainer: Pick<TrainerSettings, 'metrics'>,
+  evaluation: EvaluationSettings | undefined,
+): TrainerEvaluation {
+  if (report.samples === 0) {
+    const statistics = evaluation?.metrics && { statistics: withhold('TooFewSamples') }
+    const hasValues = Object.keys({ ...report.metrics, ...report.statistics }).length > 0
+    const trainerNotes = hasValues ? ['samples is 0, so all metrics and statistics are dropped'] : []
+    return { metrics: {}, ...statistics, notes: [], trainerNotes }
+  }
+  const { metrics, ratios, notes: dropped } = readMetrics(report, trainer)
+  const converted = toTrainerStatistics(report.statistics ?? {}, report.samples, evaluation)
+  const statistics =
+    Object.keys(ratios).length === 0
+      ? converted.statistics
+      : { ...(converted.statistics ?? withhold('NotSent')), ratios: { values: ratios } }
+  const notes = [...dropped, ...converted.notes]
+  const unknown = describeUnknown(report, trainer)
+  return {
+    metrics,
+    ...(statistics && { statistics }),
+    notes: [...notes, ...unknown.map(({ note }) => note)],
+    trainerNotes: [
+      ...notes,
+      ...unknown.map(({ note, names }) => `${note} (${names})`),
+      ...describeShadowed(report, trainer),
+    ],
+  }
+}
+
+/** The metric that is reported as `loss`, if the result has it. Throws TrainingFailure unless it is finite. */
+export function findTrainerLoss(
+  report: MetricsReport,
+  trainer: Pick<TrainerSettings, 'metrics'>,
+): number | undefined {
+  const declared = listReported(report, trainer).find(({ as }) => as === 'loss')
+  if (!declared) return undefined
+  const reading = read(report, declared)
+  if (typeof reading !== 'string') return reading.mean
+  throw new TrainingFailure(
+    'TrainerResultInvalid',
+    `the trainer's metric ${declared.name} is not ${EXPECTED}`,
+  )
+}
+
+/** The declared metrics that the result has, in the order of their declaration. */
+function listReported(
+  { metrics }: MetricsReport,
+  trainer: Pick<TrainerSettings, 'metrics'>,
+): DeclaredMetric[] {
+  return trainer.metrics.filter(({ name }) => Object.hasOwn(metrics ?? {}, name))
+}
+
+function isFirst({ as }: DeclaredMetric, index: number, all: readonly DeclaredMetric[]): boolean {
+  return all.findIndex((other) => other.as === as) === index
+}
+
+function readMetrics(
+  report: MetricsReport,
+  trainer: Pick<TrainerSettings, 'metrics'>,
+): { metrics: Record<string, number>; ratios: Record<string, Ratio>; notes: string[] } {
+  const metrics: Record<string, number> = {}
+  const ratios: Record<string, Ratio> = {}
+  const notes: string[] = []
+  for (const declared of listReported(report, trainer).filter(isFirst)) {
+    const { name, as } = declared
+    const reading = read(report, declared)
+    if (typeof reading === 'string') {
+      notes.push(`the trainer's metric ${name} is dropped: expected ${EXPECTED}`)
+      continue
+    }
+    const { mean, ratio } = reading
+    if (ratio) ratios[as] = ratio
+    if (mean === undefined) continue
+    metrics[as] = mean
+    if (as === 'accuracy' && mean > MAX_ACCURACY)
+      notes.push(`accuracy is above 1: if ${name} is a percentage, declare it with scale: 0.01`)
+  }
+  return { metrics, ratios, notes }
+}
+
+/** Throws if the loss is not finite. */
+function read({ metrics }: MetricsReport, { name, as, scale }: DeclaredMetric): Reading | Problem {
+  const reading = parseValue(metrics?.[name], scale)
+  if (as !== 'loss' || reading !== 'NotFinite') return reading
+  throw new TrainingFailure(
+    'TrainingDiverged',
+    `the trainer's metric ${name} is not finite: lower the learning rate`,
+  )
+}
+
+function parseValue(value: unknown, scale: number): Reading | Problem {
+  const isBounded = (number: number): boolean => Math.abs(number) <= MAX_METRIC
+  if (value === null) return 'NotFinite'
+  if (typeof value === 'number') return isBounded(value * scale) ? { mean: value * scale } : 'NotFinite'
+  const { data } = ReportedRatio.safeParse(value)
+  if (!data) return 'NotANumber'
+  const ratio = { sum: (data.sum ?? Number.NaN) * scale, count: data.count }
+  if (!isBounded(ratio.sum)) return 'NotFinite'
+  if (ratio.count === 0) return { ratio }
+  const mean = ratio.sum / ratio.count
+  return isBounded(mean) ? { mean, ratio } : 'NotFinite'
+}
+
+function describeUnknown(
+  { metrics, statistics }: MetricsReport,
+  trainer: Pick<TrainerSettings, 'metrics'>,
+): { note: string; names: string }[] {
+  const groups = [
+    [
+      metrics,
+      trainer.metrics.map(({ name }) => name),
+      'metrics that trainer.container.metrics does not declare',
+    ],
+    [statistics, STATISTIC_NAMES, `statistics other than ${STATISTIC_NAMES.join(' and ')}`],
+  ] as const
+  return groups.flatMap(([reported, known, what]) => {
+    const names = Object.keys(reported ?? {}).filter((name) => !known.some((each) => each === name))
+    if (names.length === 0) return []
+    const quoted = names
+      .slice(0, MAX_QUOTED_NAMES)
+      .map((name) => JSON.stringify(name.slice(0, MAX_QUOTED_LENGTH)))
+    const more = names.length > quoted.length ? ', ...' : ''
+    return [{ note: `${what} stay on the node: ${names.length}`, names: quoted.join(', ') + more }]
+  })
+}
+
+function describeShadowed(report: MetricsReport, trainer: Pick<TrainerSettings, 'metrics'>): string[] {
+  return listReported(report, trainer)
+    .filter((declared, index, all) => !isFirst(declared, index, all))
+    .map(
+      ({ name, as }) =>
+        `${name} is ignored: an earlier entry of trainer.container.metrics is reported as ${as}`,
+    )
+}
