@@ -1,11 +1,11 @@
 """Train with your own code in a Tributary campaign: `for task in tributary_fl.tasks(): ...`."""
 
 from ._files import save
-from ._loop import tasks
+from ._loop import current_task, tasks
 from ._process import prepare_process
 from ._task import ErrorCode, ModelMismatch, Task
 
-__all__ = ["ErrorCode", "ModelMismatch", "Task", "save", "tasks"]
+__all__ = ["ErrorCode", "ModelMismatch", "Task", "current_task", "save", "tasks"]
 
 # On import, because a trainer may load its libraries and data for minutes before it asks for a task.
 prepare_process()

@@ -30,6 +30,13 @@ def tasks() -> Iterator[Task]:
     return _poll(Connection(Path(folder).absolute()))
 
 
+def current_task() -> Task:
+    """Returns the latest task, for code that an adapter calls: `current_task().progress(step, steps)`."""
+    if _current is None:
+        raise RuntimeError("there is no task yet: call current_task() while training or evaluating")
+    return _current[1]
+
+
 def _poll(connection: Connection) -> Iterator[Task]:
     global _current
     while True:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import io
 import os
 import signal
@@ -11,6 +12,11 @@ import sys
 def log(message: str) -> None:
     # Not the logging module, whose configuration belongs to the trainer and could hide these lines.
     print(f"tributary: {message}", file=sys.stderr, flush=True)
+
+
+@functools.lru_cache(maxsize=1024)
+def log_once(message: str) -> None:
+    log(message)
 
 
 def prepare_process() -> None:

@@ -7,15 +7,7 @@ import numbers
 from collections.abc import Mapping
 from typing import Any
 
-from ._process import log
-
-_logged: set[str] = set()
-
-
-def log_once(message: str) -> None:
-    if message not in _logged:
-        _logged.add(message)
-        log(message)
+from ._process import log_once
 
 
 def to_json(value: Any) -> Any:

@@ -183,9 +183,13 @@ def data_path() -> Path:
     return Path(path)
 
 
+def is_numbered(names: Sequence[str]) -> bool:
+    return list(names) == [str(i) for i in range(len(names))]
+
+
 def require_order(task: Task) -> None:
     """Arrays of equal shape would be swapped silently if the order were guessed."""
-    if not task.ordered and len(task.names) > 1:
+    if not task.ordered and len(task.names) > 1 and not is_numbered(task.names):
         raise ModelMismatch(
             "this trainer takes arrays by position, but the model's file records no order: "
             "write it with tributary_fl.save() or tributary_fl.torch"

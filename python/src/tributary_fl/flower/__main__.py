@@ -1,0 +1,41 @@
+from __future__ import annotations
+
+import argparse
+from pathlib import Path
+
+from .. import tasks
+from .._frameworks import add_version_flag, prepare_framework
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser("python -m tributary_fl.flower", description="Runs a Flower ClientApp.")
+    add = parser.add_argument
+    add("app", metavar="MODULE:ATTRIBUTE", help="the ClientApp, such as app.client_app:app")
+    add("--pyproject", type=Path, help="the file with the run config (default: the nearest above the module)")
+    add("--arrays-key", default="arrays", help="the name of the ArrayRecord (default: %(default)s)")
+    add("--config-key", default="config", help="the name of the ConfigRecord (default: %(default)s)")
+    add("--weight-key", default="num-examples", help="the metric that counts samples (default: %(default)s)")
+    add("--train-action", help="NAME of @app.train(NAME)")
+    add("--evaluate-action", help="NAME of @app.evaluate(NAME)")
+    add_version_flag(parser, "flwr")
+    return parser.parse_args()
+
+
+def main() -> None:
+    options = parse_arguments()
+    pending = tasks()
+    prepare_framework("flwr", options.allow_untested_version)
+    # Flower reads its telemetry settings on import.
+    from ._app import load_app
+    from ._config import read_defaults
+    from ._node import Node
+
+    app, module_file = load_app(options.app)
+    node = Node(app, read_defaults(options.pyproject, module_file), options)
+    for task in pending:
+        with task:
+            node.run(task)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,100 @@
+"""Stands in for a SuperNode: it gives the app a message and a context for each task."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import time
+from argparse import Namespace
+from typing import Any
+
+from flwr.app import Context, Message, Metadata, RecordDict
+from flwr.clientapp import ClientApp
+from flwr.common.serde import recorddict_from_proto, recorddict_to_proto
+from flwr.proto.recorddict_pb2 import RecordDict as ProtoRecordDict
+
+from .._process import log_once
+from .._task import Task
+from ._config import make_configs
+from ._messages import STEPS_KEY, make_content, make_legacy_content, read_legacy_reply, read_reply
+
+RUN_ID = 1
+SERVER_NODE_ID = 1
+# Tributary enforces the round's deadline, so messages need not expire.
+TTL_SECONDS = 365 * 86400.0
+
+
+class Node:
+    def __init__(self, app: ClientApp, defaults: dict[str, Any], options: Namespace) -> None:
+        self._app, self._defaults, self._options = app, defaults, options
+        self._is_legacy = app._call is not None
+        self._types = {kind: self._find_type(kind) for kind in ("train", "evaluate")}
+        # Only an update can store state. What `evaluate` changes waits here, with the stored state that it is based on.
+        self._evaluated: tuple[bytes | None, bytes] | None = None
+
+    def run(self, task: Task) -> None:
+        if task.kind == "evaluate" and not self._is_legacy and not self._has(self._types["evaluate"]):
+            return _skip_evaluation(task)
+        run_config, config = make_configs(self._defaults, task)
+        stored = task.state()
+        state = self._evaluated[1] if self._evaluated and self._evaluated[0] == stored else stored
+        context = _make_context(task, run_config, state)
+        content = self._call(task, config, context)
+        reply = read_legacy_reply(task, content) if self._is_legacy else read_reply(task, content, self._options)
+        if reply is None:
+            return _skip_evaluation(task)
+        state = recorddict_to_proto(context.state).SerializeToString()
+        steps = reply.metrics.pop(STEPS_KEY, None)
+        if task.kind == "evaluate":
+            self._evaluated = stored, state
+            task.done(samples=reply.samples, metrics=reply.metrics)
+        else:
+            changed = None if state == (stored or b"") else state
+            self._evaluated = None
+            task.done(reply.parameters, samples=reply.samples, steps=steps, metrics=reply.metrics, state=changed)
+
+    def _has(self, message_type: str) -> bool:
+        return (message_type if "." in message_type else f"{message_type}.default") in self._app._registered_funcs
+
+    def _find_type(self, kind: str) -> str:
+        action = getattr(self._options, f"{kind}_action")
+        message_type = f"{kind}.{action}" if action else kind
+        others = [name for name in self._app._registered_funcs if name.startswith(f"{kind}.")]
+        if (action or others) and not self._has(message_type):
+            raise SystemExit(f"tributary: the app has no {message_type}, only {others}: choose with --{kind}-action")
+        return message_type
+
+    def _call(self, task: Task, config: dict[str, Any], context: Context) -> RecordDict:
+        content = make_legacy_content(task, config) if self._is_legacy else make_content(task, config, self._options)
+        metadata = Metadata(
+            run_id=RUN_ID,
+            message_id=f"{task.kind}-{task.round}",
+            src_node_id=SERVER_NODE_ID,
+            dst_node_id=context.node_id,
+            reply_to_message_id="",
+            group_id=str(task.round),
+            created_at=time.time(),
+            ttl=TTL_SECONDS,
+            message_type=self._types[task.kind],
+        )
+        # The public constructor works only in a process that Flower has started.
+        reply = self._app(Message(content=content, metadata=metadata), context)
+        if not isinstance(reply, Message):
+            raise TypeError(f"the app's {task.kind} function returned a {type(reply).__name__}: return a Message")
+        if reply.has_error():
+            raise RuntimeError(f"the app answered with error {reply.error.code}: {reply.error.reason}")
+        return reply.content
+
+
+def _make_context(task: Task, run_config: dict[str, Any], state: bytes | None) -> Context:
+    node_config: dict[str, Any] = {"partition-id": 0, "num-partitions": 1}
+    if os.environ.get("TRIBUTARY_DATA"):
+        node_config["data-path"] = str(task.data)
+    node_id = int.from_bytes(hashlib.sha256(task.node.encode()).digest()[:7], "big")
+    records = recorddict_from_proto(ProtoRecordDict.FromString(state or b""))
+    return Context(run_id=RUN_ID, node_id=node_id, node_config=node_config, state=records, run_config=run_config)
+
+
+def _skip_evaluation(task: Task) -> None:
+    log_once("the app has no evaluate function, so this node reports no evaluation")
+    task.done(samples=0)

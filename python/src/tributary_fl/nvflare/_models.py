@@ -1,0 +1,72 @@
+"""Converts between tasks and FLModels."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from typing import Any
+
+from nvflare.app_common.abstract.fl_model import FLModel, MetaKey, ParamsType
+
+from .._files import to_array
+from .._process import log_once
+from .._task import Task
+
+SAMPLES_KEY = "samples"
+
+
+def make_model(task: Task, exchange: str) -> FLModel:
+    parameters: dict[str, Any] = task.parameters()
+    if exchange == "auto":
+        exchange = "pytorch" if "torch" in sys.modules else "numpy"
+        log_once(f"the script receives parameters in the {exchange} format: see --exchange")
+    if exchange == "pytorch":
+        import torch
+
+        parameters = {name: torch.from_numpy(array) for name, array in parameters.items()}
+    planned = {"learning_rate": task.learning_rate, "epochs": task.epochs, "batch_size": task.batch_size}
+    meta = {**{key: value for key, value in planned.items() if value is not None}, **task.config}
+    # NVFlare counts rounds from 0.
+    return FLModel(params=parameters, current_round=task.round - 1, total_rounds=task.rounds, meta=meta)
+
+
+def send_model(task: Task, model: FLModel, logged: Mapping[str, Any]) -> None:
+    meta = model.meta or {}
+    metrics = {**logged, **(model.metrics or {})}
+    steps = meta.get(MetaKey.NUM_STEPS_CURRENT_ROUND)
+    # NVFlare's FedAvg weighs by steps, and equally without them.
+    samples = meta.get(SAMPLES_KEY, steps or 1)
+    if SAMPLES_KEY not in meta:
+        weight = "its steps" if steps else "1"
+        log_once(f"the {task.kind} reply has no meta[{SAMPLES_KEY!r}], so its samples and weight are {weight}")
+    if model.optimizer_params is not None:
+        log_once("optimizer_params is dropped: Tributary merges only params")
+    if task.kind == "train":
+        task.done(_read_parameters(task, model), samples=samples, steps=steps, metrics=metrics)
+        return
+    if model.params is not None:
+        log_once("the script sent params for an evaluate task; they are dropped. Check flare.is_evaluate() to save time")
+    task.done(samples=samples if metrics else 0, metrics=metrics)
+
+
+def _read_parameters(task: Task, model: FLModel) -> Any:
+    if model.params is None:
+        raise ValueError("the reply to a train task has no params: send FLModel(params=...)")
+    if model.params_type != ParamsType.DIFF:
+        return model.params
+    if not isinstance(model.params, Mapping):
+        raise TypeError(f"params is a {type(model.params).__name__}: send a DIFF as a dict of tensors")
+    try:
+        # Read again, because the script may have trained the received arrays in place.
+        parameters = task.parameters()
+    except FileNotFoundError:
+        # The task is over, and Tributary has removed its files. It will say so.
+        return {}
+    for name, tensor in model.params.items():
+        difference = to_array(name, tensor)
+        if name not in parameters or parameters[name].shape != difference.shape:
+            # Tributary rejects it, with the reason. Adding would broadcast a wrong shape.
+            parameters[name] = difference
+        elif parameters[name].dtype.kind == "f":
+            parameters[name] += difference
+    return parameters

@@ -1,0 +1,67 @@
+"""Runs the script as `python SCRIPT` would, and again whenever it ends after a task."""
+
+from __future__ import annotations
+
+import ast
+import atexit
+import os
+import runpy
+import shutil
+import sys
+import tempfile
+import traceback
+from pathlib import Path
+
+from nvflare.client import api as flare
+from nvflare.client.api_context import APIContext
+
+from .._process import log
+from ._api import ClientAPI
+
+
+def mentions_evaluation(script: Path) -> bool:
+    """The first task is an evaluation, so this must be known before the script has asked for a task's kind."""
+    nodes = ast.walk(ast.parse(script.read_bytes(), str(script)))
+    return any(getattr(node, "attr", getattr(node, "id", "")) in ("is_evaluate", "get_task_name") for node in nodes)
+
+
+def enter_writable_directory() -> None:
+    """Scripts save checkpoints in their working directory, which is read-only in a pod. Links keep its files in reach."""
+    original = Path.cwd()
+    if os.access(original, os.W_OK):
+        return
+    scratch = Path(tempfile.mkdtemp(prefix="tributary-nvflare-"))
+    atexit.register(shutil.rmtree, scratch, ignore_errors=True)
+    for entry in original.iterdir():
+        (scratch / entry.name).symlink_to(entry)
+    os.chdir(scratch)
+    log(f"{original} is read-only, so the script runs in {scratch}, with links to its files")
+
+
+def run_forever(script: Path, arguments: list[str], api: ClientAPI) -> None:
+    # NVFlare has no public way to supply another implementation.
+    APIContext._create_client_api = lambda _context, _type: api
+    sys.path.insert(0, str(script.parent))
+    directory = Path.cwd()
+    while True:
+        os.chdir(directory)
+        sys.argv = [str(script), *arguments]
+        flare.context_dict.clear()
+        flare.default_context = None
+        before = api.finished
+        api.script_ended(_run(script))
+        if api.finished == before:
+            raise SystemExit(f"tributary: {script.name} ended before it received a task")
+
+
+def _run(script: Path) -> BaseException | None:
+    try:
+        runpy.run_path(str(script), run_name="__main__")
+    except SystemExit as error:
+        if error.code not in (None, 0):
+            log(f"{script.name} exited with {error.code}")
+            return error
+    except Exception as error:
+        traceback.print_exc()
+        return error
+    return None
