@@ -2,6 +2,7 @@
 import type { KeyObject } from 'node:crypto'
 import { z } from 'zod'
 import { EnvelopeError, formatFirstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
+import { ModelFormat } from './model-format.ts'
 
 export const MANIFEST_PAYLOAD_TYPE = 'application/vnd.tributary.model-version+json'
 
@@ -14,8 +15,10 @@ export const ModelVersionManifest = z.object({
   version: z.int().min(1),
   /** The EdgeModel's UID, as a recreated EdgeModel restarts at version 1. Builds up to commit 9a42cf6 omit it. */
   uid: z.string().min(1).max(64).optional(),
-  /** The self-contained .onnx file. */
+  /** The self-contained model file. */
   model: z.object({ digest, size: z.int().min(1) }),
+  /** Absent for ONNX. */
+  format: ModelFormat.optional(),
   /** Digest of the version that training started from. Absent for a user-supplied version. */
   parent: digest.optional(),
   created: z.iso.datetime(),

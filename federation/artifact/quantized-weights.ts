@@ -6,10 +6,13 @@ import { EncodingError } from '../codecs/errors.ts'
 import { type Layout, updateLayout } from '../codecs/layout.ts'
 import { bytesSource } from '../codecs/source.ts'
 import type { Parameter } from '#training/manifest.ts'
+import { codesToNumbers, numbersToCodes } from './half-weights.ts'
+import type { StoredWeight } from './model-weights.ts'
 
 /** The quantized steps from the previous version's parameters to this version's. */
 export interface QuantizedSteps {
-  readonly parameters: readonly Pick<Parameter, 'name' | 'initializer' | 'trainable'>[]
+  readonly parameters: readonly (Pick<Parameter, 'name' | 'trainable'> &
+    Partial<Pick<Parameter, 'initializer'>>)[]
   /** Quantized deltas to apply in order, starting from the previous version. */
   readonly deltas: readonly Uint8Array[]
 }
@@ -67,11 +70,11 @@ export function readQuantized(
   return { tensors, deltas: Array.from({ length: steps }, nextDelta) }
 }
 
-/** Applies the quantized deltas to the base weights in place. */
+/** Applies the quantized deltas to the codes of the base weights (half-weights.ts) in place. */
 export async function applyQuantized(
   values: Float32Array,
   { matrices }: Layout,
-  weights: readonly { readonly shape: readonly number[] }[],
+  weights: readonly Pick<StoredWeight, 'shape' | 'dtype'>[],
   { tensors, deltas }: QuantizedWeights,
 ): Promise<Float32Array> {
   if (deltas.length === 0) return values
@@ -80,11 +83,17 @@ export async function applyQuantized(
   const slices = tensors.map(({ weight }, index) => {
     const { offset = 0, length = 0 } = matrices[weight] ?? {}
     const at = own.matrices[index]?.offset ?? 0
-    return { offset, length, at }
+    return { slice: values.subarray(offset, offset + length), at, dtype: weights[weight]?.dtype ?? 'F32' }
   })
   let parameters: Float32Array = new Float32Array(own.length)
-  for (const { offset, length, at } of slices) parameters.set(values.subarray(offset, offset + length), at)
+  for (const { slice, at, dtype } of slices) {
+    codesToNumbers(dtype, slice)
+    parameters.set(slice, at)
+  }
   for (const delta of deltas) parameters = await applyDelta(parameters, bytesSource(delta), own)
-  for (const { offset, length, at } of slices) values.set(parameters.subarray(at, at + length), offset)
+  for (const { slice, at, dtype } of slices) {
+    slice.set(parameters.subarray(at, at + slice.length))
+    numbersToCodes(dtype, slice)
+  }
   return values
 }
