@@ -2,6 +2,7 @@
 import { open } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 import type { Reason } from '#crds/reasons.ts'
+import type { HasFormat } from '#federation/artifact/model-format.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { sendFile } from '#federation/wire/transfer/send-file.ts'
@@ -11,13 +12,13 @@ export interface Content extends BlobReference {
   readonly write: (outgoing: Writable) => Promise<void>
 }
 
-export interface ExportedVersion {
+export interface ExportedVersion extends HasFormat {
   /** Namespace and name of the EdgeModel. */
   readonly namespace: string
   readonly name: string
   readonly version: number
   readonly createdMs: number
-  /** The .onnx file. */
+  /** The model file. */
   readonly model: Content
   /** The signed manifest. */
   readonly manifest: Content

@@ -3,7 +3,7 @@
 import type { Send } from '../http-client.ts'
 import { ExportError, type Exporter } from './exported-version.ts'
 import type { Credentials } from './credentials.ts'
-import { MODEL_FILE } from './oci-artifact.ts'
+import { getModelFileName } from '#federation/artifact/model-format.ts'
 import { OciRepository } from './oci-repository.ts'
 import { exportToBucket } from './to-bucket.ts'
 import { exportToRegistry } from './to-registry.ts'
@@ -30,7 +30,7 @@ export function createExporter({ credentials, send, now }: ExporterOptions): Exp
     if (scheme === 's3') {
       const prefix = `${host}/${modelPath}/${exported.version}`
       await exportToBucket({ bucket: await credentials.bucket(), send, signal, now }, prefix, exported)
-      return `s3://${prefix}/${MODEL_FILE}`
+      return `s3://${prefix}/${getModelFileName(exported)}`
     }
     throw new ExportError('PublishFailed', 'storageUri must start with oci:// or s3://')
   }

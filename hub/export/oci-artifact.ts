@@ -1,11 +1,11 @@
-// Packages a version as an OCI artifact in the CNCF ModelPack format, so `oras pull` yields the .onnx file. The signed
+// Packages a version as an OCI artifact in the CNCF ModelPack format, so `oras pull` yields the model file. The signed
 // manifest is attached as a referrer, so tools that copy the artifact can find the manifest too.
 import { MANIFEST_PAYLOAD_TYPE } from '#federation/artifact/manifest.ts'
+import { getModelFileName } from '#federation/artifact/model-format.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import { bytesContent, type Content, type ExportedVersion } from './exported-version.ts'
 import { IMAGE_MANIFEST } from './oci-repository.ts'
 
-export const MODEL_FILE = 'model.onnx'
 export const SIGNED_MANIFEST_FILE = 'manifest.dsse.json'
 
 const MODEL = 'application/vnd.cncf.model.manifest.v1+json'
@@ -28,14 +28,16 @@ export interface Descriptor extends BlobReference {
   readonly annotations?: Readonly<Record<string, string>>
 }
 
-export function buildModelArtifact({ name, version, createdMs, model }: ExportedVersion): Artifact {
+export function buildModelArtifact(exported: ExportedVersion): Artifact {
+  const { name, version, createdMs, model, format = 'onnx' } = exported
   const created = new Date(createdMs).toISOString()
   const config = jsonContent({
     descriptor: { createdAt: created, name, version: `v${version}` },
-    config: { format: 'onnx' },
+    config: { format },
     modelfs: { type: 'layers', diffIds: [model.digest] },
   })
-  const names = { [TITLE]: MODEL_FILE, 'org.cncf.model.filepath': MODEL_FILE }
+  const file = getModelFileName(exported)
+  const names = { [TITLE]: file, 'org.cncf.model.filepath': file }
   const manifest = jsonContent({
     schemaVersion: 2,
     mediaType: IMAGE_MANIFEST,

@@ -178,9 +178,9 @@ export class ExportQueue {
       throw new ExportError('CredentialsMissing', message)
     }
     const { namespace, name } = this.#model.plan
-    const { digest, size, manifest, createdMs } = version
+    const { digest, size, manifest, createdMs, format } = version
     const copied = {
-      ...{ namespace, name, version: version.version, createdMs },
+      ...{ namespace, name, version: version.version, createdMs, format },
       model: fileContent(blobs.path(digest), { digest, size }),
       manifest: fileContent(blobs.path(manifest.digest), manifest),
     }

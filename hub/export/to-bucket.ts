@@ -1,11 +1,13 @@
-// Exports a version to NAMESPACE/NAME/N/model.onnx, the layout that Triton and OpenVINO Model Server read. The signed
-// manifest is uploaded first, so a model never appears without it. A different existing model is never overwritten.
+// Exports a version to NAMESPACE/NAME/N/model.onnx, the layout that Triton and OpenVINO Model Server read, or to
+// model.safetensors. The signed manifest is uploaded first, so a model never appears without it. A different existing
+// model is never overwritten.
 import { AwsV4Signer } from 'aws4fetch'
+import { getModelFileName, isWeightsOnly, ModelFormat } from '#federation/artifact/model-format.ts'
 import { digestHex } from '#lib/digest.ts'
 import type { HttpResponse, Send } from '../http-client.ts'
 import { type Content, type ExportedVersion, ExportError } from './exported-version.ts'
 import type { Bucket } from './credentials.ts'
-import { MODEL_FILE, SIGNED_MANIFEST_FILE } from './oci-artifact.ts'
+import { SIGNED_MANIFEST_FILE } from './oci-artifact.ts'
 
 export interface BucketContext {
   readonly bucket: Bucket
@@ -16,24 +18,38 @@ export interface BucketContext {
 
 /** Object metadata that holds the digest, because not every S3 server reports a checksum. */
 const DIGEST_HEADER = 'x-amz-meta-sha256'
+const TAKEN_REMEDY = 'delete the object, or change the storageUri'
 const EMPTY_SHA256 = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
 
 /** `prefix` is the bucket name followed by the key prefix. */
 export async function exportToBucket(
   context: BucketContext,
   prefix: string,
-  { model, manifest }: ExportedVersion,
+  exported: ExportedVersion,
 ): Promise<void> {
-  const existing = await getObjectDigest(context, `${prefix}/${MODEL_FILE}`)
-  if (existing !== undefined && existing !== digestHex(model.digest)) {
-    const remedy = 'delete the object, or change the storageUri'
-    throw new ExportError('VersionTaken', `${MODEL_FILE} already exists with different content: ${remedy}`)
-  }
+  const { model, manifest } = exported
+  const file = getModelFileName(exported)
+  const existing = await getObjectDigest(context, `${prefix}/${file}`)
+  if (existing !== undefined && existing !== digestHex(model.digest))
+    throw new ExportError('VersionTaken', `${file} already exists with different content: ${TAKEN_REMEDY}`)
   const signed = `${prefix}/${SIGNED_MANIFEST_FILE}`
-  if ((await getObjectDigest(context, signed)) !== digestHex(manifest.digest))
+  const signedDigest = await getObjectDigest(context, signed)
+  if (signedDigest !== digestHex(manifest.digest)) {
+    if (signedDigest !== undefined) await assertNoOtherFormat(context, prefix, exported)
     await putObject(context, signed, manifest, 'application/json')
-  if (existing === undefined)
-    await putObject(context, `${prefix}/${MODEL_FILE}`, model, 'application/octet-stream')
+  }
+  if (existing === undefined) await putObject(context, `${prefix}/${file}`, model, 'application/octet-stream')
+}
+
+/** An earlier EdgeModel with this name may have had the other format. Its manifest must stay with its file. */
+async function assertNoOtherFormat(
+  context: BucketContext,
+  prefix: string,
+  exported: ExportedVersion,
+): Promise<void> {
+  const other = getModelFileName(isWeightsOnly(exported) ? {} : { format: ModelFormat.value })
+  if ((await getObjectDigest(context, `${prefix}/${other}`)) !== undefined)
+    throw new ExportError('VersionTaken', `this version already exists as ${other}: ${TAKEN_REMEDY}`)
 }
 
 /** Returns undefined if the object does not exist, and an empty string if the hub did not write it. */

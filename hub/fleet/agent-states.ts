@@ -19,7 +19,7 @@ const AgentRecord = ReportedRecord.extend({
 type AgentRecord = z.infer<typeof AgentRecord>
 
 /** Agent failure reasons that indicate a faulty version rather than a faulty node. */
-const VERSION_FAILURES = ['ModelUnusable', 'ModelSetAside', 'ModelFailing']
+const VERSION_FAILURES = ['ModelUnusable', 'ModelSetAside', 'ModelFailing', 'WeightsInvalid']
 
 export const isVersionFailure = (reason: string): boolean => VERSION_FAILURES.includes(reason)
 

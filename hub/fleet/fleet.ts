@@ -4,6 +4,7 @@ import type { Logger } from 'pino'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { WallClock } from '#lib/clock.ts'
 import type { DesiredModel, Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
+import { explainIfOutdated } from './outdated-agents.ts'
 import { Prefetches } from './prefetches.ts'
 import type { Model } from '../models/stored-model.ts'
 import type { SwitchPolicy } from '../rollout/target.ts'
@@ -95,7 +96,10 @@ export class Fleet {
     for (const { namespace, name, details, ...loaded } of served) {
       for (const model of this.#getModels(node)) {
         if (!model.isActive || model.plan.name !== name || model.plan.namespace !== namespace) continue
-        const change = model.agents.report({ node, ...loaded, lastReportMs }, details)
+        const change = model.agents.report(
+          { node, ...explainIfOutdated(loaded, model.versions), lastReportMs },
+          details,
+        )
         if (STALE_MANIFEST_REASONS.has(loaded.failureReason)) this.#context.onStaleManifest(model, node)
         if (change !== 'nothing') model.rollout?.queueReconcile()
         if (change !== 'news') continue

@@ -1,6 +1,7 @@
 // Downloads a model's source file and checks that it can be served. Failures appear in the status and are retried
 // unless the model is invalid. The code in recovery/ decides whether the file becomes version 1.
 import type { Logger } from 'pino'
+import { detectFormat } from '#federation/artifact/model-format.ts'
 import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
@@ -70,7 +71,8 @@ export async function addVersion(
   while (model.known.reported.skipVersions.includes(version)) version += 1
   const createdMs = nextSigningTime(model, context.clock.now())
   const metadata = { createdMs, campaign, round, metrics, participants, samples }
-  const described = { version, ...file, parentDigest, ...metadata }
+  const format = await detectFormat(context.blobs.path(file.digest))
+  const described = { version, ...file, ...format, parentDigest, ...metadata }
   const manifest = await putManifest(context, model.identity, described)
   const record = { ...described, manifest, ...(rounding && { rounding }) }
   await model.addVersion(record)

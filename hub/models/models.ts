@@ -1,5 +1,5 @@
 // Loads, adopts and deletes the hub's models and applies their plans, one change at a time. A model version is a
-// content-addressed .onnx file plus a signed manifest.
+// content-addressed model file plus a signed manifest.
 import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 import type { Logger } from 'pino'

@@ -202,6 +202,7 @@ export class Model {
       history: this.historyState(),
       supportsLabelSettings: true,
       supportsThreads: true,
+      ...(this.latest?.format && { format: this.latest.format }),
     }
   }
 

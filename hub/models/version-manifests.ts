@@ -24,7 +24,7 @@ export async function putManifest(
   record: Omit<VersionRecord, 'manifest'>,
 ): Promise<BlobReference> {
   const { version, digest, size, parentDigest, createdMs, campaign, round } = record
-  const { metrics, participants, samples } = record
+  const { metrics, participants, samples, format } = record
   const envelope = signManifest(
     {
       namespace,
@@ -32,6 +32,7 @@ export async function putManifest(
       version,
       uid,
       model: { digest, size },
+      ...(format && { format }),
       ...(parentDigest !== '' && { parent: parentDigest }),
       created: new Date(createdMs).toISOString(),
       metrics,

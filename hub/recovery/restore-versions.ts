@@ -1,5 +1,6 @@
 // Reconciles one model's versions with its status: restores what it can and reports what is still missing.
 import type { Logger } from 'pino'
+import { detectFormat } from '#federation/artifact/model-format.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { WallClock } from '#lib/clock.ts'
 import { addVersion } from '../models/admission.ts'
@@ -106,7 +107,8 @@ export async function publishSource(context: VersionsContext, model: Model): Pro
   const listed = lost.find(({ version }) => version === 1)
   if (getHighestVersion(model.known) > 0 && listed?.digest !== source.digest) return
   const createdMs = listed?.createdMs ?? context.clock.now()
-  const described = { version: 1, ...source, parentDigest: '', createdMs, ...UNTRAINED }
+  const format = await detectFormat(context.blobs.path(source.digest))
+  const described = { version: 1, ...source, ...format, parentDigest: '', createdMs, ...UNTRAINED }
   await context.blobs.hold(async () => {
     await model.addVersion({ ...described, manifest: await putManifest(context, model.identity, described) })
   })
@@ -118,8 +120,9 @@ export async function addStoredVersion(
   model: Model,
   stored: StoredVersion,
 ): Promise<void> {
-  const { version, model: file, parent = '', created, campaign = '', round = 0 } = stored.manifest
-  const { metrics, participants, samples } = stored.manifest
+  const { version, parent = '', created, campaign = '', round = 0 } = stored.manifest
+  const { metrics, participants, samples, format } = stored.manifest
+  const file = { ...stored.manifest.model, ...(format && { format }) }
   const origin = { parentDigest: parent, campaign, round, metrics, participants, samples }
   await context.blobs.hold(async () => {
     const manifest = await context.blobs.put(stored.envelope)
