@@ -16,7 +16,7 @@ import {
   type VersionPiece,
 } from '#federation/wire/generated/tributary.ts'
 
-import { ModelStore } from '../server/store/store.ts'
+import { ModelStore, type StoredDir } from '../server/store/store.ts'
 
 const PIECE_BYTES = 64 * 1024
 
@@ -61,14 +61,14 @@ export class VersionUploads {
     )
   }
 
-  async #list(): Promise<{ envelope: Uint8Array; file: string }[]> {
+  async #list(): Promise<{ envelope: Uint8Array; dir: StoredDir }[]> {
     const store = this.#store
     const found = []
     for (const model of await store.models()) {
       for (const candidate of await store.candidates(model)) {
         // Ignore errors: the server may be deleting the version, and it logs corrupt manifests itself.
         const envelope = await store.readManifest(candidate).catch(() => undefined)
-        if (envelope) found.push({ envelope, file: store.modelFile(candidate) })
+        if (envelope) found.push({ envelope, dir: candidate })
       }
     }
     return found
@@ -78,13 +78,14 @@ export class VersionUploads {
     const { hub, signal } = this.#options
     const stored = (await this.#list()).find(({ envelope }) => computeDigest(envelope) === manifestDigest)
     if (!stored) throw new Error('the version is no longer on this node')
+    const file = await this.#store.findModelFile(stored.dir)
     const client = createHubClient(RecoveryClient, hub)
     const outcome = Promise.withResolvers<unknown>()
     const call = client.uploadVersion((error) => (error ? outcome.reject(error) : outcome.resolve(undefined)))
     try {
       await Promise.all([
         outcome.promise,
-        pipeline(readPieces(stored.file, manifestDigest), call as Writable, { signal }),
+        pipeline(readPieces(file, manifestDigest), call as Writable, { signal }),
       ])
     } finally {
       call.cancel()

@@ -35,6 +35,7 @@ class PredictionError extends Error {
 
 const ModelMetadata = z.object({
   versions: z.tuple([z.string()]),
+  platform: z.string().optional(),
   inputs: z
     .array(z.object({ parameters: z.object({ content_types: z.array(z.string()).optional() }).optional() }))
     .default([]),
@@ -115,7 +116,13 @@ export class AgentClient {
   }
 
   async #fetchClasses(request: PredictionRequest, path: string, signal: AbortSignal): Promise<Classes> {
-    const { versions, inputs, parameters } = ModelMetadata.parse(await this.#send(path, request, { signal }))
+    const metadata = ModelMetadata.parse(await this.#send(path, request, { signal }))
+    const { versions, platform, inputs, parameters } = metadata
+    if (platform === 'safetensors')
+      throw new PredictionError(
+        'ModelMismatch',
+        `${request.model} is a safetensors file, which the agent cannot run: use an EdgeModel with an ONNX source`,
+      )
     const takesJpeg = inputs.some((input) => input.parameters?.content_types?.includes('image/jpeg'))
     const classes = { version: versions[0], names: parameters?.classes, takesJpeg, parameters }
     this.#classes.set(request.model, classes)

@@ -1,6 +1,7 @@
 // Serves the Open Inference Protocol v2 over REST, with the "binary_tensor_data" extension. No route needs the hub.
 import { type Context, type Handler, Hono } from 'hono'
 
+import { getWeightsPath, isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { memoryLimit } from '#lib/process/memory.ts'
 
 import type { BearerTokens } from './bearer-tokens.ts'
@@ -64,7 +65,10 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono {
     })
   get('/v2', (c) => c.json({ name: 'tributary', version: softwareVersion, extensions }))
   for (const path of ['/v2/models/:name', '/v2/models/:name/versions/:version']) {
-    get(path, (c) => c.json(toModelMetadata(resolveModel(c, options))))
+    get(path, (c) => {
+      const model = resolveModel(c, options)
+      return c.json(isWeightsOnly(model.manifest) ? toWeightsMetadata(model) : toModelMetadata(model))
+    })
     get(`${path}/ready`, (c) => {
       const { manifest, thread } = resolveModel(c, options)
       return c.json({ name: manifest.name, ready: thread.alive }, thread.alive ? 200 : 503)
@@ -130,6 +134,22 @@ function resolveModel(c: Context, { catalog, started }: OpenInferenceOptions): A
   return lookup.serving
 }
 
+/** Responds with 400, as KServe and Triton do for a request that a model cannot take. A retry would not help. */
+function assertHasGraph({ manifest }: ActiveModel): void {
+  if (!isWeightsOnly(manifest)) return
+  const path = `${getWeightsPath(manifest)} in the node's agent.storePath (default: /var/lib/tributary)`
+  throw new HttpError(
+    400,
+    `model ${manifest.name} is a safetensors file, which the agent cannot run: load ${path} in your own server`,
+  )
+}
+
+function toWeightsMetadata({ manifest }: ActiveModel) {
+  const { name, version, format, model } = manifest
+  const parameters = { path: getWeightsPath(manifest), digest: model.digest }
+  return { name, versions: [String(version)], platform: format, inputs: [], outputs: [], parameters }
+}
+
 function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
   const { inputs, outputs, data = {} } = thread.description
   const media = findMediaInput(thread.description)
@@ -165,6 +185,7 @@ async function handleInference(c: Context, context: ApiContext): Promise<Respons
   const handle = async (memory: Reservation) =>
     await infer(c, { serving, counts: catalog.counts, cache, decoder, onInference, maximumBytes, memory })
   try {
+    assertHasGraph(serving)
     const response = await serving.thread.inUse(async () => await withReservation(c, budget, handle))
     finish(200)
     return response
@@ -176,7 +197,9 @@ async function handleInference(c: Context, context: ApiContext): Promise<Respons
 
 async function handleFeedback(c: Context, context: ApiContext, memory: Reservation): Promise<Response> {
   const { catalog, cache, maximumBodyBytes: maximumBytes } = context
-  const model = resolveModel(c, context).manifest
+  const serving = resolveModel(c, context)
+  assertHasGraph(serving)
+  const model = serving.manifest
   const body = await readBody(c, { maximumBytes, memory })
   // Reserve room for extra copies, because scoring copies the labels.
   reserveForJson(body, memory, 3)

@@ -7,7 +7,7 @@ import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { InferenceStats } from '../monitoring/inference-stats.ts'
 import type { PredictionDrift } from '../monitoring/prediction-drift.ts'
 import type { PersonalOutcome } from '../personal/personal-models.ts'
-import type { ModelThread } from '../runtime/model-thread.ts'
+import type { ModelRuntime } from '../runtime/no-runtime.ts'
 import type { ModelRejectedError, RejectionReason } from '../store/rejections.ts'
 import { type ModelIdentity, type ModelName, modelKey } from '../store/verify.ts'
 
@@ -15,7 +15,7 @@ export interface ActiveModel {
   readonly manifest: ModelVersionManifest
   /** Digest of the signed envelope. */
   readonly manifestDigest: string
-  readonly thread: ModelThread
+  readonly thread: ModelRuntime
   /** Absent if the node has no personal parameters for this version. */
   readonly personal?: PersonalOutcome | undefined
 }

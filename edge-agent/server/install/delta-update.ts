@@ -2,6 +2,7 @@
 import { rm } from 'node:fs/promises'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { type BlobReference, blobFile, partialFile } from '#federation/wire/blob-files.ts'
 import { getFileSize } from '#lib/files/records.ts'
 
@@ -32,12 +33,15 @@ export async function buildFromDelta(
   const found = base && (await store.find(base))
   if (!delta || !found) return undefined
   const path = blobFile(downloadFolder, manifest.model)
-  const downloadedBytes = (await getFileSize(path)) ?? (await getFileSize(partialFile(path))) ?? 0
-  if (downloadedBytes + delta.size >= manifest.model.size) return undefined
+  if ((await countDownloaded(path)) + delta.size >= manifest.model.size) return undefined
   const { namespace, name, version } = manifest
+  if (!fitsMemory(loader, manifest)) {
+    log.info({ namespace, name, version }, 'too little memory to apply delta; downloading the full model')
+    return undefined
+  }
   try {
     const job = {
-      base: store.modelFile(found),
+      base: store.modelFile(found, base),
       delta: await fetch(delta),
       next: { path, ...manifest.model },
     }
@@ -55,4 +59,13 @@ export async function buildFromDelta(
     )
     return undefined
   }
+}
+
+async function countDownloaded(path: string): Promise<number> {
+  return (await getFileSize(path)) ?? (await getFileSize(partialFile(path))) ?? 0
+}
+
+/** A safetensors version is never loaded, so it may be much larger than the agent's memory. */
+function fitsMemory(loader: LoadingContext['loader'], manifest: ModelVersionManifest): boolean {
+  return !isWeightsOnly(manifest) || loader.canRebuild?.(manifest.model.size) !== false
 }

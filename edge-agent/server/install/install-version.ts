@@ -2,6 +2,7 @@
 // and nothing serves before it is on disk. Steps that are already done are skipped.
 import { MAX_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { readFileBounded } from '#lib/files/bounded.ts'
@@ -24,6 +25,7 @@ import {
   type VerifiedModel,
   checkManifest,
   checkModel,
+  checkWeights,
 } from '../store/verify.ts'
 
 export interface InstallTarget extends ModelIdentity {
@@ -76,7 +78,7 @@ export async function installVersion(
   const downloadedPath = await fetchAndSmokeTest(context, manifest, { ...model, signal })
   const isRollback = serving !== undefined && isEarlierVersion(serving.manifest, manifest)
   const name = versionName(manifest)
-  const isTried = isRollback || (model.rules?.shadowPercent ?? 0) === 0 || trials.isOver(manifest)
+  const isTried = isRollback || !needsTrial(model, [manifest, serving?.manifest]) || trials.isOver(manifest)
   if (
     serving &&
     !canActivate({ name, isGoingBack: isRollback, isTried, rules: model.rules, localOverride })
@@ -87,6 +89,14 @@ export async function installVersion(
     return
   }
   await activate(context, { manifest, envelope, downloadedPath }, signal)
+}
+
+/** A shadow trial compares predictions, so both versions must have a graph. */
+function needsTrial(
+  { rules }: InstallTarget,
+  versions: readonly (ModelVersionManifest | undefined)[],
+): boolean {
+  return (rules?.shadowPercent ?? 0) > 0 && !versions.some((manifest) => isWeightsOnly(manifest))
 }
 
 /** Returns the active version's manifest, or else the first stored manifest that passes verification. */
@@ -155,27 +165,22 @@ async function fetchAndSmokeTest(
   const { model } = manifest
   const stored = await store.find(manifest)
   if (stored) {
-    await smokeTestIfInterrupted(context, store.modelFile(stored), model, signal)
+    await smokeTestIfInterrupted(context, store.modelFile(stored, manifest), manifest, signal)
     return undefined
   }
   const fetchModel = async (blob: BlobReference): Promise<string> =>
     await fetchBlob(context, blob, { maximumBytes: MAX_BLOB_BYTES, mirror, signal })
   const rebuilt = await buildFromDelta(context, manifest, { deltas, fetch: fetchModel, signal })
   const file = rebuilt ?? (await fetchModel(model))
-  await loader.runGuarded(
-    model.digest,
-    async () => await mapLoadErrors(loader.smokeTest(file, model, signal)),
-  )
+  const smokeTest = async () => await mapLoadErrors(loader.smokeTest(file, model, signal))
+  await (isWeightsOnly(manifest) ? checkWeights(manifest, file) : loader.runGuarded(model.digest, smokeTest))
   return file
 }
 
 async function activate(context: InstallerContext, candidate: Candidate, signal: AbortSignal): Promise<void> {
   const { catalog, store, crashGuard, log } = context
   const { manifest, envelope, downloadedPath } = candidate
-  const stored = await store.find(manifest)
-  const modelFile = downloadedPath ?? (stored ? store.modelFile(stored) : '')
-  const read = async () => await readVerifiedModel(store, candidate)
-  const serving = await loadModel(context, { manifest, envelope, modelFile, read })
+  const serving = await loadCandidate(context, candidate)
   const before = catalog.serving(manifest)
   try {
     signal.throwIfAborted()
@@ -191,6 +196,21 @@ async function activate(context: InstallerContext, candidate: Candidate, signal:
   const { namespace, name, version } = manifest
   log.info({ namespace, name, version, before: before?.manifest.version }, 'model version activated')
   await before?.thread.retire()
+}
+
+async function loadCandidate(context: InstallerContext, candidate: Candidate): Promise<ActiveModel> {
+  const { store } = context
+  const { manifest, envelope, downloadedPath } = candidate
+  const stored = await store.find(manifest)
+  const modelFile = downloadedPath ?? (stored ? store.modelFile(stored, manifest) : '')
+  const read = async () => await readVerifiedModel(store, candidate)
+  try {
+    return await loadModel(context, { manifest, envelope, modelFile, read })
+  } catch (error) {
+    // The next sync downloads the file again.
+    if (stored && isWeightsOnly(manifest)) await store.discard(stored)
+    throw error
+  }
 }
 
 async function readVerifiedModel(

@@ -6,7 +6,7 @@ import type { Logger } from 'pino'
 import { computeDigest } from '#lib/digest.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
-import type { BlobReference } from '#federation/wire/blob-files.ts'
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 
 import type { Catalog, ActiveModel } from './catalog.ts'
 import type { CrashLoopGuard } from './crash-loop-guard.ts'
@@ -14,10 +14,11 @@ import type { PersonalModels } from '../personal/personal-models.ts'
 import type { ModelLoader } from '../runtime/loader.ts'
 import type { ModelStore } from '../store/store.ts'
 import { InferenceError } from '../runtime/model-thread.ts'
+import { NO_RUNTIME } from '../runtime/no-runtime.ts'
 import { ModelRejectedError, type RejectionReason } from '../store/rejections.ts'
 import { readThreads } from '../store/serving-settings.ts'
 import type { ShadowTrials } from './shadow-trials.ts'
-import type { VerifiedModel } from '../store/verify.ts'
+import { checkWeights, type VerifiedModel } from '../store/verify.ts'
 
 export interface LoadingContext {
   readonly store: ModelStore
@@ -40,18 +41,26 @@ export interface VersionFiles {
   readonly read: () => Promise<VerifiedModel>
 }
 
-/** Loads the node's personalized model if it has one, so that the global model never serves in between. */
+/**
+ * Loads the node's personalized model if it has one, so that the global model never serves in between. A safetensors
+ * version is only verified.
+ */
 export async function loadModel(
   context: Pick<LoadingContext, 'loader' | 'personal' | 'store'>,
   { manifest, envelope, modelFile, read }: VersionFiles,
 ): Promise<ActiveModel> {
   const { loader } = context
+  const manifestDigest = computeDigest(envelope)
+  if (isWeightsOnly(manifest)) {
+    await checkWeights(manifest, modelFile)
+    return { manifest, manifestDigest, thread: NO_RUNTIME }
+  }
   const threads = await readThreads(context.store, manifest)
   const loadGlobal = async () => await mapLoadErrors(loader.load((await read()).bytes, threads))
   const { thread, personal } = (await context.personal?.load(manifest, modelFile, { threads })) ?? {}
   return {
     manifest,
-    manifestDigest: computeDigest(envelope),
+    manifestDigest,
     thread: thread ?? (await loader.runGuarded(manifest.model.digest, loadGlobal)),
     personal,
   }
@@ -61,9 +70,11 @@ export async function loadModel(
 export async function smokeTestIfInterrupted(
   { loader }: Pick<LoadingContext, 'loader'>,
   file: string,
-  model: BlobReference,
+  manifest: ModelVersionManifest,
   signal = new AbortController().signal,
 ): Promise<void> {
+  const { model } = manifest
+  if (isWeightsOnly(manifest)) return
   if (loader.wasInterrupted?.(model.digest)) await mapLoadErrors(loader.smokeTest(file, model, signal))
 }
 

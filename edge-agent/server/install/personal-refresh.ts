@@ -1,5 +1,6 @@
 // Picks up personal parameters that arrive after their version, stores them with it, and deletes those no longer needed.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 
 import { type PersonalModels, toFailure } from '../personal/personal-models.ts'
 import { PersonalError } from '../personal/reasons.ts'
@@ -14,7 +15,8 @@ export interface PersonalizingContext extends LoadingContext {
 /** Call every few seconds. `retry` also loads parameters again that have failed, for example for lack of memory. */
 export async function refreshPersonalModels(context: PersonalizingContext, retry = false): Promise<void> {
   if (!(await context.personal.store.isUsed())) return
-  for (const serving of context.catalog.all()) await refresh(context, serving, retry)
+  for (const serving of context.catalog.all())
+    if (!isWeightsOnly(serving.manifest)) await refresh(context, serving, retry)
 }
 
 async function refresh(context: PersonalizingContext, serving: ActiveModel, retry: boolean): Promise<void> {
@@ -31,7 +33,9 @@ async function reload(context: PersonalizingContext, serving: ActiveModel): Prom
   const stored = await store.find(manifest)
   if (!stored) return
   const { threads } = serving.thread
-  const { thread, personal } = await context.personal.load(manifest, store.modelFile(stored), { threads })
+  const { thread, personal } = await context.personal.load(manifest, store.modelFile(stored, manifest), {
+    threads,
+  })
   if (!thread) {
     // A personalized model that is already loaded stays.
     const loaded = serving.personal?.round ? serving.personal : undefined

@@ -1,11 +1,16 @@
 // Loads installed models from disk without the hub. Stored files are verified just like new downloads.
 import { mkdir } from 'node:fs/promises'
 
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
+
 import { type LoadingContext, loadModel, smokeTestIfInterrupted } from './load.ts'
 import type { StoredVersion } from '../store/store.ts'
 import { ModelRejectedError, type RejectionReason, toRejection } from '../store/rejections.ts'
 import { readRolloutState } from '../store/rollout-record.ts'
 import { type ModelName, checkManifest, checkModel } from '../store/verify.ts'
+
+/** The stored files may be intact after these failures. */
+const NODE_FAILURES: readonly RejectionReason[] = ['DiskUnusable', 'InternalError']
 
 /** Loads the installed models that are not serving yet. */
 export async function restoreModels(context: LoadingContext): Promise<void> {
@@ -32,6 +37,7 @@ async function restoreModel(context: LoadingContext, { namespace, name }: ModelN
     (a, b) => Number(a === rolledBack?.stored) - Number(b === rolledBack?.stored),
   )
   let skippedCurrent = ordered[0] !== candidates[0]
+  let mayBeIntact = false
   for (const candidate of ordered) {
     const rejection = await restoreVersion(context, model, candidate)
     if (rejection === undefined) {
@@ -42,8 +48,19 @@ async function restoreModel(context: LoadingContext, { namespace, name }: ModelN
       return true
     }
     skippedCurrent ||= rejection === 'ModelSetAside'
+    mayBeIntact ||= NODE_FAILURES.includes(rejection)
   }
+  if (!mayBeIntact) await withdraw(context, model)
   return false
+}
+
+/** The user's server must not start on a version that no longer passes verification. */
+async function withdraw({ store, log }: LoadingContext, model: ModelName): Promise<void> {
+  await store
+    .withdraw(model)
+    .catch((error: unknown) =>
+      log.error({ ...model, error: String(error) }, 'failed to withdraw safetensors version'),
+    )
 }
 
 async function findRolledBack(
@@ -80,14 +97,11 @@ export async function restoreVersion(
     const manifest = checkManifest(envelope, identity, keys)
     const { digest } = manifest.model
     await crashGuard.assertAllowed(model, digest)
-    await smokeTestIfInterrupted(context, store.modelFile(candidate), manifest.model)
+    const modelFile = store.modelFile(candidate, manifest)
+    await smokeTestIfInterrupted(context, modelFile, manifest)
     const read = async () => checkModel(manifest, await store.readModel(candidate, manifest))
-    const serving = await loadModel(context, {
-      manifest,
-      envelope,
-      modelFile: store.modelFile(candidate),
-      read,
-    })
+    const serving = await loadModel(context, { manifest, envelope, modelFile, read })
+    if (isWeightsOnly(manifest)) await store.provide(manifest, candidate)
     serving.thread.observe(await crashGuard.begin(model, digest, { isNew: false }))
     // Do not await this: a client's stalled request to the replaced version must not block the caller.
     catalog

@@ -1,9 +1,10 @@
 // Applies a model's thread count. ONNX Runtime fixes it per session, so a change loads the active version again. A
 // failure never rejects the version: it keeps serving, and the report shows the threads that it really has.
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { backoffMs } from '#lib/backoff.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 
-import type { ModelThread } from '../runtime/model-thread.ts'
+import type { ModelRuntime } from '../runtime/no-runtime.ts'
 import { readThreads, writeThreads } from '../store/serving-settings.ts'
 import { checkModel, type ModelName } from '../store/verify.ts'
 import type { ActiveModel } from './catalog.ts'
@@ -14,7 +15,7 @@ import { type LoadingContext, loadModel } from './load.ts'
 const RELOAD_BACKOFF = { initialMs: 120_000, maximumMs: 3_600_000 }
 
 /** Failed reloads, by the thread that they were to replace. */
-const failures = new WeakMap<ModelThread, { threads: number; count: number; retryAtMs: number }>()
+const failures = new WeakMap<ModelRuntime, { threads: number; count: number; retryAtMs: number }>()
 
 /** Call before installing, so that a new version is loaded only once. */
 export async function storeThreads({ store, log }: LoadingContext, model: InstallTarget): Promise<void> {
@@ -31,7 +32,7 @@ export async function applyThreads(
 ): Promise<void> {
   const { catalog, store, log } = context
   const serving = catalog.serving({ namespace, name })
-  if (!serving?.thread.alive) return
+  if (!serving?.thread.alive || isWeightsOnly(serving.manifest)) return
   const threads = await readThreads(store, serving.manifest)
   const last = failures.get(serving.thread)
   const { count, retryAtMs } = last?.threads === threads ? last : { count: 0, retryAtMs: 0 }
@@ -57,11 +58,11 @@ async function reload(context: LoadingContext, serving: ActiveModel, signal: Abo
   const stored = await store.find(manifest)
   if (!stored) throw new Error(`the model file of version ${manifest.version} is missing from disk`)
   // A second session that does not fit in memory must crash a child process, not the server.
-  await loader.smokeTest(store.modelFile(stored), manifest.model, signal)
+  await loader.smokeTest(store.modelFile(stored, manifest), manifest.model, signal)
   const { thread, personal } = await loadModel(context, {
     manifest,
     envelope: await store.readManifest(stored),
-    modelFile: store.modelFile(stored),
+    modelFile: store.modelFile(stored, manifest),
     read: async () => checkModel(manifest, await store.readModel(stored, manifest)),
   })
   if (serving.personal?.round && !personal?.round) {

@@ -1,5 +1,6 @@
 // Loads the previous or next version as a shadow model when the hub requests a comparison with the active version.
 // Shadow models are loaded from disk and are unloaded before an install.
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import type { SerialQueue } from '#lib/serial-queue.ts'
 import { computeDigest } from '#lib/digest.ts'
 
@@ -46,13 +47,13 @@ async function findShadowModels(
   const shadows: ShadowModel[] = []
   for (const model of desired) {
     const serving = context.catalog.serving(model)
-    if (!serving || !model.rules) continue
+    if (!serving || !model.rules || isWeightsOnly(serving.manifest)) continue
     const isLoaded = serving.manifestDigest === model.manifest.digest
     try {
       const shadowModel = await (isLoaded
         ? findPreviousVersion(context, model)
         : findNextVersion(context, model))
-      if (shadowModel) shadows.push(shadowModel)
+      if (shadowModel && !isWeightsOnly(shadowModel.manifest)) shadows.push(shadowModel)
     } catch (error) {
       const { namespace, name } = model
       context.log.warn(
@@ -106,7 +107,7 @@ async function load(
   // Compare the model that this node would serve.
   const threads = await readThreads(store, manifest)
   const options = { threads, toJournalKey: shadowJournalKey }
-  const personalized = await personal?.load(manifest, store.modelFile(stored), options)
+  const personalized = await personal?.load(manifest, store.modelFile(stored, manifest), options)
   if (personalized?.thread) return personalized.thread
   return await loader.runGuarded(shadowJournalKey(manifest.model.digest), async () => {
     return await loader.load(checkModel(manifest, await store.readModel(stored, manifest)).bytes, threads)

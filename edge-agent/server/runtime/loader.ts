@@ -17,6 +17,8 @@ export interface ModelLoader {
   readonly smokeTest: (path: string, model: BlobReference, signal: AbortSignal) => Promise<void>
   /** Builds a version's file in a child process, by applying a delta to an older version's file. */
   readonly rebuild: (work: DeltaJob, signal: AbortSignal) => Promise<void>
+  /** Whether the free memory is enough to rebuild a safetensors file of this size. */
+  readonly canRebuild?: (fileBytes: number) => boolean
   /** Loads the bytes into a new thread, which takes ownership of them. */
   readonly load: (bytes: Uint8Array, threads?: number) => Promise<ModelThread>
   /** Whether the previous server process exited while loading this model. */
@@ -51,6 +53,8 @@ export interface IsolatedLoaderOptions {
 const MAX_ATTEMPTS = 2
 /** Loading takes about three times the file size. A smoke test also needs a Node.js process. */
 export const LOAD_MEMORY_FACTOR = 3
+/** A rebuild holds both files, and up to four copies of the weights as float32, which doubles 16-bit weights. */
+const REBUILD_MEMORY_FACTOR = 10
 const PROCESS_BYTES = 128 * 1024 * 1024
 /** Failures expire, because other load on the node can also cause an OOM kill or a timeout. */
 const FAILURE_TTL_MS = 3_600_000
@@ -133,6 +137,10 @@ export class IsolatedLoader implements ModelLoader {
   async rebuild(work: DeltaJob, signal: AbortSignal): Promise<void> {
     const rebuild = async () => await runInChild(work, { ...this.#childLimits(), role: 'rebuilding', signal })
     await this.#withMemory(work.next.size, PROCESS_BYTES, rebuild)
+  }
+
+  canRebuild(fileBytes: number): boolean {
+    return fileBytes * REBUILD_MEMORY_FACTOR + PROCESS_BYTES <= this.#childLimits().memoryBytes
   }
 
   /** Returns the personalized model's bytes, built and smoke-tested in a child process. */

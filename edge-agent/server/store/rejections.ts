@@ -11,6 +11,7 @@ export const REJECTION_REASONS = {
   DigestMismatch: "The model's digest does not match the signed manifest.",
   ModelUnusable:
     'ONNX Runtime cannot load the model, the model fails on all-zero input, or it exceeds the memory or time limit.',
+  WeightsInvalid: 'The version is signed as safetensors, but its header is invalid.',
   ModelSetAside:
     'The model repeatedly crashed the server while loading or during its first inferences. This pod does not retry it.',
   ModelFailing: 'The canary failed most requests while the hub was unreachable, and the node rolled it back.',

@@ -1,5 +1,5 @@
 // Stores model versions on the node's disk, so that it can serve after a restart without the hub.
-//   <root>/<namespace>/<name>/<version>-<16 hex>/{manifest.json,model.onnx}
+//   <root>/<namespace>/<name>/<version>-<16 hex>/{manifest.json,model.onnx or model.safetensors}
 //   <root>/<namespace>/<name>/current      names the active directory; replaced atomically
 //   <root>/<namespace>/<name>/next-<version>-<16 hex>/    staged: smoke-tested, not yet active
 // After a crash at any point, `current` names the old or the new directory, and that one is complete. Stored files
@@ -9,6 +9,13 @@ import { basename, dirname, join } from 'node:path'
 
 import { MAX_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import {
+  getModelFileName,
+  type HasFormat,
+  isWeightsOnly,
+  ModelFormat,
+  WEIGHTS_DIR,
+} from '#federation/artifact/model-format.ts'
 import { getFileSize } from '#lib/files/records.ts'
 import { digestHex, computeDigest } from '#lib/digest.ts'
 import { isMissing } from '#lib/files/disk-errors.ts'
@@ -19,12 +26,12 @@ import { MAX_BLOB_BYTES } from '#federation/wire/protocol.ts'
 import type { WarningLog } from './optional-record.ts'
 import { RemovedModels } from './removed-models.ts'
 import type { ModelName } from './verify.ts'
+import { WeightsDirectory } from './weights-directory.ts'
 
 /** Valid Kubernetes namespace and object names. They cannot escape the store's directory. */
 const OBJECT_NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/
 const VERSION_DIR = /^(\d{1,10})-[0-9a-f]{16}$/
 const MANIFEST = 'manifest.json'
-const MODEL = 'model.onnx'
 const CURRENT = 'current'
 const NEXT = 'next-'
 
@@ -44,12 +51,15 @@ export interface StoredVersion extends StoredDir {
 
 export class ModelStore {
   readonly #root: string
+  readonly #weights: WeightsDirectory
   readonly removed: RemovedModels
   /** Logs unreadable records in the store. */
   readonly log: WarningLog | undefined
 
+  /** Active safetensors versions are also linked into a directory next to `root`. */
   constructor(root: string, log?: WarningLog) {
     this.#root = root
+    this.#weights = new WeightsDirectory(join(dirname(root), WEIGHTS_DIR))
     this.log = log
     this.removed = new RemovedModels(join(root, '.removed.json'), log)
   }
@@ -74,12 +84,21 @@ export class ModelStore {
     return await readFileBounded(join(folder, MANIFEST), MAX_ENVELOPE_BYTES)
   }
 
-  async readModel({ folder }: StoredDir, manifest: ModelVersionManifest): Promise<Uint8Array> {
-    return await readFileBounded(join(folder, MODEL), Math.min(manifest.model.size, MAX_BLOB_BYTES))
+  async readModel(stored: StoredDir, manifest: ModelVersionManifest): Promise<Uint8Array> {
+    return await readFileBounded(
+      this.modelFile(stored, manifest),
+      Math.min(manifest.model.size, MAX_BLOB_BYTES),
+    )
   }
 
-  modelFile({ folder }: StoredDir): string {
-    return join(folder, MODEL)
+  modelFile({ folder }: StoredDir, manifest: HasFormat): string {
+    return join(folder, getModelFileName(manifest))
+  }
+
+  /** For the fetcher, which has no key to verify the manifest that names the format. */
+  async findModelFile(stored: StoredDir): Promise<string> {
+    const weights = this.modelFile(stored, { format: ModelFormat.value })
+    return (await getFileSize(weights)) === undefined ? this.modelFile(stored, {}) : weights
   }
 
   /** Stages a smoke-tested version next to the installed ones. Moves `modelFile` into the store. */
@@ -88,7 +107,7 @@ export class ModelStore {
     const folder = join(this.folder(manifest), NEXT + versionName(manifest))
     await mkdir(folder, { recursive: true })
     await writeDurably(join(folder, MANIFEST), envelope)
-    await rename(modelFile, join(folder, MODEL))
+    await rename(modelFile, this.modelFile({ folder }, manifest))
     await fsyncPath(folder)
   }
 
@@ -133,7 +152,7 @@ export class ModelStore {
   async find(manifest: ModelVersionManifest): Promise<StoredDir | undefined> {
     const [folder, name] = [this.folder(manifest), versionName(manifest)]
     for (const candidate of [join(folder, name), join(folder, NEXT + name)]) {
-      const size = await getFileSize(join(candidate, MODEL))
+      const size = await getFileSize(this.modelFile({ folder: candidate }, manifest))
       if (size === manifest.model.size) return { folder: candidate }
     }
     return undefined
@@ -151,9 +170,22 @@ export class ModelStore {
     await writeDurably(join(versionFolder, MANIFEST), envelope)
     for (const dir of [folder, dirname(folder), this.#root]) await fsyncPath(dir)
     const before = await this.#current(manifest)
-    if (before === name) return
-    await writeDurably(join(folder, CURRENT), name)
-    await this.#prune(folder, [name, before])
+    if (before !== name) {
+      await writeDurably(join(folder, CURRENT), name)
+      await this.#prune(folder, [name, before])
+    }
+    await this.provide(manifest, { folder: versionFolder })
+  }
+
+  /** Makes a verified version the one that the user's own server sees. That server sees no ONNX version. */
+  async provide(manifest: ModelVersionManifest, stored: StoredDir): Promise<void> {
+    if (!isWeightsOnly(manifest)) return await this.withdraw(manifest)
+    const files = [this.modelFile(stored, manifest), join(stored.folder, MANIFEST)]
+    await this.#weights.provide(manifest, versionName(manifest), files)
+  }
+
+  async withdraw(model: ModelName): Promise<void> {
+    await this.#weights.withdraw(checkName(model))
   }
 
   /** Points `current` at this version, so that it is tried first at startup. */
@@ -162,14 +194,13 @@ export class ModelStore {
   }
 
   async remove(model: ModelName): Promise<void> {
+    await this.withdraw(model)
     await rm(this.folder(model), { recursive: true, force: true })
   }
 
   /** Returns the model's directory. The model's state files are stored there and are deleted with the directory. */
-  folder({ namespace, name }: ModelName): string {
-    for (const part of [namespace, name]) {
-      if (!isObjectName(part)) throw new Error(`${JSON.stringify(part)} is not a Kubernetes object name`)
-    }
+  folder(model: ModelName): string {
+    const { namespace, name } = checkName(model)
     return join(this.#root, namespace, name)
   }
 
@@ -191,6 +222,13 @@ export class ModelStore {
 
 export function versionName({ version, model }: ModelVersionManifest): string {
   return `${version}-${digestHex(model.digest).slice(0, 16)}`
+}
+
+function checkName(model: ModelName): ModelName {
+  for (const part of [model.namespace, model.name]) {
+    if (!isObjectName(part)) throw new Error(`${JSON.stringify(part)} is not a Kubernetes object name`)
+  }
+  return model
 }
 
 function rank({ folder }: StoredVersion, current: string | undefined): number {

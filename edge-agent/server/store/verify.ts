@@ -1,10 +1,13 @@
 // Verifies a model before it is loaded. A trusted key must have signed a manifest for exactly this model, and the bytes
 // must match the manifest's digest. Callers must load the returned buffer and not reread the file.
 import type { KeyObject } from 'node:crypto'
+import { open } from 'node:fs/promises'
 
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
-import { computeDigest } from '#lib/digest.ts'
+import { computeDigest, computeFileDigest } from '#lib/digest.ts'
+import { readHeader } from '#lib/safetensors/file.ts'
+import { SafetensorsError } from '#lib/safetensors/header.ts'
 
 import { ModelRejectedError } from './rejections.ts'
 
@@ -48,15 +51,34 @@ export function checkModel<Manifest extends Pick<ModelVersionManifest, 'model'>>
   manifest: Manifest,
   bytes: Uint8Array,
 ): VerifiedModel<Manifest> {
-  const { digest, size } = manifest.model
-  if (bytes.byteLength !== size) {
-    throw new ModelRejectedError(
-      'DigestMismatch',
-      `the model has ${bytes.byteLength} bytes, but its manifest declares ${size}`,
-    )
+  checkSize(manifest.model, bytes.byteLength)
+  checkDigest(manifest.model, computeDigest(bytes))
+  return { manifest, bytes }
+}
+
+/** Verifies a safetensors file. Holds only its header in memory. */
+export async function checkWeights({ model }: ModelVersionManifest, path: string): Promise<void> {
+  await using file = await open(path)
+  checkSize(model, (await file.stat()).size)
+  checkDigest(model, await computeFileDigest(path))
+  try {
+    await readHeader(file)
+  } catch (error) {
+    if (error instanceof SafetensorsError) throw new ModelRejectedError('WeightsInvalid', error.message)
+    throw error
   }
-  const actual = computeDigest(bytes)
-  if (actual === digest) return { manifest, bytes }
+}
+
+function checkSize({ size }: ModelVersionManifest['model'], actual: number): void {
+  if (actual === size) return
+  throw new ModelRejectedError(
+    'DigestMismatch',
+    `the model has ${actual} bytes, but its manifest declares ${size}`,
+  )
+}
+
+function checkDigest({ digest }: ModelVersionManifest['model'], actual: string): void {
+  if (actual === digest) return
   throw new ModelRejectedError(
     'DigestMismatch',
     `the model has the digest ${actual}, but its manifest declares ${digest}`,
