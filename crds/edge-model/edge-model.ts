@@ -37,18 +37,22 @@ const Source = z
       ),
     ),
   )
-  .describe('A single ONNX file with embedded float32 parameters and standard operators only. Immutable.')
+  .describe(
+    'A single ONNX file with embedded float32 parameters and standard operators only, or a safetensors file for a container trainer. The format is detected from the content. Immutable.',
+  )
 
 const Serving = z
   .object({
-    nodeSelector: LabelSelector.describe('Nodes whose agent serves the latest version.'),
+    nodeSelector: LabelSelector.describe(
+      'Nodes whose agent serves the latest version. A safetensors version is verified and stored at status.nodePath for your own server.',
+    ),
     threads: z
       .int()
       .min(1)
       .max(64)
       .optional()
       .describe(
-        "Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The condition ThreadsApplied shows whether it is in effect.",
+        "Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The condition ThreadsApplied shows whether it is in effect. ONNX only.",
       ),
   })
   .describe('Where the model is served. If unset, it is not served.')
@@ -70,7 +74,7 @@ export type EdgeModelSpec = z.output<typeof EdgeModelSpec>
 
 const Version = z.object({
   version: z.int().min(1).describe('Version number, from 1.'),
-  digest: z.string().max(71).describe('sha256 of the .onnx file.'),
+  digest: z.string().max(71).describe('sha256 of the model file.'),
   parentDigest: z.string().max(71).optional().describe('Digest of the version that training started from.'),
   createdAt: z.iso.datetime().describe('Time of publication.'),
   federatedRound: z.string().max(64).optional().describe('UID of the FederatedRound that produced it.'),
@@ -144,6 +148,18 @@ export const EdgeModelStatus = z
       .describe('UPDATED column: connected agents that have loaded this version, out of all serving nodes.'),
     metric: z.string().max(32).optional().describe('METRIC column: metric of this version.'),
     parameterCount: z.int().min(0).optional().describe('Number of trainable parameters.'),
+    format: z
+      .string()
+      .max(32)
+      .optional()
+      .describe('safetensors if the versions have that format; omitted for ONNX.'),
+    nodePath: z
+      .string()
+      .max(512)
+      .optional()
+      .describe(
+        "For safetensors: the active version on each serving node, relative to the chart's agent.storePath (default: /var/lib/tributary).",
+      ),
     versions: z
       .array(Version)
       .max(10)

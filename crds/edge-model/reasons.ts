@@ -38,6 +38,18 @@ export const MODEL_REASONS = {
     meaning:
       "The newest version is too large for the chart's `agent.resources.limits.memory`. The message gives the limit that agents need. This warning does not affect `Ready`.",
   },
+  NoPredictions: {
+    conditions: [
+      'SettingsSupported',
+      'RolledOut',
+      'GatesPassed',
+      'ThreadsApplied',
+      'Drifted',
+      'RetrainingReady',
+    ],
+    meaning:
+      'The model is a [safetensors file](../guides/edge.md#use-safetensors-versions-in-your-own-server), which agents deliver but do not run. Remove the fields that the message names. Gates block a rollout until then.',
+  },
   ThreadsDiffer: {
     conditions: ['ThreadsApplied'],
     meaning:

@@ -27,7 +27,7 @@ export const Retraining = z
           ),
       })
       .optional()
-      .describe('Starts a copy when predictions drift, at most once a day.'),
+      .describe('Starts a copy when predictions drift, at most once a day. ONNX only.'),
   })
   .meta(
     validations(

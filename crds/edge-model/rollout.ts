@@ -30,7 +30,7 @@ const Step = z.object({
     .max(100)
     .default(0)
     .describe(
-      'Percentage of requests that a node mirrors to the new version before switching. Shadow predictions are only compared with the served ones, never returned.',
+      'Percentage of requests that a node mirrors to the new version before switching. Shadow predictions are only compared with the served ones, never returned. ONNX only.',
     ),
 })
 
@@ -125,7 +125,9 @@ export const Rollout = z
       .max(METRICS.length)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['metric'] })
-      .describe('Checks that the version must pass in each step. A failure rolls back all nodes.'),
+      .describe(
+        'Checks that the version must pass in each step. A failure rolls back all nodes. ONNX only: with safetensors, they block the rollout.',
+      ),
     maxFailedNodes: countOrPercentage(0)
       .default(0)
       .describe(

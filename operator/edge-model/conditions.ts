@@ -14,6 +14,7 @@ import {
   evaluateStagedRollout,
   getStagedRollout,
 } from './staged-rollout.ts'
+import { evaluateBlockedStep, hasWeightsOnly, needsPredictions } from './weights-only.ts'
 
 export const MAX_AGENTS = 50
 
@@ -32,12 +33,20 @@ export function buildConditions(observed: Observation, rollout: AgentSummary | u
     { ...ready, type: 'Ready' },
     { ...admitted, type: 'Admitted' },
     { ...appendUnlistedCounts(rolledOut, rollout), type: 'RolledOut' },
-    ...buildGateConditions(getStagedRollout(observed)?.gates ?? []),
+    ...evaluateGates(observed),
     ...buildPublishedConditions(observed),
     ...buildKstatusConditions(
       ready,
-      ['ModelRefused', 'VersionNotFound', ...RECOVERY_REASONS].includes(ready.reason),
+      ['ModelRefused', 'VersionNotFound', 'NoPredictions', ...RECOVERY_REASONS].includes(ready.reason),
     ),
+  ]
+}
+
+function evaluateGates(observed: Observation): ConditionInput[] {
+  const gates = getStagedRollout(observed)?.gates ?? []
+  if (gates.length === 0 || !hasWeightsOnly(observed)) return buildGateConditions(gates)
+  return [
+    { type: 'GatesPassed', ...needsPredictions('False', 'no gate can pass: remove spec.rollout.gates') },
   ]
 }
 
@@ -89,10 +98,12 @@ function evaluateRolledOut(observed: Observation, rollout: AgentSummary | undefi
     return { status: 'False', reason: 'Admitting', message: 'no version has been published yet' }
   if (!model.spec.serving) return { status: 'True', reason: 'NotServed', message: 'spec.serving is not set' }
   const staged = getStagedRollout(observed)
-  if (staged) return evaluateStagedRollout(staged)
-  if (isHubOutdated(observed)) return HUB_OUTDATED
-  const { behind, serving, latest } = rollout
-  const count = `${serving.length - behind.length} of ${serving.length} agents have loaded version ${latest.version}`
+  if (staged) return evaluateBlockedStep(observed, staged) ?? evaluateStagedRollout(staged)
+  return isHubOutdated(observed) ? HUB_OUTDATED : evaluateAgents(rollout, rollout.latest.version)
+}
+
+function evaluateAgents({ behind, serving }: AgentSummary, version: number): ConditionState {
+  const count = `${serving.length - behind.length} of ${serving.length} agents have loaded version ${version}`
   if (behind.length === 0) return { status: 'True', reason: 'AllAgentsUpdated', message: count }
   const hasOnlyReasons = (reasons: string[]) => behind.every((agent) => reasons.includes(agent.reason))
   if (hasOnlyReasons(OFFLINE_REASONS))
@@ -161,6 +172,7 @@ export function derivePhase(conditions: ConditionInput[]): string {
     CanariesLost: 'RollingOut',
     NoMatchingNodes: 'RollingOut',
     Measuring: 'RollingOut',
+    NoPredictions: 'RollingOut',
     WaitingForWindow: 'RollingOut',
     AwaitingConfirmation: 'RollingOut',
     AwaitingPin: 'RollingOut',

@@ -3,6 +3,7 @@ import type { DriftState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
+import { hasWeightsOnly, needsPredictions } from './weights-only.ts'
 
 export interface Drift {
   fact: ConditionInput
@@ -18,6 +19,8 @@ export function evaluateDrift({ model, hub }: Observation, servingCount: number)
     fact: { type: 'Drifted', ...verdict },
     nodes,
   })
+  if (hasWeightsOnly({ model, hub }))
+    return toDrift(needsPredictions('Unknown', 'drift is never detected: remove spec.retraining.drift'))
   if (hub.kind === 'unreachable') return toDrift(hubUnreachable(hub.message))
   const { drift } = hub.state
   if (!drift || drift.judged === 0) {

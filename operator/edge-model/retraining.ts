@@ -11,6 +11,7 @@ import type { StatusEvent } from '../runtime/status-events.ts'
 import { getCopyName, buildCampaignCopy } from './campaign-copy.ts'
 import type { Action, CampaignView, Observation } from './types.ts'
 import { evaluateDrift } from './drift.ts'
+import { hasWeightsOnly, needsPredictions } from './weights-only.ts'
 
 const MAX_FINISHED_COPIES = 3
 
@@ -42,7 +43,7 @@ export function planRetraining(observed: Observation, servingCount: number): Ret
   if (!spec) return undefined
   const drift = evaluateDrift(observed, servingCount)
   const original = campaigns.find(({ name }) => name === spec.federatedRoundRef.name)
-  const ready = evaluateReadiness(spec, original, model.name)
+  const ready = evaluateTriggers(spec, observed) ?? evaluateReadiness(spec, original, model.name)
   const actions = pruneOldCopies(spec, campaigns)
   let scheduleState: ScheduleState = {}
   if (original && ready.status === 'True') {
@@ -63,6 +64,11 @@ export function planRetraining(observed: Observation, servingCount: number): Ret
     actions,
     requeueMs: Math.min(Math.max((nextMs ?? Infinity) - now, REQUEUE_MS.least), REQUEUE_MS.most),
   }
+}
+
+function evaluateTriggers({ schedule }: Spec, observed: Observation): ConditionState | undefined {
+  if (schedule !== undefined || !hasWeightsOnly(observed)) return undefined
+  return needsPredictions('False', 'drift never starts a campaign: set spec.retraining.schedule instead')
 }
 
 function evaluateReadiness(spec: Spec, original: CampaignView | undefined, model: string): ConditionState {

@@ -3,6 +3,7 @@ import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import type { NodeView } from '../runtime/types.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './types.ts'
+import { hasWeightsOnly, needsPredictions } from './weights-only.ts'
 
 const MAX_LISTED = 5
 
@@ -13,7 +14,10 @@ export function buildThreadsConditions(
 ): ConditionInput[] {
   const threads = model.spec.serving?.threads
   if (threads === undefined || hub.kind !== 'known') return []
-  return [{ ...evaluateThreads(threads, hub.state, serving), type: 'ThreadsApplied' }]
+  const state = hasWeightsOnly({ model, hub })
+    ? needsPredictions('False', 'spec.serving.threads has no effect: remove it')
+    : evaluateThreads(threads, hub.state, serving)
+  return [{ ...state, type: 'ThreadsApplied' }]
 }
 
 function evaluateThreads(wanted: number, state: ModelState, serving: readonly NodeView[]): ConditionState {

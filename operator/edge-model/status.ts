@@ -24,6 +24,7 @@ import {
   getStagedRollout,
   listAllowedVersions,
 } from './staged-rollout.ts'
+import { buildFormatStatus, buildSettingsConditions, hasWeightsOnly } from './weights-only.ts'
 
 export function buildStatus(
   observed: Observation,
@@ -40,6 +41,7 @@ export function buildStatus(
     ...buildConditions(observed, rollout),
     ...buildNameConflictConditions(observed, serving),
     ...buildThreadsConditions(observed, serving),
+    ...buildSettingsConditions(observed),
     ...buildMemoryConditions(observed, state),
     ...(retraining?.facts ?? []),
   ]
@@ -47,6 +49,7 @@ export function buildStatus(
     ...(state && rollout
       ? {
           ...buildHubFields(state, rollout, getStagedRollout(observed)),
+          ...buildFormatStatus(observed),
           ...buildPersonalizationStatus(observed, state, serving),
         }
       : keepHubFields(model.status)),
@@ -58,11 +61,9 @@ export function buildStatus(
 }
 
 /** The warning never affects Ready. It is kept while the hub's state is missing, so that its event is not repeated. */
-function buildMemoryConditions(
-  { model, agentLimitBytes }: Observation,
-  state: ModelState | undefined,
-): ConditionInput[] {
-  if (!model.spec.serving) return []
+function buildMemoryConditions(observed: Observation, state: ModelState | undefined): ConditionInput[] {
+  const { model, agentLimitBytes } = observed
+  if (!model.spec.serving || hasWeightsOnly(observed)) return []
   const message = state
     ? checkAgentMemory(state.versions[0]?.size ?? 0, agentLimitBytes)
     : model.status?.conditions?.find(({ type }) => type === 'FitsMemory')?.message
@@ -125,6 +126,7 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
         RolledOut: [
           'ProgressDeadlineExceeded',
           'CanariesLost',
+          'NoPredictions',
           'NoMatchingNodes',
           'RollingBack',
           'RolledBack',
@@ -137,7 +139,7 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
         ThreadsApplied: ['HubOutdated'],
         Published: ['CredentialsMissing', 'PublishDenied', 'VersionTaken', 'PublishFailed', 'HubOutdated'],
       },
-      warnWhenFalse: ['RetrainingReady', 'FitsMemory'],
+      warnWhenFalse: ['RetrainingReady', 'FitsMemory', 'SettingsSupported'],
       warnWhenTrue: ['ShortNameAmbiguous'],
     }),
     ...conditionEvents(
