@@ -7,7 +7,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
 
-import { InvalidResultError, SEE_LOG } from './failures.ts'
+import { InvalidResultError } from './failures.ts'
 import type { SharedFolder } from './shared-folder.ts'
 
 export const MAX_RESTARTS = 3
@@ -98,7 +98,7 @@ export class TaskBroker {
       const restarts = (this.#taken?.restarts ?? 0) + 1
       this.#log.warn({ restarts }, 'the trainer restarted during its task')
       if (restarts < MAX_RESTARTS) return await this.#handOut(restarted, restarts)
-      const message = `the trainer restarted ${restarts} times during one task; ${SEE_LOG}, with --previous`
+      const message = `the trainer restarted ${restarts} times during one task`
       this.#fail(restarted, new TrainingFailure('TrainerCrashed', message))
     }
     await this.#setTaken(undefined)
@@ -164,11 +164,11 @@ export class TaskBroker {
     const failure = this.#taken
       ? new TrainingFailure(
           'TrainerHung',
-          `the trainer has not returned from an earlier task after another ${waited}: it hangs, or needs more than completion.deadlineSeconds; ${SEE_LOG}`,
+          `the trainer has not returned from an earlier task after another ${waited}: it hangs, or needs more than completion.deadlineSeconds`,
         )
       : new TrainingFailure(
           'TrainerUnresponsive',
-          `the trainer did not ask for its task within ${waited}: ${SEE_LOG}; if it loads slowly, raise trainer.container.startTimeoutSeconds and the deadline`,
+          `the trainer did not ask for its task within ${waited}: if it loads slowly, raise trainer.container.startTimeoutSeconds and the deadline`,
         )
     this.#fail(task, failure)
   }
