@@ -1,11 +1,13 @@
 // The parts of an evaluation's details: classes, the spread between nodes, and the anomaly threshold.
 import type { ClassMetrics, NodeSpread, NodeValue } from '../wire/generated/tributary.ts'
 import { countLabels, type Pooled } from './metric.ts'
-import { METRIC_NAMES, findMetric } from './settings.ts'
+import { findDirection, METRIC_NAMES, type TrainerMetric } from './settings.ts'
 import { findQuantile } from './statistics/anomaly-scores.ts'
 import { MAX_CONFUSION_CLASSES } from './statistics/classes.ts'
 
 const MAX_LISTED_CLASSES = 100
+/** The limit of the status. */
+const MAX_SPREADS = 32
 
 export function describeClasses(
   { target, classes }: Pooled,
@@ -42,20 +44,27 @@ export function describeClasses(
   return { classes: listed.map(toMetrics), confusion, notes }
 }
 
-/** Needs two nodes with a value. Of two middle nodes, the worse is the median. Ties keep the order of `nodes`. */
+/**
+ * Needs two nodes with a value, and a metric with a direction. Of two middle nodes, the worse is the median. Ties keep
+ * the order of `nodes`.
+ */
 export function computeSpreads(
   nodes: readonly { readonly node: string; readonly metrics: Readonly<Record<string, number>> }[],
+  declared: readonly TrainerMetric[] = [],
 ): NodeSpread[] {
-  return METRIC_NAMES.flatMap((metric) => {
-    const sign = findMetric(metric)?.better === 'Higher' ? 1 : -1
+  const names = new Set([...METRIC_NAMES, ...declared.flatMap(({ as, better }) => (better ? [as] : []))])
+  const spreads = [...names].flatMap((metric) => {
+    const sign = findDirection(metric, declared) === 'Higher' ? 1 : -1
     const ranked = nodes
       .flatMap(({ node, metrics: { [metric]: value } }): NodeValue[] =>
-        value === undefined ? [] : [{ node, value }],
+        // A name such as toString finds an inherited function.
+        typeof value === 'number' ? [{ node, value }] : [],
       )
       .sort((a, b) => sign * (a.value - b.value))
     if (ranked.length < 2) return []
     return [{ metric, worst: ranked[0], median: ranked[(ranked.length - 1) >> 1], best: ranked.at(-1) }]
   })
+  return spreads.slice(0, MAX_SPREADS)
 }
 
 export function findAnomalyThreshold(

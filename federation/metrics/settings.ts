@@ -48,9 +48,28 @@ export function listMetricNames(appliesTo: 'Classes' | 'Numbers'): MetricName[] 
   return METRICS.filter((metric) => metric.appliesTo === appliesTo).map(({ name }) => name)
 }
 
+/** A metric that a container trainer reports, under the name that leaves the node. */
+export interface TrainerMetric {
+  readonly as: string
+  readonly better?: Metric['better'] | undefined
+}
+
+/** Undefined for a trainer's metric that declares no direction. */
+export function findDirection(
+  name: string,
+  declared: readonly TrainerMetric[] = [],
+): Metric['better'] | undefined {
+  return (findMetric(name) ?? declared.find(({ as, better }) => as === name && better))?.better
+}
+
 /** Whether `value` is strictly better than `other`. */
-export function isBetter(name: string, value: number, other: number): boolean {
-  return findMetric(name)?.better === 'Higher' ? value > other : value < other
+export function isBetter(
+  name: string,
+  value: number,
+  other: number,
+  declared?: readonly TrainerMetric[],
+): boolean {
+  return findDirection(name, declared) === 'Higher' ? value > other : value < other
 }
 
 export function isApplicable({ appliesTo }: Metric, { kind }: Target): boolean {

@@ -1,10 +1,11 @@
 // Combines the nodes' evaluations into the metrics of their pooled rows. The result has a bounded size and holds only
 // finite numbers.
-import type { EvaluationDetails, Statistics } from '../wire/generated/tributary.ts'
+import type { EvaluationDetails, Ratio, Statistics } from '../wire/generated/tributary.ts'
+import { WITHHELD_REASONS } from './accumulator.ts'
 import { deriveBaseline } from './baseline.ts'
 import { computeSpreads, describeClasses, findAnomalyThreshold } from './details.ts'
 import { finalizeAll, Group } from './group.ts'
-import type { Metric, Pooled } from './metric.ts'
+import type { Metric, Pooled, Target } from './metric.ts'
 import {
   explainIgnored,
   explainInapplicable,
@@ -12,9 +13,16 @@ import {
   explainNoStatistics,
   explainPartialBaseline,
 } from './notes.ts'
-import { type EvaluationSettings, listRequested, selectMetrics } from './settings.ts'
+import { type EvaluationSettings, listRequested, selectMetrics, type TrainerMetric } from './settings.ts'
 import { decodeTarget, readWeight, StatisticsPool } from './statistics/index.ts'
 import { increment, type Vectors } from './statistics/statistic.ts'
+import {
+  adaptToTrainer,
+  explainNoTrainerStatistics,
+  explainTrainerSenders,
+  explainUnreported,
+  listFromStatistics,
+} from './trainer.ts'
 
 type Values = Record<string, number>
 
@@ -23,6 +31,8 @@ export interface NodeEvaluation {
   readonly participant: string
   readonly samples: number
   readonly metrics: Readonly<Values>
+  /** Defaults to the ratios in `statistics`. */
+  readonly ratios?: Readonly<Record<string, Ratio>> | undefined
   readonly statistics?: Statistics | undefined
 }
 
@@ -42,15 +52,16 @@ interface NodeEntry extends Omit<NodeEvaluation, 'statistics'> {
   readonly derived?: Values
 }
 
-const REASONS = new Set(['TooFewSamples', 'NoPredictions', 'NotFinite'])
+const REASONS = new Set<string>(WITHHELD_REASONS)
 const MAX_GROUPS = 8
 
 /** The result does not depend on the order of `evaluations`. */
 export function summarizeEvaluations(
   evaluations: readonly NodeEvaluation[],
   settings: EvaluationSettings | undefined,
+  declared?: readonly TrainerMetric[],
 ): Summary {
-  const aggregator = new EvaluationAggregator(settings)
+  const aggregator = new EvaluationAggregator(settings, declared)
   for (const each of evaluations.toSorted((a, b) => (a.participant < b.participant ? -1 : 1)))
     aggregator.add(each)
   return aggregator.summarize()
@@ -59,17 +70,29 @@ export function summarizeEvaluations(
 /** Summarizes without keeping the nodes' statistics. Add nodes in order of name: sums of floats depend on the order. */
 export class EvaluationAggregator {
   readonly #settings: EvaluationSettings | undefined
+  readonly #declared: readonly TrainerMetric[] | undefined
   readonly #nodes: NodeEntry[] = []
   /** Honest nodes all describe the same target. The largest group counts, so one faulty node cannot displace it. */
   readonly #groups = new Map<string, Group>()
 
-  /** Without `settings`, only the means that the nodes report are combined. */
-  constructor(settings: EvaluationSettings | undefined) {
+  /**
+   * Without `settings`, only the means and ratios that the nodes report are combined.
+   * @param declared set if a container trainer evaluates
+   */
+  constructor(settings: EvaluationSettings | undefined, declared?: readonly TrainerMetric[]) {
     this.#settings = settings
+    this.#declared = declared
   }
 
-  add({ participant, samples, metrics, statistics }: NodeEvaluation): void {
-    const entry = { participant, samples, metrics, withheld: toReason(statistics) }
+  add({
+    participant,
+    samples,
+    metrics,
+    statistics,
+    ratios = statistics?.ratios?.values,
+  }: NodeEvaluation): void {
+    const withheld = toReason(statistics, this.#declared !== undefined)
+    const entry = { participant, samples, metrics, ratios, withheld }
     const group = statistics && this.#findGroup(statistics.values)
     if (!group || !this.#settings) {
       this.#nodes.push(entry)
@@ -78,12 +101,24 @@ export class EvaluationAggregator {
     const { values } = statistics
     group.add(values, samples)
     const own = new StatisticsPool(group.target).add(values).finish()
-    const derived = finalizeAll(selectMetrics(this.#settings, group.target), own).values
+    const derived = finalizeAll(
+      select({ settings: this.#settings, declared: this.#declared }, group.target),
+      own,
+    ).values
     this.#nodes.push({ ...entry, group, weight: readWeight(values), derived })
   }
 
   summarize(): Summary {
-    const settings = this.#settings
+    const { metrics, details } = this.#summarize()
+    const [settings, declared] = [this.#settings, this.#declared]
+    if (!settings || !declared) return { metrics, details }
+    const means = listRequested(settings).flatMap(({ name, needs }) => (needs ? [] : [name]))
+    const unreported = explainUnreported([...declared.map(({ as }) => as), ...means], this.#nodes, metrics)
+    return { metrics, details: { ...details, notes: [...unreported, ...details.notes] } }
+  }
+
+  #summarize(): Summary {
+    const [settings, declared] = [this.#settings, this.#declared]
     const [group] = [...this.#groups.values()].sort((a, b) => b.nodes - a.nodes)
     const means = averageMeans(this.#nodes, group)
     const empty = { nodes: 0, samples: 0, withheld: {}, classes: [], confusion: [], spreads: [], notes: [] }
@@ -91,13 +126,15 @@ export class EvaluationAggregator {
     const others = this.#nodes.filter((node) => !group || node.group !== group)
     const withheld = countReasons(others)
     const spreads = this.#computeSpreads(group, settings.minimumSamples)
-    const requested = listRequested(settings).filter(({ name }) => !(name in means))
+    const requested = (declared ? listFromStatistics : listRequested)(settings).filter(
+      ({ name }) => !(name in means),
+    )
     if (!group) {
-      const notes = [explainNoStatistics(requested, withheld, settings.minimumSamples)]
-      return { metrics: sortKeys(means), details: { ...empty, withheld, spreads, notes } }
+      const absence = describeAbsence({ settings, declared }, requested, withheld)
+      return { metrics: sortKeys(means), details: { ...empty, spreads, ...absence } }
     }
     const pooled = group.model.finish()
-    const { metrics, details } = summarizeGroup(group, pooled, settings, means)
+    const { metrics, details } = summarizeGroup(group, pooled, { settings, declared }, means)
     const notes = [
       ...explainInapplicable(requested, group.target),
       ...explainIgnored(pooled, others.filter(({ samples }) => samples > 0).length),
@@ -125,12 +162,34 @@ export class EvaluationAggregator {
         node: node.participant,
         metrics: { ...(node.group === group && node.derived), ...node.metrics },
       })),
+      this.#declared,
     )
   }
 }
 
-function toReason(statistics: Statistics | undefined): string {
-  if (!statistics) return 'NotSupported'
+interface Context {
+  readonly settings: EvaluationSettings
+  readonly declared: readonly TrainerMetric[] | undefined
+}
+
+function select({ settings, declared }: Context, target: Target): Metric[] {
+  const selected = selectMetrics(settings, target)
+  return declared ? selected.map(adaptToTrainer) : selected
+}
+
+/** Explains why no node sent statistics. A trainer need not send any if it reports all requested metrics itself. */
+function describeAbsence(
+  { settings: { minimumSamples }, declared }: Context,
+  requested: readonly Metric[],
+  withheld: Values,
+): Pick<EvaluationDetails, 'withheld' | 'notes'> {
+  if (!declared) return { withheld, notes: [explainNoStatistics(requested, withheld, minimumSamples)] }
+  if (requested.length === 0) return { withheld: {}, notes: [] }
+  return { withheld, notes: explainNoTrainerStatistics(requested, withheld, minimumSamples) }
+}
+
+function toReason(statistics: Statistics | undefined, isTrainer: boolean): string {
+  if (!statistics) return isTrainer ? 'NotSent' : 'NotSupported'
   if (statistics.withheld === '') return 'Inconsistent'
   // Unknown reasons share one key, which bounds the size of the status.
   return REASONS.has(statistics.withheld) ? statistics.withheld : 'Other'
@@ -142,7 +201,10 @@ function countReasons(nodes: readonly NodeEntry[]): Values {
   return sortKeys(Object.fromEntries(counts))
 }
 
-/** Weights each node by its samples. If labels are ignored, only statistics tell how many samples count. */
+/**
+ * Weights each node by its samples, or by the count of a ratio. If labels are ignored, only statistics tell how many
+ * samples count.
+ */
 function averageMeans(nodes: readonly NodeEntry[], group: Group | undefined): Values {
   const sums = new Map<string, number>()
   const weights = new Map<string, number>()
@@ -151,26 +213,29 @@ function averageMeans(nodes: readonly NodeEntry[], group: Group | undefined): Va
     return node.group === group ? (node.weight ?? 0) : 0
   }
   for (const node of nodes) {
-    for (const [name, value] of Object.entries(node.metrics)) {
-      increment(sums, name, weigh(node) * value)
-      increment(weights, name, weigh(node))
+    const count = weigh(node)
+    const means = Object.entries(node.metrics).map(
+      ([name, mean]) => [name, { sum: count * mean, count }] as const,
+    )
+    for (const [name, ratio] of new Map([...means, ...Object.entries(node.ratios ?? {})])) {
+      increment(sums, name, ratio.sum)
+      increment(weights, name, ratio.count)
     }
   }
   const means = [...sums].map(([name, total]) => [name, total / (weights.get(name) ?? 0)] as const)
   return Object.fromEntries(means.filter(([, mean]) => Number.isFinite(mean)))
 }
 
-function summarizeGroup(group: Group, pooled: Pooled, settings: EvaluationSettings, means: Values) {
+function summarizeGroup(group: Group, pooled: Pooled, { settings, declared }: Context, means: Values) {
   // The means are reported even if they are not chosen, so the baseline has them too.
-  const selected = selectMetrics(
-    { ...settings, also: [...(settings.also ?? []), ...Object.keys(means)] },
-    group.target,
-  )
+  const also = [...(settings.also ?? []), ...Object.keys(means)]
+  const selected = select({ settings: { ...settings, also }, declared }, group.target)
   const derived = selected.filter(({ name }) => !(name in means))
   const computed = finalizeAll(derived, pooled)
   const classes = describeClasses(pooled, group.confusion)
   const anomalies = findAnomalyThreshold(group.anomalyScores, settings.anomalyQuantile)
-  const missing = derived.flatMap((metric) => explainMissingSenders(metric, group))
+  const explain = declared ? explainTrainerSenders : explainMissingSenders
+  const missing = derived.flatMap((metric) => explain(metric, group))
   return {
     metrics: sortKeys({ ...means, ...computed.values }),
     details: {

@@ -55,7 +55,7 @@ export class TestEdgeController {
   constructor(
     scenario: Scenario,
     zone: string,
-    { epoch = 1, campaign = CAMPAIGN, certificate = scenario.test.authority } = {},
+    { epoch = 1, campaign = CAMPAIGN, certificate = scenario.test.authority, supportsTrainers = true } = {},
   ) {
     this.zone = zone
     this.token = edgeControllerToken(zone, epoch)
@@ -71,7 +71,7 @@ export class TestEdgeController {
       for (const wake of this.#waiting.splice(0)) wake()
     })
     const address = `${zone}.invalid:7443`
-    const hello = { campaign, tier: zone, softwareVersion: 'test', address, certificate }
+    const hello = { campaign, tier: zone, softwareVersion: 'test', address, certificate, supportsTrainers }
     this.send({ kind: { $case: 'hello', value: hello } })
   }
 

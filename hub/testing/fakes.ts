@@ -63,7 +63,12 @@ export function tinyModel(parameters: Float32Array): Buffer {
 export const tinyCompiler: ModelCompiler = {
   memoryBytes: 1024,
   admit: async (model) => ({ parameterCount: extractParameters(await readFile(model)).byteLength / 4 }),
-  compile: async (model, { configuration }) => {
+  compile: async (model, { configuration, trainer }) => {
+    if (trainer) {
+      const parameters = extractParameters(await readFile(model))
+      const blobs = { manifest: Buffer.from(JSON.stringify(trainer)), base: Buffer.from('constants') }
+      return { ...blobs, parameters, ...oneTensor(parameters.byteLength / 4) }
+    }
     const { loss } = JSON.parse(configuration) as { loss: { type: string } }
     if (loss.type === 'Huber') throw new ModelRejectedError('TrainingNotPossible', 'this loss is impossible')
     const part = (name: string): Buffer => Buffer.from(`${name} of ${loss.type}`)

@@ -1,14 +1,14 @@
 // The planned rounds and the deadline that assignments pass on to a container trainer.
 import type { LocalTraining } from '#federation/wire/generated/tributary.ts'
 import type { AttemptRecord } from '../store/records.ts'
-import { usesTrainer } from '../plan/trainer.ts'
+import { type TrainerPlan, usesTrainer } from '../plan/trainer.ts'
 
 /**
  * The limits are fixed when an attempt opens. The plan cannot supply them later: it has no round during a pause, or on
  * an edge controller during the evaluation. Records of the built-in engine do not have them.
  */
 export function recordLimits(
-  plan: Parameters<typeof usesTrainer>[0],
+  plan: TrainerPlan,
   { rounds, deadlineSeconds }: NonNullable<AttemptRecord['limits']>,
 ): Pick<AttemptRecord, 'limits'> {
   return usesTrainer(plan) ? { limits: { rounds, deadlineSeconds } } : {}

@@ -27,22 +27,22 @@ export function byEngine<T>(builtin: z.ZodType<T>, container: z.ZodType<T>): z.Z
 interface Local {
   readonly trainer?: string | undefined
 }
-interface Plan {
+export interface TrainerPlan {
   readonly training: { readonly local: Local }
 }
 
-export function usesTrainer({ training }: Plan): boolean {
+export function usesTrainer({ training }: TrainerPlan): boolean {
   return training.local.trainer !== undefined
 }
 
 const parseSettings = memoize(({ trainer }: Local) => ({ settings: readTrainerSettings(trainer) }))
 
 /** Undefined if the built-in engine trains. */
-export function getTrainer({ training }: Plan): TrainerSettings | undefined {
+export function getTrainer({ training }: TrainerPlan): TrainerSettings | undefined {
   return parseSettings(training.local).settings
 }
 
 /** The update of a container trainer that reports no training loss has the loss 0. */
-export function isMeasuredLoss(plan: Plan, loss: number): boolean {
+export function isMeasuredLoss(plan: TrainerPlan, loss: number): boolean {
   return loss !== 0 || !usesTrainer(plan)
 }

@@ -3,6 +3,7 @@ import { isBetter } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { EvaluationDetails } from '#federation/wire/generated/tributary.ts'
 import { memoizeLast } from '#lib/memoize.ts'
+import { getTrainer, type TrainerPlan } from '../plan/trainer.ts'
 import type { CommitRecord, ResultRecord } from '../store/records.ts'
 import type {
   ClosedRecord,
@@ -21,7 +22,7 @@ interface RoundRecords {
 }
 
 interface CampaignRecords {
-  readonly plan: { readonly bestBy?: string | undefined }
+  readonly plan: TrainerPlan & { readonly bestBy?: string | undefined }
   readonly rounds: ReadonlyMap<number, RoundRecords>
 }
 
@@ -64,12 +65,16 @@ export function findFinishedRound(campaign: CampaignRecords, number: number): Fi
 export function findBestRound(campaign: CampaignRecords): FinishedRound | undefined {
   const { bestBy } = campaign.plan
   if (bestBy === undefined) return undefined
-  const measured = listFinishedRounds(campaign).filter(({ summary }) => bestBy in summary.metrics)
+  const measured = listFinishedRounds(campaign).filter(({ summary }) =>
+    Object.hasOwn(summary.metrics, bestBy),
+  )
+  const declared = getTrainer(campaign.plan)?.metrics
   const preferred = measured.filter((round) => !round.isPartlyEvaluated)
   let best: { readonly round: FinishedRound; readonly value: number } | undefined
   for (const round of preferred.length > 0 ? preferred : measured) {
     const value = round.summary.metrics[bestBy]
-    if (value !== undefined && (!best || isBetter(bestBy, value, best.value))) best = { round, value }
+    if (value !== undefined && (!best || isBetter(bestBy, value, best.value, declared)))
+      best = { round, value }
   }
   return best?.round
 }

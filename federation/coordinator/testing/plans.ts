@@ -4,19 +4,18 @@ import {
   LateUpdates,
   type CampaignPlan,
   type TierNode,
+  type TrainingPlan,
 } from '#federation/wire/generated/tributary.ts'
+import type { EvaluationSettings } from '#federation/metrics/settings.ts'
+import type { TrainerSettingsInput } from '#federation/trainer/settings.ts'
 
 export const CAMPAIGN = 'f0000000-0000-4000-8000-000000000001'
 export const MODEL = 'e0000000-0000-4000-8000-000000000001'
 
+const LOCAL = { epochs: 1, learningRate: 0.1, seed: 1, holdoutFraction: 0.2, holdoutSplit: HoldoutSplit.TAIL }
+const ROUND_SETTINGS = { schedule: '{"type":"Constant"}', strategy: '{"type":"FedAvg"}', transfer: '{}' }
+
 export function campaignPlan(changes: Partial<CampaignPlan> = {}): CampaignPlan {
-  const local = {
-    epochs: 1,
-    learningRate: 0.1,
-    seed: 1,
-    holdoutFraction: 0.2,
-    holdoutSplit: HoldoutSplit.TAIL,
-  }
   const training = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 8 }
   return {
     uid: CAMPAIGN,
@@ -25,10 +24,8 @@ export function campaignPlan(changes: Partial<CampaignPlan> = {}): CampaignPlan 
     modelUid: MODEL,
     training: {
       training: JSON.stringify(training),
-      local,
-      schedule: '{"type":"Constant"}',
-      strategy: '{"type":"FedAvg"}',
-      transfer: '{}',
+      local: { ...LOCAL },
+      ...ROUND_SETTINGS,
     },
     participants: ['a', 'b'].map((node) => ({ node, pod: `pod-${node}` })),
     round: {
@@ -48,6 +45,19 @@ export function campaignPlan(changes: Partial<CampaignPlan> = {}): CampaignPlan 
     lateUpdates: LateUpdates.DROP,
     ...changes,
   }
+}
+
+/** The training settings of a campaign with a container trainer. */
+export function containerTraining(
+  settings: Partial<TrainerSettingsInput> = {},
+  {
+    evaluation = { minimumSamples: 1 },
+    ...changes
+  }: Partial<TrainingPlan> & { evaluation?: EvaluationSettings } = {},
+): TrainingPlan {
+  const trainer = JSON.stringify({ version: 1, metrics: [{ name: 'loss', as: 'loss' }], ...settings })
+  const local = { ...LOCAL, evaluation: JSON.stringify(evaluation), trainer }
+  return { training: '{}', local, ...ROUND_SETTINGS, ...changes }
 }
 
 /** A zone whose edge controller is in its first epoch. */

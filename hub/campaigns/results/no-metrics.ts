@@ -5,6 +5,7 @@ const MAX_QUOTED_LENGTH = 512
 
 export function explainMissingMetrics(
   round: Pick<Round, 'result' | 'failures' | 'evaluations' | 'missingEvaluations'>,
+  hasTrainer = false,
 ): string {
   const failed = [...round.failures.values()]
     .filter(({ during, participant }) => during === 'evaluation' && !round.evaluations.has(participant))
@@ -12,9 +13,11 @@ export function explainMissingMetrics(
   const [first] = failed
   const example =
     first && `${first.participant}: ${first.reason}: ${first.message.slice(0, MAX_QUOTED_LENGTH)}`
+  const silent = hasTrainer ? [...round.evaluations.values()].filter(({ samples }) => samples > 0).length : 0
   const causes = [
     [failed.length, `failed to evaluate (${example})`],
-    [round.evaluations.size, 'had no held-out samples'],
+    [silent, 'reported no value for any metric in trainer.container.metrics'],
+    [round.evaluations.size - silent, 'had no held-out samples'],
     [round.missingEvaluations().length, 'disconnected or missed the evaluation deadline'],
   ] as const
   const found = causes

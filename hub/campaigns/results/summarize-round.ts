@@ -3,6 +3,7 @@
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
+import { getTrainer, usesTrainer } from '#federation/coordinator/plan/trainer.ts'
 import type { EvaluationRecord, ResultsRecord, SummaryRecord } from '#federation/coordinator/store/results.ts'
 import type { NodeStatistics } from '#federation/coordinator/store/statistics-files.ts'
 import {
@@ -39,7 +40,10 @@ export async function summarizeRound(campaign: Campaign, round: Round): Promise<
   return {
     summary,
     outliers,
-    noMetrics: Object.keys(summary.metrics).length === 0 ? explainMissingMetrics(round) : undefined,
+    noMetrics:
+      Object.keys(summary.metrics).length === 0
+        ? explainMissingMetrics(round, usesTrainer(campaign.plan))
+        : undefined,
     initial: (await summarizeInitial(campaign, round)) ?? earlier?.initial,
     earlierBest: findBestRound(campaign) ?? earlier?.earlierBest,
   }
@@ -77,7 +81,10 @@ async function summarize(
   select: (record: EvaluationRecord, stored: NodeStatistics) => Parameters<EvaluationAggregator['add']>[0],
 ): Promise<SummaryRecord> {
   if (evaluations.length === 0) return { evaluations: 0, metrics: {} }
-  const total = new EvaluationAggregator(readEvaluationSettings(plan.training.local.evaluation))
+  const total = new EvaluationAggregator(
+    readEvaluationSettings(plan.training.local.evaluation),
+    getTrainer(plan)?.metrics,
+  )
   await forEachStored(evaluations, (record, stored) => total.add(select(record, stored)))
   const { metrics, details } = total.summarize()
   // JSON cannot store other numbers.
