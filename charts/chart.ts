@@ -10,6 +10,7 @@ import { NetworkPolicyChart } from './network-policies.ts'
 import { OperatorChart } from './operator.ts'
 import { RbacChart } from './rbac.ts'
 import { readmeFile } from './readme.ts'
+import { imagePatternTemplate } from './trainer-values.ts'
 import { valuesFile, valuesSchemaFile } from './values-files.ts'
 
 const GENERATED = '# Generated from charts/ by `make generate`. Do not edit.\n'
@@ -54,6 +55,7 @@ export function chartFiles(): Record<string, string> {
     'values.schema.json': valuesSchemaFile(),
     'templates/_helpers.tpl': read('text/_helpers.tpl'),
     'templates/_defaults.tpl': GENERATED_TEMPLATE + laterDefaultsTemplate(),
+    'templates/_trainers.tpl': GENERATED_TEMPLATE + imagePatternTemplate(),
     'templates/NOTES.txt': APPLY_DEFAULTS + read('text/NOTES.txt'),
     ...Object.fromEntries(
       templates.map(([path, content]) => [

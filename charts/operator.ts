@@ -36,6 +36,7 @@ const environment: k8s.EnvVar[] = [
   variable('TRIBUTARY_AGENT_PORT', text('agent.port')),
   variable('TRIBUTARY_AGENT_RESOURCES', action('.Values.agent.resources | toJson | quote')),
   variable('TRIBUTARY_COLLECTOR', action('.Values.collector | toJson | quote')),
+  variable('TRIBUTARY_ALLOWED_TRAINERS', action('include "tributary.allowedTrainers" . | quote')),
   // This Deployment owns what the operator creates in its namespace, so uninstalling removes those objects.
   variable('TRIBUTARY_DEPLOYMENT_NAME', resourceName('operator')),
   TOKEN_FILE,

@@ -5,6 +5,7 @@ import { CollectorSettings } from '#operator/pods/collector-settings.ts'
 import { DEFAULT_ORPHAN_GRACE_SECONDS, MAX_ORPHAN_GRACE_SECONDS } from '#hub/settings.ts'
 import { protectionValues } from './protection-values.ts'
 import { AllowedSources, Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'
+import { Trainers } from './trainer-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 
 const image = (repository: string, what: string) =>
@@ -243,6 +244,7 @@ export const Values = z.strictObject({
   hub: Hub,
   agent: Agent,
   training: Training,
+  trainers: Trainers,
   collector: CollectorSettings,
   proxy: Proxy,
   authorities: Authorities,

@@ -125,3 +125,17 @@ ports:
   port: {{ int . }}
 {{- end }}
 {{- end -}}
+
+{{/* trainers.allowed as JSON. Validated here, because the schema's error would only quote the pattern. Each $ is
+doubled, because the kubelet would otherwise expand $(NAME) in a command. */}}
+{{- define "tributary.allowedTrainers" -}}
+{{- range $index, $entry := .Values.trainers.allowed -}}
+{{- if not (regexMatch (include "tributary.trainerImagePattern" .) $entry.image) -}}
+{{- fail (printf "trainers.allowed[%d].image is %q: it must be %s" $index $entry.image (include "tributary.trainerImageHint" .)) -}}
+{{- end -}}
+{{- if and $entry.command $entry.anyCommand -}}
+{{- fail (printf "trainers.allowed[%d] has both command and anyCommand: remove one" $index) -}}
+{{- end -}}
+{{- end -}}
+{{- .Values.trainers.allowed | toJson | replace "$" "$$" -}}
+{{- end -}}

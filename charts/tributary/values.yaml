@@ -229,6 +229,13 @@ training:
   # agent.storePath.
   storePath: /var/lib/tributary-campaigns
 
+# Users' own training programs, which run beside Tributary's container in training pods.
+trainers:
+  # Container trainers that campaigns may run: entries with image and namespaces, and optionally command or
+  # anyCommand, and supplementalGroups. An allowed trainer is trusted with every data set that sets
+  # allowTrainers. Empty: only the built-in engine.
+  allowed: []
+
 # Collector pods. For each DeviceProfile with sensors, the operator runs one on every selected node, in the
 # namespace of the DeviceProfile.
 collector:

@@ -32,6 +32,8 @@ agent:
       limits:
         memory: 256Mi
     podAnnotations: {}
+trainers:
+  allowed: []
 collector:
   storePath: /var/lib/tributary-readings
   hostNetwork: true

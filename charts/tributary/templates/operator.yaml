@@ -60,6 +60,8 @@ spec:
               value: {{ .Values.agent.resources | toJson | quote }}
             - name: TRIBUTARY_COLLECTOR
               value: {{ .Values.collector | toJson | quote }}
+            - name: TRIBUTARY_ALLOWED_TRAINERS
+              value: {{ include "tributary.allowedTrainers" . | quote }}
             - name: TRIBUTARY_DEPLOYMENT_NAME
               value: tributary-operator
             - name: TRIBUTARY_TOKEN_FILE

@@ -104,7 +104,7 @@ spec:
                       message: an https storageUri requires a digest, sha256:HEX of the file
                       messageExpression: "'\"' + self.storageUri + '\": an https storageUri requires a digest, sha256:HEX of the file'"
                       fieldPath: .digest
-                  description: A single ONNX file with embedded float32 parameters and standard operators only. Immutable.
+                  description: A single ONNX file with embedded float32 parameters and standard operators only, or a safetensors file for a container trainer. The format is detected from the content. Immutable.
                 inputs:
                   minItems: 1
                   maxItems: 1
@@ -608,9 +608,9 @@ spec:
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
-                      description: Nodes whose agent serves the latest version.
+                      description: Nodes whose agent serves the latest version. A safetensors version is verified and stored at status.nodePath for your own server.
                     threads:
-                      description: Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The condition ThreadsApplied shows whether it is in effect.
+                      description: Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The condition ThreadsApplied shows whether it is in effect. ONNX only.
                       type: integer
                       minimum: 1
                       maximum: 64
@@ -773,7 +773,7 @@ spec:
                             maximum: 2592000
                           shadowPercent:
                             default: 0
-                            description: "Percentage of requests that a node mirrors to the new version before switching. Shadow predictions are only compared with the served ones, never returned. Default: 0."
+                            description: "Percentage of requests that a node mirrors to the new version before switching. Shadow predictions are only compared with the served ones, never returned. ONNX only. Default: 0."
                             type: integer
                             minimum: 0
                             maximum: 100
@@ -783,7 +783,7 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - metric
-                      description: Checks that the version must pass in each step. A failure rolls back all nodes.
+                      description: "Checks that the version must pass in each step. A failure rolls back all nodes. ONNX only: with safetensors, they block the rollout."
                       maxItems: 4
                       type: array
                       items:
@@ -945,7 +945,7 @@ spec:
                           message: must be an IANA time zone name, such as Europe/Berlin
                           messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
                     drift:
-                      description: Starts a copy when predictions drift, at most once a day.
+                      description: Starts a copy when predictions drift, at most once a day. ONNX only.
                       type: object
                       properties:
                         nodesPercent:
@@ -1062,6 +1062,14 @@ spec:
                   description: Number of trainable parameters.
                   type: integer
                   minimum: 0
+                format:
+                  description: safetensors if the versions have that format; omitted for ONNX.
+                  type: string
+                  maxLength: 32
+                nodePath:
+                  description: "For safetensors: the active version on each serving node, relative to the chart's agent.storePath (default: /var/lib/tributary)."
+                  type: string
+                  maxLength: 512
                 versions:
                   description: The latest versions, newest first; older ones are in the hub.
                   maxItems: 10
@@ -1076,7 +1084,7 @@ spec:
                       digest:
                         type: string
                         maxLength: 71
-                        description: sha256 of the .onnx file.
+                        description: sha256 of the model file.
                       parentDigest:
                         description: Digest of the version that training started from.
                         type: string

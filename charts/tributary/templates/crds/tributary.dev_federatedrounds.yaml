@@ -2490,7 +2490,7 @@ spec:
                         type: object
                         additionalProperties:
                           type: number
-                        maxProperties: 32
+                        maxProperties: 64
                         description: Metrics of the merged model over the held-out samples.
                       trainingLoss:
                         description: Mean of the nodes' loss while training, weighted by samples.
@@ -2537,7 +2537,7 @@ spec:
                       type: object
                       additionalProperties:
                         type: number
-                      maxProperties: 32
+                      maxProperties: 64
                       description: All scalar metrics.
                     nodes:
                       type: integer
@@ -2566,7 +2566,7 @@ spec:
                           type: object
                           additionalProperties:
                             type: number
-                          maxProperties: 32
+                          maxProperties: 64
                           description: Its metrics on the same samples.
                       required:
                         - type
@@ -2702,7 +2702,7 @@ spec:
                       type: object
                       additionalProperties:
                         type: number
-                      maxProperties: 32
+                      maxProperties: 64
                       description: All scalar metrics.
                   required:
                     - evaluations
@@ -2723,7 +2723,7 @@ spec:
                       type: object
                       additionalProperties:
                         type: number
-                      maxProperties: 32
+                      maxProperties: 64
                       description: All scalar metrics of this round.
                   required:
                     - round
