@@ -34,6 +34,11 @@ export const REASONS = {
       meaning:
         'The data set, the EdgeModel and `training.augmentation` do not fit together, such as an image model and a table. The message names the field.',
     },
+    TrainerNotAllowed: {
+      conditions: ['ParticipantsAvailable'],
+      meaning:
+        "The chart's `trainers.allowed` does not list the container trainer, or no data set has `allowTrainers`. No trainer runs. The message says what to add.",
+    },
     LinkUnknown: {
       conditions: ['ParticipantsAvailable'],
       meaning: '`transfer.linkFraction` requires `link.bandwidth` in each DeviceProfile.',
@@ -127,7 +132,7 @@ export const REASONS = {
     HubOutdated: {
       conditions: ['Progressing'],
       meaning:
-        "The hub is too old for a field that the message names, such as `task` or the EdgeModel's `rollout`, and would ignore it. Upgrade the hub; the campaign then continues.",
+        "The hub is too old for a field that the message names, such as `task`, `trainer` or the EdgeModel's `rollout`, and would ignore it. Upgrade the hub; the campaign then continues.",
     },
     PodsRejected: {
       conditions: ['Progressing'],
@@ -147,7 +152,7 @@ export const REASONS = {
     MetricMissing: {
       conditions: ['Evaluated'],
       meaning:
-        'The last round lacks a metric of `evaluation.metrics` or `until`: it does not apply to the model, is undefined for the data, or no node sent statistics.',
+        'The last round lacks a metric of `evaluation.metrics` or `until`: it does not apply to the model, is undefined for the data, no node sent statistics, or a container trainer did not report a declared metric.',
     },
     NoAnomalyThreshold: {
       conditions: ['Evaluated'],

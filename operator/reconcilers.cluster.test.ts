@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { installCrds, createKubectl } from '#crds/testing/cluster.ts'
 import type { Kubectl } from '#crds/testing/cluster.ts'
+import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { startApiServer } from '#e2e/cluster/api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { createKubeClient } from './kube/client.ts'
@@ -14,6 +15,8 @@ import {
   listPods,
   waitForRound,
   SCENARIOS,
+  isNotDeleted,
+  startOperator,
   withCampaign,
 } from './testing/reconciler-scenarios.ts'
 import type { TestCluster } from './testing/reconciler-scenarios.ts'
@@ -76,6 +79,41 @@ describe('reconcilers against a real API server', () => {
   })
 
   it.each([...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(world))
+
+  it('has pods for a container trainer only while the chart allows it', async () => {
+    const container = {
+      image: 'registry.example/trainer:1',
+      command: ['run', '$(HOME)'],
+      supplementalGroups: [44],
+    }
+    const spec = {
+      training: undefined,
+      trainer: { type: 'Container', container },
+      completion: { minUpdates: 2 },
+    }
+    const datasets = [{ name: 'digits', hostPath: '/srv/digits/samples.bin', allowTrainers: true }]
+    const profile = minimalProfile({ nodeSelector: { matchLabels: { tier: 'edge' } }, datasets })
+    let running = await startOperator(world)
+    const { hub, namespace } = running
+    const restart = async (options: Parameters<typeof startOperator>[1]) => {
+      await running.stop()
+      running = await startOperator(world, { hub, reuse: namespace, ...options })
+    }
+    try {
+      for (const manifest of [profile, minimalModel(), minimalRound(spec)])
+        await world.apply({ ...manifest, metadata: { ...manifest.metadata, namespace } })
+      await waitForEvent(running, 'TrainerNotAllowed')
+      expect([await listPods(running), hub.campaigns.size]).toEqual([[], 0])
+      await restart({ allowedTrainers: [{ ...container, namespaces: [namespace] }] })
+      await waitForRound(running)
+      const sidecars = (await listPods(running)).map((pod) => pod.spec?.initContainers?.[1])
+      expect(sidecars).toMatchObject(Array(3).fill({ name: 'trainer', restartPolicy: 'Always' }))
+      await restart({ allowedTrainers: [] })
+      await until('the pods are deleted', async () => !(await listPods(running)).some(isNotDeleted))
+    } finally {
+      await running.stop()
+    }
+  })
 
   it.each(POLICIES)(
     'reports PodsRejected for as long as pods are rejected (cause: $name)',

@@ -15,6 +15,7 @@ export const LABELS = {
   deviceProfile: `${GROUP}/device-profile`,
   zone: `${GROUP}/zone`,
   epoch: `${GROUP}/epoch`,
+  replacedIn: `${GROUP}/replaced-in`,
 } as const
 
 /** Metadata of a campaign that spec.retraining created: the original campaign, and the reason to retrain. */

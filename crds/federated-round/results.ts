@@ -1,7 +1,7 @@
 // The parts of a FederatedRound's status that describe the quality of its model. All lists are bounded.
 import { z } from 'zod'
 
-export const Metrics = z.record(z.string().max(63), z.number()).meta({ maxProperties: 32 })
+export const Metrics = z.record(z.string().max(63), z.number()).meta({ maxProperties: 64 })
 
 export const MAX_CLASSES = 100
 export const MAX_CONFUSION_CLASSES = 32

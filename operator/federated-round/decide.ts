@@ -8,6 +8,8 @@ import type { Action, Decision, Observation } from './types.ts'
 import type { Candidate } from './participants/participants.ts'
 import { getPodName } from './participants/participants.ts'
 import { findIdlePods } from './training-pod/idle-pods.ts'
+import { findTrainersToStop, getHungAttempt } from './training-pod/stopped-trainers.ts'
+import { isHubTooOld } from './trainer-plan.ts'
 import { buildCampaignPlan, rebuildRoundPlan } from './plan.ts'
 import { needsNewRanking } from './progress.ts'
 import { getPoolByName, getPool, isOutdated } from './participants/pool.ts'
@@ -41,7 +43,12 @@ export function decide(rawObservation: Observation): Decision {
   const retainUntil = getRetentionDeadline(observation, situation, placed)
   const zoneState = { placed, controllersStay: retainUntil !== undefined }
   const requeueMs = getRequeueDelay(observation, situation, retainUntil)
-  const actions = [...finalizer, ...planActions(observation, situation, zoneState)]
+  const planned = planActions(observation, situation, zoneState)
+  // Even a suspended or ended campaign sends plans, for example to a hub that was downgraded.
+  const actions = [
+    ...finalizer,
+    ...planned.filter(({ kind }) => kind !== 'applyCampaign' || !isHubTooOld(observation)),
+  ]
   // No pods are created between attempts or rounds, so keep any PodsRejected message from the status.
   const isBetweenRounds = situation.kind === 'backingOff' || situation.kind === 'publishing'
   const rejection = isBetweenRounds
@@ -78,15 +85,11 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
       )
     case 'planning':
       return planRoundActions(observation, placed, situation.plan)
-    case 'publishing': {
-      if (needsNewRanking(observation)) return [applyPlanWithoutRound(observation, placed)]
-      const request = {
-        modelUid: observation.model?.uid ?? '',
-        campaign: observation.campaign.uid,
-        round: situation.publishedRound,
-      }
-      return [{ kind: 'publishVersion', request }]
-    }
+    case 'publishing':
+      return [
+        ...deletePods(findTrainersToStop(observation)),
+        planPublishing(observation, placed, situation.publishedRound),
+      ]
     case 'suspended':
       return [...withdrawFirstRound(observation, placed), ...deleteAllPods(observation)]
     case 'ended':
@@ -95,8 +98,14 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
     case 'backingOff':
     case 'hubUnreachable':
     case 'hubOutdated':
-      return []
+      return deletePods(findTrainersToStop(observation))
   }
+}
+
+function planPublishing(observation: Observation, placed: Placement[], round: number): Action {
+  if (needsNewRanking(observation)) return applyPlanWithoutRound(observation, placed)
+  const request = { modelUid: observation.model?.uid ?? '', campaign: observation.campaign.uid, round }
+  return { kind: 'publishVersion', request }
 }
 
 /** Cancels the planned first round. Otherwise the hub would open that round after compiling the model. */
@@ -130,7 +139,9 @@ function planRoundActions(observation: Observation, placed: Placement[], round: 
   const podNodes = observation.pods.filter((pod) => isEligible(pod.node)).map((pod) => pod.node)
   const nodes = [...new Set([...selected, ...podNodes])].sort()
   const tiers = buildZonePlans(observation, placed, round.participants)
+  const stopping = new Set(findTrainersToStop(observation))
   const shouldDelete = (pod: PodView): boolean =>
+    stopping.has(pod) ||
     !isEligible(pod.node) ||
     isReplaceable(pod, observation.now) ||
     (hasRequiredModel(observation) && isOutdated(observation, pod))
@@ -163,15 +174,17 @@ function createPods(observation: Observation, wanted: readonly Candidate[]): Act
   const modelUid = observation.model?.signedUid ?? observation.model?.uid
   return wanted
     .filter((candidate) => !present.has(candidate.node.name))
-    .map(({ node, ...rest }) => ({
-      kind: 'createPod',
-      pod: {
+    .map(({ node, ...rest }): Action => {
+      const replacedIn = getHungAttempt(observation, node.name)
+      const pod = {
         name: getPodName(observation.campaign, node.name),
         node: node.name,
         ...rest,
         ...(modelUid !== undefined && { modelUid }),
-      },
-    }))
+        ...(replacedIn !== undefined && { replacedIn }),
+      }
+      return { kind: 'createPod', pod }
+    })
 }
 
 /**

@@ -1,7 +1,7 @@
 // Compares what a campaign needs with the memory limits of its training pods and of the agents. Pure.
 import { parseQuantity } from '#crds/common/quantity.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { getContainerTrainer, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { formatMemoryLimit, formatMemoryNeed } from '#lib/memory-quantity.ts'
 import { checkAgentMemory } from '../runtime/agent-memory.ts'
 import type { ModelDataConfig } from './training-pod/dataset-config.ts'
@@ -25,6 +25,7 @@ export function getPlanningLimit(
   spec: FederatedRoundSpec,
   data: ModelDataConfig | undefined,
 ): number | undefined {
+  if (getContainerTrainer(spec)) return undefined
   return (data?.image ?? data?.audio) ? getPodLimit(spec) : undefined
 }
 
@@ -44,6 +45,8 @@ function getPodLimit({ template }: FederatedRoundSpec): number | undefined {
 function checkPods(spec: FederatedRoundSpec, { podBytes = 0 }: MemoryNeeds): string | undefined {
   const limit = getPodLimit(spec)
   if (limit === undefined || podBytes <= limit) return undefined
+  if (getContainerTrainer(spec))
+    return `Tributary's container beside the trainer needs up to ${formatMemoryNeed(podBytes)}, but template.resources.limits.memory is ${formatMemoryLimit(limit)}: raise it and delete the pods`
   const fields = isTrainingSpec(spec)
     ? 'training.memoryLimit or a lower training.batchSize'
     : 'a lower training.batchSize'

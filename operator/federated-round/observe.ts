@@ -1,6 +1,7 @@
 // Gathers the input for a FederatedRound decision. An unreachable hub is reported as a value, not thrown.
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { DEFAULT_ANOMALY_QUANTILE } from '#federation/metrics/settings.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
@@ -132,7 +133,8 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
       message: describeAdmission(model, state),
       agents: state.agents,
     },
-    servedBytes: model.spec.serving && state.versions[0]?.size,
+    // Agents store safetensors versions without loading them.
+    servedBytes: isWeightsOnly(state) ? undefined : model.spec.serving && state.versions[0]?.size,
     ignoresRollout: model.spec.rollout !== undefined && state.rollout === undefined,
   }
 }

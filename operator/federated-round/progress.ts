@@ -5,6 +5,11 @@ import type { EvaluationSummary, RoundState } from '#federation/wire/generated/t
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './types.ts'
 
+/** A trainer's metric may have the name of an inherited property, such as `constructor`. */
+export function getMetric({ metrics }: Pick<RoundState, 'metrics'>, name: string): number | undefined {
+  return Object.hasOwn(metrics, name) ? metrics[name] : undefined
+}
+
 /** Returns the last round that was merged and evaluated. */
 export function findLastDoneRound(observed: Observation): RoundState | undefined {
   if (observed.hub.kind !== 'known') return undefined
@@ -27,7 +32,7 @@ export function needsNewRanking(observed: Observation): boolean {
 export function findBestRound(observed: Observation): EvaluationSummary | undefined {
   const { hub, campaign } = observed
   const best = hub.kind === 'known' && !isRankingOutdated(observed) ? hub.state.best : undefined
-  return best?.metrics[getBestMetric(campaign.spec)] === undefined ? undefined : best
+  return best && getMetric(best, getBestMetric(campaign.spec)) !== undefined ? best : undefined
 }
 
 /** Returns why the campaign ends after this round; undefined if another round follows. */
@@ -53,7 +58,7 @@ export function findCompletion(
 function describePlateau(observed: Observation, done: RoundState): string | undefined {
   const { until } = observed.campaign.spec
   const best = findBestRound(observed)
-  if (until?.patience === undefined || !best || done.metrics[until.metric] === undefined) return undefined
+  if (until?.patience === undefined || !best || getMetric(done, until.metric) === undefined) return undefined
   if (done.partlyEvaluated || done.round - best.round < until.patience) return undefined
   return `${until.metric} has not improved from round ${best.round} to round ${done.round} (until.patience)`
 }
@@ -61,7 +66,7 @@ function describePlateau(observed: Observation, done: RoundState): string | unde
 /** Describes how the round met the spec.until target; undefined if it did not. */
 function describeReachedTarget(observed: Observation, round: RoundState): string | undefined {
   const until = observed.campaign.spec.until
-  const value = until && round.metrics[until.metric]
+  const value = until && getMetric(round, until.metric)
   if (!until || value === undefined) return undefined
   if (until.atLeast !== undefined && value >= until.atLeast)
     return `${until.metric} ${value.toFixed(4)} is at least ${until.atLeast}`

@@ -19,13 +19,15 @@ import {
   needsNewRanking,
 } from './progress.ts'
 import type { CampaignResult } from './restore/record.ts'
-import { getReportedRejection } from './training-pod/rejected-pods.ts'
 import { describeRestored, findLostProgress } from './restore/restore.ts'
 import { findAugmentationMismatch } from './participants/data-mismatch.ts'
 import { getCampaignDataConfig } from './participants/participants.ts'
 import { findProfileError } from './participants/profile-errors.ts'
+import { findChartDenial } from './participants/trainer-access.ts'
+import { formatNodeFailure } from './status/node-failure.ts'
 import { listUnsupportedFields } from './task-plan.ts'
-import { countNodes, getParticipantStates, listCarriedNodes, planNextRound } from './next-round.ts'
+import { isHubTooOld } from './trainer-plan.ts'
+import { countNodes, listCarriedNodes, planNextRound } from './next-round.ts'
 
 export type Situation =
   | {
@@ -58,6 +60,7 @@ const CHECKS: Check[] = [
   checkHubDataLost,
   checkSuspendedBeforeStart,
   checkModelReplaced,
+  checkTrainer,
   checkModelAdmitted,
   checkAugmentation,
   checkHubFailure,
@@ -134,6 +137,17 @@ function checkModelReplaced({ hub, model, campaign }: Observation): Situation | 
   )
 }
 
+/** Precedes the open round, which would create pods and send plans, and the model, which an older hub may reject. */
+function checkTrainer(observed: Observation): Situation | undefined {
+  const denial = findChartDenial(observed)
+  if (denial === undefined && !isHubTooOld(observed)) return undefined
+  const blocked =
+    denial === undefined
+      ? toHubOutdated('spec.trainer')
+      : waitOrTimeOut(observed, 'TrainerNotAllowed', denial)
+  return checkSuspended(observed) ?? blocked
+}
+
 function checkModelAdmitted(observed: Observation): Situation | undefined {
   const name = observed.campaign.spec.modelRef?.name
   if (name === undefined) return undefined
@@ -190,8 +204,11 @@ function checkRoundOpen({ hub }: Observation): Situation | undefined {
 
 function checkHubOutdated(observed: Observation): Situation | undefined {
   const fields = listUnsupportedFields(observed)
-  if (fields.length === 0) return undefined
-  const message = `the hub runs an older release that does not support this ${fields.join(', ')}; upgrade it`
+  return fields.length === 0 ? undefined : toHubOutdated(fields.join(', '))
+}
+
+function toHubOutdated(fields: string): Situation {
+  const message = `the hub runs an older release that does not support this ${fields}; upgrade it`
   return { kind: 'hubOutdated', message }
 }
 
@@ -243,15 +260,6 @@ function checkEnoughNodes(observed: Observation): Situation | undefined {
   if (profileError) return waitOrTimeOut(observed, profileError.reason, profileError.message)
   const { isEnough, message } = countNodes(observed, listCarriedNodes(observed))
   return isEnough ? undefined : waitOrTimeOut(observed, 'NotEnoughNodes', message)
-}
-
-/** Formats the first node failure, or else the pod rejection, as a message suffix. */
-export function formatNodeFailure(observed: Observation): string {
-  const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
-  const cause = failing
-    ? `${failing.node} ${failing.failureReason}: ${failing.failureMessage}`
-    : getReportedRejection(observed)
-  return cause === undefined ? '' : `; ${cause}`
 }
 
 export function formatBlocker(round: RoundState): string {

@@ -80,6 +80,8 @@ export interface TrainingPod {
   dataset: NodeDataset
   /** The UID that the model's versions are signed for; absent without a model. */
   modelUid?: string
+  /** Set if the pod replaces one whose trainer hung (stopped-trainers.ts). */
+  replacedIn?: string
   /** Bandwidth limit for transfers; unlimited if absent. */
   bytesPerSecond?: number
 }

@@ -55,6 +55,27 @@ export interface PodView {
   message: string
   /** Training pods only: identifies the DeviceProfile settings that the pod was created with (profile-config.ts). */
   configKey?: string
+  /** Training pods only; empty without a container trainer. The trainer's problems are not in `reason`. */
+  trainer?: TrainerView
+}
+
+export interface TrainerView {
+  /** Why the trainer is not running. */
+  problem?: TrainerProblem
+  /** How it ended before its last restart. */
+  lastExit?: TrainerProblem
+  /** The data set's file on the node, while the kubelet may be waiting for it to exist. */
+  awaitedFile?: string
+  /** Set if the pod replaces one whose trainer hung (stopped-trainers.ts). */
+  replacedIn?: string
+}
+
+export interface TrainerProblem {
+  reason: 'TrainerNotStarted' | 'TrainerOutOfMemory' | 'TrainerExited'
+  /** The kubelet's reason and the exit code; never a message. */
+  code: string
+  /** Whether the log is that of the container before the current one. */
+  isPrevious?: boolean
 }
 
 export interface EdgeControllerView extends PodView {

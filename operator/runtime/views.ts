@@ -3,6 +3,7 @@ import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import { isConditionTrue } from './conditions.ts'
 import { actualConfigKey, pickProfileFields } from '../federated-round/training-pod/profile-config.ts'
+import { isTrainer, STARTING, toTrainerView } from '../federated-round/training-pod/trainer-state.ts'
 import { equalValues } from '../kube/compare.ts'
 import { withoutManagedFields } from '../kube/informer.ts'
 import type { ContainerStatus, DaemonSet, Node, Pod, Taint } from '../kube/resources.ts'
@@ -155,6 +156,7 @@ export const toPodView = memoize((pod: Pod): PodView => {
 export const toTrainingPodView = memoize((pod: Pod): PodView => ({
   ...toPodView(pod),
   configKey: actualConfigKey(pod),
+  trainer: toTrainerView(pod),
 }))
 
 /** Reads the zone and epoch from the pod's labels, which never change. */
@@ -168,12 +170,13 @@ interface PodProblem {
   message: string
 }
 
-/** Reasons that a waiting container reports during a normal startup. */
-const STARTING = new Set(['ContainerCreating', 'PodInitializing'])
-
+/** Skips a container trainer, whose messages may contain data. */
 function findContainerProblem({ status }: Pod): PodProblem | undefined {
   const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
-  return all.map(toProblem).find((problem) => problem !== undefined)
+  return all
+    .filter((each) => !isTrainer(each))
+    .map(toProblem)
+    .find((problem) => problem !== undefined)
 }
 
 /** Reports a failed container as soon as it exits, without waiting for CrashLoopBackOff. */

@@ -97,7 +97,10 @@ export class ScriptedHub implements HubClient {
   }
 
   getCampaign(uid: string): Promise<CampaignState> {
-    return this.#respond(() => this.campaigns.get(uid)?.state ?? CampaignState.fromPartial({ uid }))
+    return this.#respond(() => ({
+      ...(this.campaigns.get(uid)?.state ?? CampaignState.fromPartial({ uid })),
+      supportsTrainers: true,
+    }))
   }
 
   getCompletion({ namespace, name, specDigest }: CampaignIdentity): Promise<string | undefined> {

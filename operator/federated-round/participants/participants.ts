@@ -4,11 +4,12 @@ import { hash } from 'node:crypto'
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { DataProfile, FederatedRound, NodeView } from '#operator/runtime/types.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
-import { getSeed } from '#crds/federated-round/spec-access.ts'
+import { getContainerTrainer, getSeed } from '#crds/federated-round/spec-access.ts'
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import {
   buildNodeDataset,
+  buildTrainerDataset,
   type NodeDataset,
   type ModelDataConfig,
   withCampaignSettings,
@@ -32,17 +33,22 @@ export function findCandidates(
 ): Candidate[] {
   const { participants, dataset } = campaign.spec
   const config = getCampaignDataConfig(campaign, data)
+  const hasTrainer = getContainerTrainer(campaign.spec) !== undefined
   const offers = participants.profiles
     .flatMap((name) => profiles.filter((profile) => profile.name === name))
     .flatMap((profile) => {
       const declared = findDataset(profile.spec, dataset)
       if (!declared) return []
       const part = {
-        dataset: buildNodeDataset(declared, config, profile.spec.datasets),
+        dataset: hasTrainer
+          ? buildTrainerDataset(declared)
+          : buildNodeDataset(declared, config, profile.spec.datasets),
         ...getRateLimit(campaign, profile),
       }
-      const isUsable =
-        !isLinkUnknown(campaign, profile) && !findDataMismatch(declared, config, profile.spec.datasets)
+      const isReadable = hasTrainer
+        ? declared.allowTrainers === true
+        : !findDataMismatch(declared, config, profile.spec.datasets)
+      const isUsable = isReadable && !isLinkUnknown(campaign, profile)
       return [{ selector: profile.spec.nodeSelector, part, isUsable }]
     })
   const found: Candidate[] = []

@@ -1,16 +1,16 @@
 // Checks that a campaign's DeviceProfiles exist and declare the data sets and link bandwidth that it needs.
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { Reason } from '#crds/reasons.ts'
 import type { DataProfile } from '#operator/runtime/types.ts'
 import type { Observation } from '../types.ts'
 import { findDataMismatch } from './data-mismatch.ts'
 import { getCampaignDataConfig, isLinkUnknown } from './participants.ts'
+import { findChartDenial, findDatasetDenial } from './trainer-access.ts'
 
-export function findProfileError({
-  campaign,
-  model,
-  profiles,
-  missingProfiles,
-}: Observation): { reason: Reason; message: string } | undefined {
+type ProfileError = { reason: Reason; message: string } | undefined
+
+export function findProfileError(observed: Observation): ProfileError {
+  const { campaign, profiles, missingProfiles } = observed
   const { dataset, participants } = campaign.spec
   if (missingProfiles.length > 0) {
     const message = `DeviceProfile ${missingProfiles.join(', ')} not found in namespace ${campaign.namespace}`
@@ -20,17 +20,31 @@ export function findProfileError({
     const message = `data set ${dataset} not found in DeviceProfile ${participants.profiles.join(', ')}`
     return { reason: 'DatasetNotFound', message }
   }
+  const accessError = getContainerTrainer(campaign.spec)
+    ? findTrainerError(observed)
+    : findReaderError(observed)
+  if (accessError) return accessError
+  const unknown = profiles.filter((profile) => isLinkUnknown(campaign, profile)).map(({ name }) => name)
+  if (unknown.length === 0) return undefined
+  const message = `transfer.linkFraction needs link.bandwidth of DeviceProfile ${unknown.join(', ')}`
+  return { reason: 'LinkUnknown', message }
+}
+
+/** A container trainer reads the data in its own way, so it needs only permission. */
+function findTrainerError(observed: Observation): ProfileError {
+  const message = findChartDenial(observed) ?? findDatasetDenial(observed)
+  return message === undefined ? undefined : { reason: 'TrainerNotAllowed', message }
+}
+
+function findReaderError({ campaign, model, profiles }: Observation): ProfileError {
+  const { dataset, participants } = campaign.spec
   const source = model?.data?.later?.dataset
   if (source !== undefined && !hasLabels(profiles, dataset, source)) {
     const message = `the EdgeModel's outputs.later reads labels from data set ${source} of the same DeviceProfile: ${participants.profiles.join(', ')} must have both ${dataset} and ${source}, each with a sensor`
     return { reason: 'DatasetNotFound', message }
   }
   const mismatch = findMismatchedProfile({ campaign, model, profiles })
-  if (mismatch !== undefined) return { reason: 'DataMismatch', message: mismatch }
-  const unknown = profiles.filter((profile) => isLinkUnknown(campaign, profile)).map(({ name }) => name)
-  if (unknown.length === 0) return undefined
-  const message = `transfer.linkFraction needs link.bandwidth of DeviceProfile ${unknown.join(', ')}`
-  return { reason: 'LinkUnknown', message }
+  return mismatch === undefined ? undefined : { reason: 'DataMismatch', message: mismatch }
 }
 
 function findMismatchedProfile({

@@ -1,5 +1,6 @@
 // Builds status.participants with one reason per node: a node problem, a reported failure, or a pod problem.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { truncate } from '#operator/runtime/conditions.ts'
@@ -10,6 +11,8 @@ import { isBuffered } from '../plan.ts'
 import { getBlockedNodes, findNode, getPoolByName } from '../participants/pool.ts'
 import { getBlockerFinder, describePending } from '../participants/availability.ts'
 import type { Cause } from '../participants/availability.ts'
+import { findChartDenial, getDeniedNodes } from '../participants/trainer-access.ts'
+import { diagnoseTrainer, explainFailure, MAX_ISSUE_LENGTH, withLogPointer } from './trainer-issues.ts'
 
 type ParticipantIssue = NonNullable<FederatedRoundStatus['participants']>[number]
 
@@ -21,24 +24,27 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
   const pods = new Map(observed.pods.map((pod) => [pod.node, pod]))
   const selected = new Set(current?.participants)
   const findBlocker = getBlockerFinder(observed)
+  const hasTrainer = getContainerTrainer(observed.campaign.spec) !== undefined
   const found: ParticipantIssue[] = []
   for (const name of listNodesToCheck(observed, participants, selected)) {
     const node = findMatchingNode(observed, name)
-    const cause = diagnoseNode({
+    const facts = {
       node,
       blocker: node && findBlocker(node),
       pod: pods.get(name),
       state: states.get(name),
       round: selected.has(name) ? current : undefined,
       buffered: isBuffered(observed.campaign.spec),
-    })
-    if (cause) found.push({ node: name, reason: cause.reason, message: truncate(cause.message, 512) })
+    }
+    const cause = hasTrainer ? diagnoseTrainerNode(observed, name, facts) : diagnoseNode(facts)
+    if (cause)
+      found.push({ node: name, reason: cause.reason, message: truncate(cause.message, MAX_ISSUE_LENGTH) })
     if (found.length === MAX_ISSUES) break
   }
-  return found
+  return found.sort((a, b) => compareNames(a.node, b.node))
 }
 
-/** Lists the nodes that might have an issue, sorted by name. This avoids checking every node of a large fleet. */
+/** Lists the nodes that might have an issue. This avoids checking every node of a large fleet. */
 function listNodesToCheck(
   observed: Observation,
   states: ParticipantState[],
@@ -47,7 +53,11 @@ function listNodesToCheck(
   const pool = getPoolByName(observed)
   const mismatched = states.filter(({ node, otherColumns }) => otherColumns && pool.has(node))
   const blocked = getBlockedNodes(observed).map(({ node }) => node.name)
-  return [...new Set([...selected, ...blocked, ...mismatched.map(({ node }) => node)])].sort(compareNames)
+  const hung = states.filter(({ failureReason }) => failureReason === 'TrainerHung')
+  const reported = [...mismatched, ...hung].map(({ node }) => node)
+  const byName = [...new Set([...selected, ...blocked, ...reported])].sort(compareNames)
+  // Nodes that do not opt in come last, because many of them would otherwise hide every failure.
+  return [...new Set([...byName, ...[...getDeniedNodes(observed).keys()].sort(compareNames)])]
 }
 
 /** Returns undefined if the node does not match. While a profile is missing, any existing node counts as matching. */
@@ -58,7 +68,7 @@ function findMatchingNode(observed: Observation, name: string): NodeView | undef
 }
 
 /** Reasons that the operator can detect without the hub. */
-const OPERATOR_REASONS = ['NodeNotReady', 'NodeUnreachable', 'PodPending']
+const OPERATOR_REASONS = ['NodeNotReady', 'NodeUnreachable', 'PodPending', 'TrainerNotAllowed']
 
 /** Adds the issues from the hub's last report. Used while the hub is unreachable. */
 export function mergePreviousIssues(
@@ -96,6 +106,22 @@ function diagnoseNode(facts: NodeFacts): Cause | undefined {
   if (podIssue) return podIssue
   if (isOpen(round) || facts.buffered) return undefined
   return { reason: 'Late', message: describeLateness(round) }
+}
+
+/** Also shows a failure that follows an accepted update, since the trainer may fail to evaluate. */
+function diagnoseTrainerNode(observed: Observation, name: string, facts: NodeFacts): Cause | undefined {
+  const denial = getDeniedNodes(observed).get(name) ?? findChartDenial(observed)
+  if (denial !== undefined) return { reason: 'TrainerNotAllowed', message: denial }
+  const { blocker, pod, state } = facts
+  if (blocker) return blocker
+  if (state?.failureReason)
+    return explainFailure(observed, pod, { reason: state.failureReason, message: state.failureMessage })
+  return pod && pod.phase !== 'Failed' ? diagnoseTrainerPod(observed, pod, facts) : diagnoseNode(facts)
+}
+
+function diagnoseTrainerPod(observed: Observation, pod: PodView, facts: NodeFacts): Cause | undefined {
+  const cause = diagnoseTrainer(observed, pod) ?? diagnoseNode(facts)
+  return cause?.reason === 'Late' ? withLogPointer(observed, pod, cause) : cause
 }
 
 function describeLateness({ round, reason }: RoundState): string {

@@ -11,9 +11,10 @@ import { buildConditions } from './conditions.ts'
 import { buildResults } from './evaluation.ts'
 import { buildWarnings, keepWarnings } from './warnings.ts'
 import type { Observation } from '../types.ts'
-import { findBestRound, findLastDoneRound } from '../progress.ts'
+import { findBestRound, findLastDoneRound, getMetric } from '../progress.ts'
 import { findLostProgress } from '../restore/restore.ts'
 import type { Situation } from '../situation.ts'
+import { listDeclaredMetrics } from '../trainer-plan.ts'
 import { buildSurveyStatus } from './survey.ts'
 import { buildZonesStatus } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
@@ -223,8 +224,9 @@ function buildMetricStatus(
 ): Partial<FederatedRoundStatus> {
   if (!done) return {}
   const { metrics } = findPublishedBestRound(observed) ?? done
-  const wanted = [observed.campaign.spec.until?.metric, 'accuracy', 'loss'].find(
-    (name) => name !== undefined && metrics[name] !== undefined,
+  const { spec } = observed.campaign
+  const wanted = [spec.until?.metric, 'accuracy', 'loss', ...listDeclaredMetrics(spec)].find(
+    (name) => name !== undefined && getMetric({ metrics }, name) !== undefined,
   )
   if (wanted === undefined) return {}
   return { metric: (metrics[wanted] ?? 0).toFixed(3), metricName: wanted }

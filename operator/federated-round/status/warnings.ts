@@ -2,7 +2,12 @@
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
-import { getBestMetric, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import {
+  getBestMetric,
+  getContainerTrainer,
+  getTaskType,
+  isTrainingSpec,
+} from '#crds/federated-round/spec-access.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Reason } from '#crds/reasons.ts'
 import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings.ts'
@@ -11,7 +16,8 @@ import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { checkMemory } from '../memory.ts'
 import { getParticipantStates } from '../next-round.ts'
-import { findBestRound, findLastDoneRound } from '../progress.ts'
+import { findBestRound, findLastDoneRound, getMetric } from '../progress.ts'
+import { listDeclaredMetrics } from '../trainer-plan.ts'
 import type { Observation } from '../types.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
 import { listFlaws } from './statistics.ts'
@@ -80,9 +86,14 @@ function checkMetrics(
   done: RoundState,
   evaluation: EvaluationStatus | undefined,
 ): Warning {
-  const { until, evaluation: settings } = observed.campaign.spec
-  const wanted = new Set([...(settings.metrics ?? []), ...(until ? [until.metric] : [])])
-  const missing = [...wanted].filter((name) => done.metrics[name] === undefined)
+  const { spec } = observed.campaign
+  const { until, evaluation: settings } = spec
+  // A trainer may declare the loss only for its training.
+  const declared = listDeclaredMetrics(spec).filter(
+    (name) => name !== 'loss' || !Number.isFinite(done.trainingLoss),
+  )
+  const wanted = new Set([...(settings.metrics ?? []), ...(until ? [until.metric] : []), ...declared])
+  const missing = [...wanted].filter((name) => getMetric(done, name) === undefined)
   const threshold = listBlockedThreshold(observed, evaluation)
   const causes = listCauses(evaluation)
   if (missing.length === 0)
@@ -91,13 +102,31 @@ function checkMetrics(
       : { reason: 'NoAnomalyThreshold', message: [...threshold, ...causes].join('; ') }
   const summary = `round ${done.round} has no ${missing.join(', ')}`
   const effects = [...listBlockedSettings(observed, done), ...threshold]
-  return { reason: 'MetricMissing', message: [summary, ...effects, ...causes].join('; ') }
+  return {
+    reason: 'MetricMissing',
+    message: [summary, ...listUnreported(observed, missing), ...effects, ...causes].join('; '),
+  }
+}
+
+function listUnreported({ campaign }: Observation, missing: readonly string[]): string[] {
+  const names = (getContainerTrainer(campaign.spec)?.metrics ?? [])
+    .filter(({ name, reportAs = name }) => missing.includes(reportAs))
+    .map(({ name }) => name)
+  if (names.length === 0) return []
+  return [
+    `no trainer's evaluation has ${names.join(', ')}: compare trainer.container.metrics with the dropped names in a trainer's log`,
+  ]
+}
+
+const WITHHELD: Partial<Record<string, string>> = {
+  TooFewSamples: 'fewer evaluated samples than survey.minSamples',
+  NotSent: "their trainer's result has none",
 }
 
 function listCauses(evaluation: EvaluationStatus | undefined): string[] {
   const { withheld = {}, notes = [] } = evaluation ?? {}
   const describe = ([reason, count]: [string, number]): string =>
-    `${count} nodes sent no statistics (${reason === 'TooFewSamples' ? 'fewer evaluated samples than survey.minSamples' : reason})`
+    `${count} nodes sent no statistics (${WITHHELD[reason] ?? reason})`
   return [...Object.entries(withheld).map(describe), ...notes]
 }
 
@@ -105,7 +134,7 @@ function listCauses(evaluation: EvaluationStatus | undefined): string[] {
 function listBlockedSettings(observed: Observation, done: RoundState): string[] {
   const { spec } = observed.campaign
   const metric = getBestMetric(spec)
-  if (done.metrics[metric] !== undefined) return []
+  if (getMetric(done, metric) !== undefined) return []
   const lacksBest = spec.publish === 'BestRound' && !findBestRound(observed)
   return [
     ...(spec.until ? [`until cannot check ${metric}`] : []),

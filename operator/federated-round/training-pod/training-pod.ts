@@ -65,10 +65,15 @@ export function buildTrainingPod(
     ],
     volumes: buildVolumes(campaign, getDataSource(pod, trainer !== undefined), settings),
   }
+  const metadata = buildPodMetadata(campaign, pod.name, COMPONENTS.training)
+  const { replacedIn } = pod
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: buildPodMetadata(campaign, pod.name, COMPONENTS.training),
+    metadata: {
+      ...metadata,
+      labels: { ...metadata.labels, ...(replacedIn && { [LABELS.replacedIn]: replacedIn }) },
+    },
     spec: trainer
       ? withTrainer(spec, trainer, pod.dataset)
       : withHandover(spec, campaign, { modelUid: pod.modelUid, agentFolder: settings.agentFolder }),

@@ -1,0 +1,22 @@
+import { getParticipantStates } from '../next-round.ts'
+import { getReportedRejection } from '../training-pod/rejected-pods.ts'
+import type { Observation } from '../types.ts'
+import { diagnoseTrainer } from './trainer-issues.ts'
+
+/** Formats the first node failure, or else a trainer's problem or the pod rejection, as a message suffix. */
+export function formatNodeFailure(observed: Observation): string {
+  const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
+  const cause = failing
+    ? `${failing.node} ${failing.failureReason}: ${failing.failureMessage}`
+    : (describeTrainerProblem(observed) ?? getReportedRejection(observed))
+  return cause === undefined ? '' : `; ${cause}`
+}
+
+/** A pod whose trainer cannot start never reaches the hub. */
+function describeTrainerProblem(observed: Observation): string | undefined {
+  for (const pod of observed.pods) {
+    const cause = diagnoseTrainer(observed, pod)
+    if (cause) return `${pod.node} ${cause.reason}: ${cause.message}`
+  }
+  return undefined
+}

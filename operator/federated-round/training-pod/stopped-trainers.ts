@@ -1,0 +1,40 @@
+// Finds the pods whose container trainer must stop now, whether or not a round is open. Pure.
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
+import { memoize } from '#lib/memoize.ts'
+import type { PodView } from '#operator/runtime/types.ts'
+import { getParticipantStates } from '../next-round.ts'
+import { getPoolByName, isOutdated } from '../participants/pool.ts'
+import { findChartDenial } from '../participants/trainer-access.ts'
+import type { Observation } from '../types.ts'
+
+/**
+ * A trainer loses the data as soon as nothing permits it any more. Unlike the built-in engine, it therefore does not
+ * keep running while its DeviceProfile is missing.
+ */
+export function findTrainersToStop(observed: Observation): PodView[] {
+  if (!getContainerTrainer(observed.campaign.spec)) return []
+  if (findChartDenial(observed) !== undefined) return observed.pods
+  const pool = getPoolByName(observed)
+  return observed.pods.filter((pod) => {
+    const hungIn = getHungAttempt(observed, pod.node)
+    return (
+      !pool.has(pod.node) ||
+      isOutdated(observed, pod) ||
+      (hungIn !== undefined && hungIn !== pod.trainer?.replacedIn)
+    )
+  })
+}
+
+/**
+ * The attempt, as ROUND.ATTEMPT, in which the node reported TrainerHung. The hub shows that failure until the next
+ * attempt. The new pod therefore gets this value as a label, so that it is not replaced for its predecessor's failure.
+ */
+export function getHungAttempt(observed: Observation, node: string): string | undefined {
+  const current = observed.hub.kind === 'known' ? observed.hub.state.current : undefined
+  return current && getHungNodes(observed).has(node) ? `${current.round}.${current.attempt}` : undefined
+}
+
+const getHungNodes = memoize((observed: Observation): ReadonlySet<string> => {
+  const hung = getParticipantStates(observed).filter(({ failureReason }) => failureReason === 'TrainerHung')
+  return new Set(hung.map(({ node }) => node))
+})
