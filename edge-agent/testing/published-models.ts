@@ -7,6 +7,8 @@ import { ANOMALY_SCORE, withDescription } from '#training/data/data-description.
 import { floatTensor } from '#training/graph/graph.ts'
 import { modelBytes, node, someNumbers, x } from '#training/testdata/models.ts'
 import { computeDigest } from '#lib/digest.ts'
+import { encodeSafetensors } from '#lib/safetensors/file.ts'
+import { toBytes } from '#lib/safetensors/floats.ts'
 import type { DesiredModel } from '#federation/wire/generated/tributary.ts'
 
 import type { InstallTarget } from '../server/install/install-version.ts'
@@ -103,6 +105,13 @@ export function publish(options: PublishOptions = {}): Published {
     deltas: [],
   }
   return { wanted, manifest, envelope, model }
+}
+
+/** Signs a safetensors version, whose weights differ slightly from those of other versions. */
+export function publishWeights(version: number, options: PublishOptions = {}): Published {
+  const data = toBytes(Float32Array.from(someNumbers(3000), (value) => value + version / 1000))
+  const model = encodeSafetensors([{ name: 'w', dtype: 'F32', shape: [3, 1000], data }])
+  return publish({ version, model, ...options, signed: { format: 'safetensors', ...options.signed } })
 }
 
 /** Returns a copy with one bit changed. */

@@ -40,6 +40,7 @@ const read = ({ objects }: FakeServer, path: string): unknown =>
 
 interface Manifest {
   artifactType: string
+  config: { digest: string }
   layers: { digest: string; annotations: Record<string, string> }[]
   subject?: { digest: string }
 }
@@ -69,6 +70,16 @@ describe('export to a registry', () => {
     expect(signature.subject?.digest).toBe(subject)
     expect(registry.objects.get(`${REPOSITORY}/blobs/${signature.layers[0]?.digest ?? ''}`)).toEqual(SIGNED)
     expect(registry.requests.at(-1)).toBe(`PUT ${REPOSITORY}/manifests/v5`)
+  })
+
+  it('names a safetensors file and its format', async () => {
+    const registry = fakeRegistry()
+    await exportVersion(registry.send, REGISTRY, { ...aVersion(), format: 'safetensors' })
+    const { layers, config } = read(registry, `${REPOSITORY}/manifests/v5`) as Manifest
+    expect(Object.values(layers[0]?.annotations ?? {})).toEqual(['model.safetensors', 'model.safetensors'])
+    expect(read(registry, `${REPOSITORY}/blobs/${config.digest}`)).toMatchObject({
+      config: { format: 'safetensors' },
+    })
   })
 
   it('uses no fallback tag if the registry supports the referrers API', async () => {
@@ -174,6 +185,21 @@ describe('export to a bucket', () => {
     expect(server.requests.filter((request) => request.startsWith('PUT'))).toHaveLength(2)
     const other = exportVersion(server.send, 's3://models/prod', aVersion({ model: Buffer.from('another') }))
     await expect(other).rejects.toMatchObject({ reason: 'VersionTaken' })
+  })
+
+  it('names a safetensors file, and keeps its manifest when an ONNX version has the same number', async () => {
+    const server = fakeBucket()
+    const address = await exportVersion(server.send, 's3://models/prod', {
+      ...aVersion(),
+      format: 'safetensors',
+    })
+    expect(address).toBe('s3://models/prod/city/digits/5/model.safetensors')
+    const other = exportVersion(server.send, 's3://models/prod', aVersion({ signed: Buffer.from('another') }))
+    await expect(other).rejects.toMatchObject({ reason: 'VersionTaken' })
+    expect(Object.fromEntries(server.objects)).toEqual({
+      [`${PREFIX}/model.safetensors`]: MODEL,
+      [`${PREFIX}/manifest.dsse.json`]: SIGNED,
+    })
   })
 
   it('does not overwrite an object that the hub did not write', async () => {

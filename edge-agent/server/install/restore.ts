@@ -1,8 +1,6 @@
 // Loads installed models from disk without the hub. Stored files are verified just like new downloads.
 import { mkdir } from 'node:fs/promises'
 
-import { isWeightsOnly } from '#federation/artifact/model-format.ts'
-
 import { type LoadingContext, loadModel, smokeTestIfInterrupted } from './load.ts'
 import type { StoredVersion } from '../store/store.ts'
 import { ModelRejectedError, type RejectionReason, toRejection } from '../store/rejections.ts'
@@ -101,7 +99,7 @@ export async function restoreVersion(
     await smokeTestIfInterrupted(context, modelFile, manifest)
     const read = async () => checkModel(manifest, await store.readModel(candidate, manifest))
     const serving = await loadModel(context, { manifest, envelope, modelFile, read })
-    if (isWeightsOnly(manifest)) await store.provide(manifest, candidate)
+    await store.provide(manifest, candidate)
     serving.thread.observe(await crashGuard.begin(model, digest, { isNew: false }))
     // Do not await this: a client's stalled request to the replaced version must not block the caller.
     catalog
