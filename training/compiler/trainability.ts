@@ -60,7 +60,8 @@ const MIN_AUDIO_VALUES = 2000
 function mayTakeMedia(model: Model, frozen: readonly string[] = []): boolean {
   if (model.dataDescription !== undefined) return hasMediaInput(model)
   const shape = model.inputs[0]?.shape ?? []
-  return frozen.length > 0 && (shape.length === 4 || Number(shape.at(-1)) >= MIN_AUDIO_VALUES)
+  const hasFrozen = frozen.length > 0 || Boolean(model.metadata.record?.frozen.size)
+  return hasFrozen && (shape.length === 4 || Number(shape.at(-1)) >= MIN_AUDIO_VALUES)
 }
 
 async function tryCompiling(model: Model, settings: TrialSettings): Promise<TrainabilityResult> {

@@ -4,6 +4,8 @@
  */
 import type { ModelProto, NodeProto, StringStringEntryProto, ValueInfoProto } from 'onnx-buf'
 
+import { type TensorRecord, tryTensorRecord } from './tensor-record.ts'
+
 export interface ExporterMetadata {
   /** The framework's parameter names, including folded parameters. The TorchScript exporter also lists buffers. */
   parameters: ReadonlySet<string>
@@ -22,6 +24,10 @@ export interface ExporterMetadata {
   lostDropouts: readonly string[]
   /** The outputs of cross-entropy nodes whose label_smoothing the dynamo exporter left out. */
   lostSmoothing: readonly string[]
+  /** The metadata `tributary.tensors`. With it, each of the framework's tensors is exactly one initializer. */
+  record?: TensorRecord
+  /** Why that metadata is unusable. Such a model can be served, but not trained. */
+  recordProblem?: string
 }
 
 export const EMPTY_METADATA: ExporterMetadata = {
@@ -51,7 +57,18 @@ const SIGNATURE = 'pkg.torch.export.ExportedProgram.graph_signature'
 const CLASSES = 'pkg.torch.onnx.class_hierarchy'
 const NAME_SCOPES = 'pkg.torch.onnx.name_scopes'
 
-export function readExporterMetadata({ graph, producerName, producerVersion }: ModelProto): ExporterMetadata {
+export function readExporterMetadata(model: ModelProto): ExporterMetadata {
+  const metadata = { ...readExporterNotes(model), ...tryTensorRecord(model) }
+  if (!metadata.record) return metadata
+  const { names, tied, buffers } = metadata.record
+  const parameters = new Set(names.filter((name) => !tied.has(name) && !buffers.has(name)))
+  const { initializer = [], node = [] } = model.graph ?? {}
+  const constants = node.filter(({ opType }) => opType === 'Constant').flatMap(({ output }) => output)
+  const fixed = new Set([...initializer.map(({ name }) => name), ...constants]).difference(parameters)
+  return { ...metadata, parameters, fixed, keepsNames: false }
+}
+
+function readExporterNotes({ graph, producerName, producerVersion }: ModelProto): ExporterMetadata {
   const { valueInfo = [], node = [], initializer = [] } = graph ?? {}
   const layers = collectDefined(node, (each) => [each.output[0], getNodeLayer(each)])
   if (

@@ -26,6 +26,8 @@ export class FrameworkNames {
   readonly #cache = new Map<string, readonly string[]>()
   /** Parameter names that appear as operands of a framework operation. */
   readonly #operands: ReadonlySet<string>
+  /** The recorded ties, by the initializer that stores them. */
+  readonly #aliases: ReadonlyMap<string, readonly (readonly [string, string])[]>
 
   /** @param uses the uses of each initializer */
   constructor(model: Model, uses: ReadonlyMap<string, readonly Use[]>) {
@@ -35,6 +37,7 @@ export class FrameworkNames {
       model.nodes.flatMap((node) => node.outputs.map((name) => [name, node] as const)),
     )
     this.#uses = uses
+    this.#aliases = Map.groupBy(model.metadata.record?.tied ?? [], ([, stored]) => stored)
   }
 
   /** Returns several names if the exporter merged parameters. Falls back to the initializer's name. */
@@ -47,6 +50,8 @@ export class FrameworkNames {
   }
 
   #resolveNames({ initializer, uses }: NamedParameter): string[] {
+    if (this.#model.metadata.record)
+      return [initializer, ...(this.#aliases.get(initializer) ?? []).map(([alias]) => alias)]
     const all = uses ?? this.#uses.get(initializer) ?? []
     const names = all.flatMap((use) => this.#resolveUse(initializer, use, uses !== undefined))
     const isOwn = names.length === 0 || (!uses && !isGeneratedName(initializer))
@@ -81,6 +86,7 @@ export class FrameworkNames {
 
   /** Whether the file unambiguously identifies the parameter behind every use. */
   isCertain({ initializer, uses }: NamedParameter): boolean {
+    if (this.#model.metadata.record) return true
     const all = uses ?? this.#uses.get(initializer) ?? []
     return all.every((use) => this.findOwner(initializer, use) !== undefined)
   }

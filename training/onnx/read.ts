@@ -9,6 +9,7 @@ import { ModelError } from '../errors.ts'
 import { type ExporterMetadata, readExporterMetadata } from './exporter-metadata.ts'
 import { type Graph, type Node, quote, type TensorValue, type ValueInfo } from '../graph/graph.ts'
 import { attachLoss, findLossGraph, type LossNames } from './loss-graph.ts'
+import { tryTensorRecord } from './tensor-record.ts'
 import { unrollLoops } from './unroll.ts'
 import { ML_DOMAIN, readNode } from './proto/node-proto.ts'
 import { describeTensor, toElementType, readTensor, type TensorLimits } from './proto/tensor-proto.ts'
@@ -89,7 +90,8 @@ export function decodeWithLoss(bytes: Uint8Array, limits: ModelLimits = DEFAULT_
 }
 
 function unroll(proto: ModelProto, limits: ModelLimits): ModelProto {
-  if (proto.graph) unrollLoops(proto.graph, { nodes: limits.nodes, opset: getOpset(proto) })
+  const keep = new Set(tryTensorRecord(proto).record?.names)
+  if (proto.graph) unrollLoops(proto.graph, { nodes: limits.nodes, opset: getOpset(proto), keep })
   return proto
 }
 

@@ -7,6 +7,7 @@ import { z } from 'zod'
 
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
+import { findLossGraph } from './loss-graph.ts'
 
 export const TENSOR_RECORD = 'tributary.tensors'
 export const MAX_TENSORS = 20_000
@@ -58,10 +59,26 @@ export function parseTensorRecord(json: string): TensorRecord {
   return { names, tied, frozen: toStored(fields.frozen), buffers: toStored(fields.buffers) }
 }
 
-/** Returns undefined if the model has no record. */
-export function findTensorRecord({ metadataProps }: ModelProto): TensorRecord | undefined {
-  const entry = metadataProps.find(({ key }) => key === TENSOR_RECORD)
-  return entry && parseTensorRecord(entry.value)
+/** Returns undefined if the model has no record. Throws if the record is invalid or does not fit the initializers. */
+export function findTensorRecord(model: ModelProto): TensorRecord | undefined {
+  const entry = model.metadataProps.find(({ key }) => key === TENSOR_RECORD)
+  if (!entry) return undefined
+  const record = parseTensorRecord(entry.value)
+  // A detached loss takes along every initializer that serving does not need.
+  const initializers = [model.graph, findLossGraph(model)].flatMap((graph) => graph?.initializer ?? [])
+  assertStored(record, new Set(initializers.map(({ name }) => name)))
+  return record
+}
+
+/** Like `findTensorRecord`, but returns the error's message. A bad record prevents training, not serving. */
+export function tryTensorRecord(model: ModelProto): { record?: TensorRecord; recordProblem?: string } {
+  try {
+    const record = findTensorRecord(model)
+    return record ? { record } : {}
+  } catch (error) {
+    if (!(error instanceof ModelError)) throw error
+    return { recordProblem: error.message }
+  }
 }
 
 /** Throws unless the file stores every name that is not an alias, and no alias. */

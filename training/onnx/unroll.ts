@@ -29,6 +29,8 @@ interface Settings {
   /** Approximate limit on the total number of nodes that unrolling may create. */
   nodes: number
   opset: number
+  /** Initializers that stay even if no node reads them. */
+  keep?: ReadonlySet<string>
 }
 
 export function unrollLoops(graph: GraphProto, settings: Settings): void {
@@ -36,7 +38,11 @@ export function unrollLoops(graph: GraphProto, settings: Settings): void {
   const unroller = new Unroller(graph, settings)
   graph.node = graph.node.flatMap((node) => unroller.expand(node))
   // Conditions and trip counts are now unused.
-  dropUnusedInitializers(graph)
+  const names = graph.initializer.map(({ name }) => name)
+  dropUnusedInitializers(
+    graph,
+    names.filter((name) => !settings.keep?.has(name)),
+  )
 }
 
 function isLoop({ opType, domain }: NodeProto): boolean {

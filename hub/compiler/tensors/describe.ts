@@ -17,7 +17,8 @@ export interface DescribedTensors {
 /** Throws ModelError if nothing is left to train. */
 export function describeTensors(file: TensorFile, runningState: readonly string[]): DescribedTensors {
   const tensors = assignRoles(file, runningState)
-  assertTrainable(tensors)
+  const problem = explainUntrainable(tensors)
+  if (problem !== undefined) throw new ModelError(problem)
   const trainable = tensors.filter(({ role }) => role === 'trainable')
   const variable = [...trainable, ...tensors.filter(({ role }) => role === 'running state')]
   const parameters = new Float32Array(countElements(variable))
@@ -53,14 +54,15 @@ export function countElements(tensors: readonly Pick<Tensor, 'shape'>[]): number
   return tensors.reduce((sum, { shape }) => sum + elementCount(shape), 0)
 }
 
-export function assertTrainable(tensors: readonly AssignedTensor[]): void {
-  if (tensors.some(({ role }) => role === 'trainable')) return
+/** Returns undefined if there is a trainable tensor. */
+export function explainUntrainable(tensors: readonly AssignedTensor[]): string | undefined {
+  if (tensors.some(({ role }) => role === 'trainable')) return undefined
   const counts = [...Map.groupBy(tensors, ({ role }) => role)].map(
     ([role, { length }]) => `${role}: ${length}`,
   )
-  throw new ModelError(
+  return (
     `the model has no trainable tensor (${counts.join(', ') || 'it has no named weights'}); it needs a finite ` +
-      'floating-point tensor that is neither frozen, a buffer nor matched by trainer.container.runningState',
+    'floating-point tensor that is neither frozen, a buffer nor matched by trainer.container.runningState'
   )
 }
 

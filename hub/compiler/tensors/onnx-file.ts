@@ -6,23 +6,21 @@ import { findLossGraph } from '#training/onnx/loss-graph.ts'
 import { serializePieces } from '#training/onnx/proto/serialize.ts'
 import { putInInferenceMode } from '#training/onnx/publish.ts'
 import { decodeModel } from '#training/onnx/read.ts'
-import { assertStored, findTensorRecord } from '#training/onnx/tensor-record.ts'
+import { findTensorRecord } from '#training/onnx/tensor-record.ts'
 import { guessTensorNames } from './onnx-names.ts'
 import { toTensor } from './onnx-tensor.ts'
-import { guessOrder, type TensorFile } from './tensor-file.ts'
+import { assertNames, guessOrder, type TensorFile } from './tensor-file.ts'
 
 /** Throws ModelError. */
 export function readOnnxFile(bytes: Uint8Array): TensorFile {
   const model = decodeModel(bytes)
   const { graph } = model
   if (!graph) throw new ModelError('the model has no graph; expected an ONNX inference model')
-  // A detached loss takes along every initializer that serving does not need.
   const graphs = [graph, findLossGraph(model) ?? []].flat()
   const initializers = new Map(
     graphs.flatMap(({ initializer }) => initializer).map((each) => [each.name, each]),
   )
   const record = findTensorRecord(model)
-  if (record) assertStored(record, new Set(initializers.keys()))
   const guessed = record ? undefined : guessTensorNames(model, graphs)
   const naming = record
     ? { ...record, ordered: true }
@@ -31,6 +29,7 @@ export function readOnnxFile(bytes: Uint8Array): TensorFile {
         tied: new Map<string, string>(),
         buffers: new Set(guessed?.buffers),
       }
+  assertNames(naming.names)
   const stored = naming.names.flatMap((name) => initializers.get(name) ?? [])
   return {
     source: 'onnx',

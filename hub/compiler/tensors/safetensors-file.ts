@@ -8,12 +8,10 @@ import {
   findDuplicates,
   invalidRecordError,
   listExamples,
-  MAX_NAME_LENGTH,
-  MAX_TENSORS,
   parseTensorRecord,
   TENSOR_RECORD,
 } from '#training/onnx/tensor-record.ts'
-import { guessOrder, type TensorFile } from './tensor-file.ts'
+import { assertNames, guessOrder, type TensorFile } from './tensor-file.ts'
 
 type Decoded = ReturnType<typeof decodeSafetensors>
 type Naming = Omit<TensorFile, 'source' | 'tensors' | 'replace'>
@@ -22,6 +20,8 @@ type Naming = Omit<TensorFile, 'source' | 'tensors' | 'replace'>
 export function readSafetensorsFile(bytes: Uint8Array): TensorFile {
   const { tensors, metadata } = decode(bytes)
   const stored = new Set(tensors.map(({ name }) => name))
+  if (stored.size === 0)
+    throw new ModelError("the safetensors file has no tensors; save the model's initial weights in it")
   assertNames([...stored])
   const record = metadata[TENSOR_RECORD]
   return {
@@ -45,18 +45,6 @@ function decode(bytes: Uint8Array): Decoded {
     if (!(error instanceof SafetensorsError)) throw error
     throw new ModelError(`the safetensors file is invalid: ${error.message}; save it again`)
   }
-}
-
-function assertNames(names: readonly string[]): void {
-  if (names.length === 0)
-    throw new ModelError("the safetensors file has no tensors; save the model's initial weights in it")
-  if (names.length > MAX_TENSORS)
-    throw new ModelError(`the model has ${names.length} tensors; the limit is ${MAX_TENSORS}`)
-  const invalid = names.filter((name) => name === '' || name.length > MAX_NAME_LENGTH)
-  if (invalid.length > 0)
-    throw new ModelError(
-      `tensor names must have 1 to ${MAX_NAME_LENGTH} characters; rename ${listExamples(invalid)}`,
-    )
 }
 
 function readRecord(json: string, stored: ReadonlySet<string>): Naming {

@@ -1,7 +1,8 @@
 /*
  * Finds the trainable parameters: float32 initializers used as weights (roles.ts). Skips those that are frozen, marked
  * as fixed, unbounded or without a gradient. A deduplicated initializer is split again if it is a default fill or if
- * ties.ts can tell its uses apart. Untrained nodes keep the old values.
+ * ties.ts can tell its uses apart. Untrained nodes keep the old values. A file that records its tensors has no
+ * deduplicated initializers, and may freeze parameters itself.
  */
 import { ModelError } from '../../errors.ts'
 import { summarizeNames, FrameworkNames, matchesPattern, type Use } from '../../onnx/framework-names.ts'
@@ -25,7 +26,7 @@ export interface ModelParameter {
 }
 
 export interface FrozenParameter extends ModelParameter {
-  /** The `frozen` patterns that match this parameter. */
+  /** The `frozen` patterns that match this parameter. Empty if only the file freezes it. */
   patterns: string[]
 }
 
@@ -45,6 +46,8 @@ interface Scope {
 }
 
 export function findParameters(model: Model, scope: Scope, patterns: readonly string[]): FoundParameters {
+  const { record, recordProblem } = model.metadata
+  if (recordProblem !== undefined) throw new ModelError(recordProblem)
   const uses = findUses(model)
   const names = new FrameworkNames(model, uses)
   const all = [...findCandidates(model, scope, { uses, names })]
@@ -53,7 +56,8 @@ export function findParameters(model: Model, scope: Scope, patterns: readonly st
   const frozen: FrozenParameter[] = []
   for (const { isMixed, ...parameter } of all) {
     const matching = patterns.filter((pattern) => names.matches(pattern, parameter))
-    if (matching.length > 0) frozen.push({ ...parameter, patterns: matching })
+    if (matching.length > 0 || record?.frozen.has(parameter.initializer))
+      frozen.push({ ...parameter, patterns: matching })
     else if (isMixed) throw mixedUseError(parameter)
     else parameters.push(parameter)
   }
@@ -96,7 +100,8 @@ function* findCandidates(
       const isReached = canTrain && (follows || differentiated.has(use.node))
       return { ...use, follows, role: role === 'weight' && !isReached ? 'constant' : role }
     })
-    yield* toCandidates({ initializer, value, uses: found, fresh, ties })
+    const used = { initializer, value, uses: found, fresh, ties }
+    yield* model.metadata.record ? toSingleCandidate(used) : toCandidates(used)
   }
 }
 
@@ -160,6 +165,18 @@ interface InitializerUses {
   ties: TieResolver
 }
 
+function toSingleCandidate({
+  initializer,
+  value,
+  uses,
+}: Omit<InitializerUses, 'fresh' | 'ties'>): Candidate[] {
+  const found = uses.filter(({ role }) => role !== 'constant')
+  const first = found.find(({ follows }) => !follows)
+  if (!first) return []
+  const isMixed = found.some(({ role }) => role !== first.role)
+  return [{ initializer, name: initializer, value, trainable: first.role === 'weight', isMixed }]
+}
+
 function toCandidates({ initializer, value, uses, fresh, ties }: InitializerUses): Candidate[] {
   const isScalar = value.data.length === 1
   const found = uses.filter(({ role }) => role !== 'constant')
@@ -171,10 +188,7 @@ function toCandidates({ initializer, value, uses, fresh, ties }: InitializerUses
     (isDefaultFill(value) ? joinFollowers(ties.splitUses(variableUses)) : [variableUses])
   const isAlone =
     parts.length === 1 && (variableUses.length === uses.length || !(isScalar || isDefaultFill(value)))
-  if (isAlone) {
-    const isMixed = variableUses.some(({ role }) => role !== first.role)
-    return [{ initializer, name: initializer, value, trainable: first.role === 'weight', isMixed }]
-  }
+  if (isAlone) return toSingleCandidate({ initializer, value, uses: [...variableUses] })
   return parts.filter(isLeading).map((part) => {
     const [{ node, input, role } = first] = part
     const name = fresh.from(`${initializer}.${node}.${input}`)

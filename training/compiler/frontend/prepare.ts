@@ -185,7 +185,10 @@ function graphProblems(model: Model, analysis: Analysis): string[] {
 }
 
 function explainNoParameter({ frozen, nodes }: Analysis): string {
-  if (frozen.some(({ trainable }) => trainable)) return '`frozen` matches all of its weights'
+  const weights = frozen.filter(({ trainable }) => trainable)
+  if (weights.some(({ patterns }) => patterns.length === 0))
+    return 'all of its weights are frozen, by `frozen` or by requires_grad=False when it was exported'
+  if (weights.length > 0) return '`frozen` matches all of its weights'
   const blocking = nodes.findLast(isNonDifferentiable)
   if (!blocking) return 'no float32 initializer is used as a weight'
   return (
