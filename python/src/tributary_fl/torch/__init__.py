@@ -6,6 +6,6 @@ if find_spec("torch") is None:
     raise ModuleNotFoundError("tributary_fl.torch needs PyTorch: pip install torch", name="torch")
 
 from ._export import ExportError, export
-from ._weights import MismatchError, get_parameters, load, save, set_parameters
+from ._weights import get_parameters, load, save, set_parameters
 
-__all__ = ["ExportError", "MismatchError", "export", "get_parameters", "load", "save", "set_parameters"]
+__all__ = ["ExportError", "export", "get_parameters", "load", "save", "set_parameters"]

@@ -1,5 +1,8 @@
 """Exports a model as one ONNX file that both engines can train. Nothing is written unless all checks pass."""
 
+from __future__ import annotations
+
+import logging
 import os
 import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -7,7 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from inspect import signature
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import nn
@@ -15,10 +18,11 @@ from torch.utils._pytree import tree_leaves
 
 from ._state import METADATA_KEY, State, list_names, require, unwrap
 
+if TYPE_CHECKING:
+    Example = torch.Tensor | Sequence[torch.Tensor] | Mapping[str, torch.Tensor]
+
+MIN_TORCH = (2, 10)
 MAX_BYTES = 256 * 2**20
-# The exporter warns of its own internals, and of the batch axis that all inputs share.
-HARMLESS_WARNINGS = r".*(LeafSpec|_flat_weights|The axis name: batch will not be used)"
-Example = torch.Tensor | Sequence[torch.Tensor] | Mapping[str, torch.Tensor]
 
 
 class ExportError(ValueError):
@@ -32,7 +36,7 @@ class Inputs:
     tensors: dict[str, torch.Tensor]
     by_keyword: bool
 
-    def with_batch(self, size: int) -> "Inputs":
+    def with_batch(self, size: int) -> Inputs:
         resized = {name: each[torch.arange(size) % len(each)] for name, each in self.tensors.items()}
         return Inputs(resized, self.by_keyword)
 
@@ -61,6 +65,8 @@ def export(
         dropout: whether the built-in engine trains with the model's dropout. It is never active in predictions.
         verify: compare the file's outputs with the model's, if onnxruntime is installed.
     """
+    if torch.__version__ < MIN_TORCH:
+        raise ExportError(f"PyTorch is {torch.__version__}; export needs 2.10 or later. Export on another machine")
     require("tributary_fl.torch.export", "onnx", "onnxscript")
     # ONNX Runtime reads this when it is first imported.
     os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
@@ -73,8 +79,7 @@ def export(
     traced, *checked = [inputs.with_batch(size) for size in (2, 1, 3)] if dynamic_batch else [inputs, inputs]
     results = [_predict(model, each) for each in checked]
     names = _choose_names(state, list(inputs.tensors), results[0], input_names, output_names)
-    with _evaluating(model, dropout=dropout), warnings.catch_warnings():
-        warnings.filterwarnings("ignore", HARMLESS_WARNINGS)
+    with _evaluating(model, dropout=dropout), _quietly():
         program = torch.onnx.export(
             model,
             traced.split()[0],
@@ -199,6 +204,22 @@ def _evaluating(model: nn.Module, *, dropout: bool) -> Iterator[None]:
             if not torch.equal(buffer, saved):
                 buffer.detach().copy_(saved)
             setattr(module, name, buffer)
+
+
+@contextmanager
+def _quietly() -> Iterator[None]:
+    """The exporter warns of its own internals, of torchvision's operators, and of the axis that all inputs share."""
+    loggers = [logging.getLogger(f"torch.onnx._internal.exporter.{name}") for name in ("_schemas", "_registration")]
+    levels = {logger: logger.level for logger in loggers}
+    try:
+        for logger in levels:
+            logger.setLevel(logging.ERROR)
+        with warnings.catch_warnings():
+            warnings.filterwarnings("ignore", ".*(LeafSpec|_flat_weights|The axis name: batch will not be used)")
+            yield
+    finally:
+        for logger, level in levels.items():
+            logger.setLevel(level)
 
 
 def _warn_of_lost_dropout(model: nn.Module) -> None:

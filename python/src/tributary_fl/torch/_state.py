@@ -1,5 +1,7 @@
 """Describes a model's tensors, as the `tributary.tensors` metadata of a model file does."""
 
+from __future__ import annotations
+
 import json
 from collections.abc import Hashable, Iterable, Mapping
 from importlib.util import find_spec
@@ -27,7 +29,7 @@ def unwrap(model: nn.Module) -> nn.Module:
     """Removes DataParallel and torch.compile, which prefix every name."""
     if not isinstance(model, nn.Module):
         raise TypeError(f"model is a {type(model).__name__}; expected a torch.nn.Module")
-    if isinstance(model, nn.DataParallel | nn.parallel.DistributedDataParallel):
+    if isinstance(model, (nn.DataParallel, nn.parallel.DistributedDataParallel)):
         return unwrap(model.module)
     compiled = dict(model.named_children()).get("_orig_mod")
     return model if compiled is None else unwrap(compiled)

@@ -1,5 +1,7 @@
 """Copies weights between a model and files or tasks. A mismatch raises before the model changes."""
 
+from __future__ import annotations
+
 import json
 import os
 from collections.abc import Iterable, Mapping
@@ -11,11 +13,8 @@ import safetensors.torch
 import torch
 from torch import nn
 
+from .._task import ModelMismatch
 from ._state import METADATA_KEY, State, list_names, require
-
-
-class MismatchError(ValueError):
-    """The tensors are not those of the model."""
 
 
 def save(
@@ -73,7 +72,7 @@ def get_parameters(model: nn.Module, names: Iterable[str]) -> dict[str, np.ndarr
     tensors, wanted = State(model).tensors, list(names)
     unknown = [name for name in wanted if name not in tensors]
     if unknown:
-        raise MismatchError(f"the model lacks {list_names(unknown)}; it has {list_names(tensors)}")
+        raise ModelMismatch(f"the model lacks {list_names(unknown)}; it has {list_names(tensors)}")
     return {name: to_array(tensors[name]) for name in wanted}
 
 
@@ -92,19 +91,19 @@ def _assign(state: State, tensors: Mapping[str, torch.Tensor], required: set[str
     unknown = [name for name in tensors if name not in state.tensors]
     if unknown:
         known = list_names(state.tensors)
-        raise MismatchError(f"{source} has {list_names(unknown)}, which the model lacks; the model has {known}")
+        raise ModelMismatch(f"{source} has {list_names(unknown)}, which the model lacks; the model has {known}")
     values: dict[str, torch.Tensor] = {}
     for name, value in tensors.items():
         stored, target = state.stored_as[name], state.tensors[name]
         if value.shape != target.shape or value.is_floating_point() != target.is_floating_point():
             found, expected = (f"{each.dtype} {list(each.shape)}" for each in (value, target))
-            raise MismatchError(f"{name} is {found} in {source}, but {expected} in the model")
+            raise ModelMismatch(f"{name} is {found} in {source}, but {expected} in the model")
         if values.setdefault(stored, value) is not value and not torch.equal(values[stored], value):
-            raise MismatchError(f"{name} and {stored} are tied in the model, but differ in {source}")
+            raise ModelMismatch(f"{name} and {stored} are tied in the model, but differ in {source}")
     missing = [name for name in state.stored if name not in values and (name in required or not values)]
     if missing:
         count = f"{len(missing)} of the model's {len(state.stored)} tensors"
-        raise MismatchError(f"{source} lacks {count} ({list_names(missing)}); {remedy}")
+        raise ModelMismatch(f"{source} lacks {count} ({list_names(missing)}); {remedy}")
     with torch.no_grad():
         for name, value in values.items():
             state.tensors[name].copy_(value)
@@ -127,7 +126,7 @@ def _read_safetensors(path: str | os.PathLike[str]) -> dict[str, torch.Tensor]:
     with safetensors.safe_open(os.fspath(path), "pt") as file:
         tensors = {name: file.get_tensor(name) for name in file.keys()}
         text = (file.metadata() or {}).get(METADATA_KEY)
-    return tensors if text is None else tensors | _select(tensors, _parse_metadata(text, path))
+    return tensors if text is None else {**tensors, **_select(tensors, _parse_metadata(text, path))}
 
 
 def _read_onnx(path: str | os.PathLike[str], state: State) -> dict[str, torch.Tensor]:
@@ -146,7 +145,7 @@ def _read_onnx(path: str | os.PathLike[str], state: State) -> dict[str, torch.Te
     copies = (name.rsplit(".", 2) for name in found if name not in state.tensors)
     split = {base for base, *rest in copies if base in state.tensors and rest and all(map(str.isdigit, rest))}
     if split:
-        raise MismatchError(f"{path} has separately trained copies of {list_names(sorted(split))}; the model has one")
+        raise ModelMismatch(f"{path} has separately trained copies of {list_names(sorted(split))}; the model has one")
     text = next((entry.value for entry in proto.metadata_props if entry.key == METADATA_KEY), None)
     # Without metadata, weights that the model lacks cannot be told from the graph's constants.
     metadata = {"names": state.tensors} if text is None else _parse_metadata(text, path)
