@@ -6,12 +6,13 @@ import { runAndReportErrors } from '../errors.ts'
 import type { InspectFlags, PackFlags } from './model.ts'
 
 export function createModelCommand(): Command {
-  const model = new Command('model').description('inspect, compile or pack an ONNX model')
+  const model = new Command('model').description('inspect, compile or pack a model')
   addLossFlags(model.command('inspect'))
     .description(
       "list a model's trainable parameters and any problems that prevent training (exit status 1 if there are problems)",
     )
-    .argument('<file>', 'an ONNX file')
+    .argument('<file>', 'an ONNX or safetensors file')
+    .option('--container', 'list the tensors that a container trainer gets (default for safetensors)')
     .option('--output <name>', 'output to train; optional if the model has only one')
     .option('--frozen <pattern...>', 'parameters to freeze, such as body.*; * matches any characters')
     .option('--json', 'print JSON')

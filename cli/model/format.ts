@@ -33,6 +33,7 @@ export function formatInspection(inspection: Inspection): string {
     ]),
     '',
     `elements: ${elements.learns} trainable, ${elements.state} running state, ${elements.constant} constant`,
+    ...formatRecorded(inspection.recorded),
     ...formatFrozen(inspection.frozen),
     ...formatBackbone('backbone, with an image or audio input: ', inspection.backbone),
     ...formatHints(inspection.hints),
@@ -78,6 +79,12 @@ export function formatReport(report: CompileReport): string {
     ...formatFrozen(report.frozen),
     ...formatHints(report.hints),
   ])
+}
+
+function formatRecorded(recorded: Inspection['recorded']): string[] {
+  if (!recorded) return []
+  const { tensors, frozen, buffers, tied } = recorded
+  return [`recorded tensors: ${tensors} (frozen: ${frozen}, buffers: ${buffers}, tied: ${tied})`]
 }
 
 function formatFrozen(frozen: readonly FrozenSummary[]): string[] {
@@ -127,7 +134,7 @@ function formatPlan({ plan }: CompileReport): string {
   return `${limit}: ${formatMemoryPlan(plan)}${recomputed}`
 }
 
-function joinLines(parts: readonly string[]): string {
+export function joinLines(parts: readonly string[]): string {
   return `${parts.join('\n')}\n`
 }
 
@@ -149,12 +156,12 @@ function formatValueInfo(info: ValueInfo | { name: string }): string {
 }
 
 /** Escapes control characters, because names come from an untrusted model file. */
-function escapeName(text: string): string {
+export function escapeName(text: string): string {
   return quote(text).slice(1, -1)
 }
 
 /** Pads each column to its widest cell and right-aligns numbers. */
-function formatTable(rows: readonly (readonly string[])[]): string[] {
+export function formatTable(rows: readonly (readonly string[])[]): string[] {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
   return rows.map((row, index) =>
     row

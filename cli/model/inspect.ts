@@ -44,6 +44,8 @@ export interface Inspection extends MediaDescription {
   elements: Record<ParameterRole, number>
   /** The parameters that each `frozen` pattern matched. */
   frozen: FrozenSummary[]
+  /** Counts of the tensors that the metadata `tributary.tensors` lists. */
+  recorded?: { tensors: number; frozen: number; buffers: number; tied: number }
   /** The frozen layers whose features nodes cache, if the EdgeModel declares the input as an image or audio. */
   backbone?: BackboneReport
   /** Suggestions for re-exporting the model, one sentence each. */
@@ -60,7 +62,7 @@ export interface InspectOptions {
 }
 
 const REQUIRES_GRAD =
-  'PyTorch does not export requires_grad=False: every parameter marked "learns" is trained unless frozenParameters lists it'
+  'PyTorch does not export requires_grad=False: every parameter marked "learns" is trained unless frozenParameters lists it; tributary_fl.torch.export records it'
 
 interface Trial extends TrainabilityResult, Pick<Inspection, 'loss'> {
   /** The model with its stored loss, if that is trained. */
@@ -138,7 +140,20 @@ export async function inspectModel(given: Model, options: InspectOptions): Promi
     frozen: problems.length === 0 ? summarizeFrozen(frozen, found.frozen) : [],
     ...(backbone && { backbone }),
     hints: [...new Set([...warnings, ...collectHints(trained, found)])],
-    notes: model.metadata.isFromPyTorch && frozen.length === 0 ? [REQUIRES_GRAD] : [],
+    ...describeRecord(model, frozen),
+  }
+}
+
+function describeRecord(
+  { metadata }: Model,
+  patterns: readonly string[],
+): Pick<Inspection, 'recorded' | 'notes'> {
+  if (!metadata.record)
+    return { notes: metadata.isFromPyTorch && patterns.length === 0 ? [REQUIRES_GRAD] : [] }
+  const { names, frozen, buffers, tied } = metadata.record
+  return {
+    recorded: { tensors: names.length, frozen: frozen.size, buffers: buffers.size, tied: tied.size },
+    notes: [],
   }
 }
 

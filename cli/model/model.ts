@@ -10,11 +10,14 @@ import { lowerLinearOperators } from '#training/onnx/transforms/linear-operators
 import { removeUnusedInputs } from '#training/onnx/transforms/unused-inputs.ts'
 import { withOutputTypes } from '#training/onnx/output-types.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
+import { isSafetensors } from '#lib/safetensors/header.ts'
 import { inspectModel, type InspectOptions } from './inspect.ts'
-import { readModelBytes, readModelFile } from './read-model.ts'
+import { formatTensors, inspectTensors } from './inspect-tensors.ts'
+import { readAnyModelBytes, readModelBytes, readModelFile } from './read-model.ts'
 import { formatInspection, formatReport } from './format.ts'
 
 export interface InspectFlags extends InspectOptions {
+  readonly container?: true
   readonly json?: true
 }
 
@@ -22,7 +25,14 @@ const print = (value: unknown, text: string, json: true | undefined): boolean =>
   process.stdout.write(json ? `${JSON.stringify(value, undefined, 2)}\n` : text)
 
 export async function inspectFile(file: string, flags: InspectFlags): Promise<void> {
-  const inspection = await inspectModel(await readModelFile(file), flags)
+  const bytes = await readAnyModelBytes(file)
+  if (flags.container || isSafetensors(bytes)) {
+    const tensors = inspectTensors(bytes, flags)
+    print(tensors, formatTensors(tensors), flags.json)
+    if (!tensors.trainable) process.exitCode = 1
+    return
+  }
+  const inspection = await inspectModel(readModel(bytes), flags)
   print(inspection, formatInspection(inspection), flags.json)
   if (!inspection.trainable) process.exitCode = 1
 }

@@ -3,7 +3,9 @@ import { realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { buffer } from 'node:stream/consumers'
 
+import { detectFormat } from '#hub/compiler/tensors/read.ts'
 import { withFileErrors, readBounded } from '#lib/files/bounded.ts'
+import { isSafetensors } from '#lib/safetensors/header.ts'
 import { type ExternalDataRef, inlineExternalData } from '#training/onnx/external-data.ts'
 import { type Model, ModelError, readModel } from '#training/index.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
@@ -12,11 +14,21 @@ export async function readModelFile(file: string): Promise<Model> {
   return readModel(await readModelBytes(file))
 }
 
-/** Returns the model as a single file, with its external data inlined. */
+/** Returns an ONNX model as a single file, with its external data inlined. */
 export async function readModelBytes(file: string): Promise<Uint8Array> {
-  return inlineExternalData(await readBounded(file, DEFAULT_LIMITS.bytes), (place) =>
-    readExternalData(file, place),
+  const bytes = await readAnyModelBytes(file)
+  if (!isSafetensors(bytes)) return bytes
+  throw new ModelError(
+    `${file} is a safetensors file, which has no graph; use it as it is with trainer.type Container, or export an ` +
+      'ONNX file with tributary_fl.torch.export',
   )
+}
+
+/** Like `readModelBytes`, but also accepts safetensors. */
+export async function readAnyModelBytes(file: string): Promise<Uint8Array> {
+  const bytes = await readBounded(file, DEFAULT_LIMITS.bytes)
+  if (detectFormat(bytes) === 'safetensors') return bytes
+  return inlineExternalData(bytes, (place) => readExternalData(file, place))
 }
 
 /** The model is untrusted, so external data is read only from regular files inside the model's directory. */
