@@ -19,8 +19,13 @@ export const AnyMetricName = patternString(
   'a metric name: a letter, then letters, digits, _, ., /, @ and -',
 )
 
-/** CEL for the name under which the declared metric `m` is shown. */
-export const shownName = (m: string): string => `(has(${m}.reportAs) ? ${m}.reportAs : ${m}.name)`
+/** CEL: `test` holds for the name under which the declared metric `m` is shown. */
+const isShown = (m: string, test: string): string =>
+  `((has(${m}.reportAs) && ${m}.reportAs ${test}) || (!has(${m}.reportAs) && ${m}.name ${test}))`
+
+/** CEL: the trainer declares a metric `m` that is shown as `name` and meets the condition. */
+export const declaresMetric = (name: string, condition = 'true'): string =>
+  `self.trainer.container.metrics.exists(m, ${isShown('m', `== ${name}`)} && ${condition})`
 
 const TrainerMetric = z
   .object({
@@ -44,7 +49,7 @@ const TrainerMetric = z
   .meta(
     validations(
       rule(
-        `!has(self.better) || !(${shownName('self')} in ${celList(METRIC_NAMES)})`,
+        `!has(self.better) || !${isShown('self', `in ${celList(METRIC_NAMES)}`)}`,
         "Tributary's own metrics already have a direction: remove better",
         { fieldPath: '.better' },
       ),
@@ -79,13 +84,13 @@ const ContainerTrainer = z
     metrics: z
       .array(TrainerMetric)
       .max(MAX_DECLARED_METRICS)
-      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .meta({ 'x-kubernetes-list-type': 'atomic' })
       .default([{ name: 'loss' }])
       .describe("The trainer's metrics that may leave the nodes; no others are forwarded. Default: loss."),
     runningState: z
       .array(z.string().min(1).max(256))
       .max(64)
-      .meta({ 'x-kubernetes-list-type': 'set' })
+      .meta({ 'x-kubernetes-list-type': 'atomic' })
       .default(DEFAULT_RUNNING_STATE)
       .describe(
         `Tensors that are averaged exactly, without codec or server optimizer, besides the buffers that the model's file records. * is a wildcard. Default: ${DEFAULT_RUNNING_STATE.join(' and ')}.`,
@@ -132,6 +137,9 @@ const hasContainer = (self: string): string => `has(${self}.trainer) && has(${se
 /** CEL: the campaign has a container trainer. */
 export const USES_CONTAINER = `(${hasContainer('self')})`
 
+/** CEL: the start of a rule that applies only to container trainers. */
+export const IS_BUILTIN = '!has(self.trainer) || !has(self.trainer.container)'
+
 const unset = (field: string): string => `!has(self.training) || !has(self.training.${field})`
 const IN_THE_TRAINER = 'do this in the trainer, and pass settings in trainer.container.config'
 
@@ -159,7 +167,7 @@ export const trainerRules: Rule[] = [
   required('training.loss', `!has(self.training) || ${USES_CONTAINER}`, 'the built-in engine needs a loss'),
   ...NOT_RECEIVED.map(([field, isUnset, remedy]) =>
     rule(
-      `!${USES_CONTAINER} || (${isUnset})`,
+      `${IS_BUILTIN} || (${isUnset})`,
       `a container trainer does not receive ${field}: remove it; ${remedy}`,
       {
         fieldPath: `.${field}`,
@@ -167,17 +175,17 @@ export const trainerRules: Rule[] = [
     ),
   ),
   rule(
-    `!${USES_CONTAINER} || !(self.aggregation.strategy.type in ${celList(COMPILED_STRATEGIES)})`,
+    `${IS_BUILTIN} || !(self.aggregation.strategy.type in ${celList(COMPILED_STRATEGIES)})`,
     'this strategy changes the local objective in the compiled graph, which a container trainer does not run: use one that only merges, such as FedAvg, and add any proximal term in the trainer',
     { fieldPath: '.aggregation.strategy.type', value: 'self.aggregation.strategy.type' },
   ),
   rule(
-    `!${USES_CONTAINER} || !has(self.task) || self.task.type != 'Statistics'`,
+    `${IS_BUILTIN} || !has(self.task) || self.task.type != 'Statistics'`,
     'task.type Statistics reads the data set itself and runs no trainer: remove trainer',
     { fieldPath: '.trainer' },
   ),
   rule(
-    `!${USES_CONTAINER} || self.aggregation.strategy.type != 'QFedAvg' || (has(self.training) && self.trainer.container.metrics.exists(m, ${shownName('m')} == 'loss'))`,
+    `${IS_BUILTIN} || self.aggregation.strategy.type != 'QFedAvg' || (has(self.training) && ${declaresMetric("'loss'")})`,
     "QFedAvg needs the trainer's learning rate and loss: set training.optimizer.learningRate, and declare a metric that is reported as loss",
     { fieldPath: '.aggregation.strategy.type' },
   ),

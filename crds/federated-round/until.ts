@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { findMetric, listMetricNames, METRIC_NAMES } from '#federation/metrics/settings.ts'
 import { listLosses } from '#training/configuration.ts'
 import { celList, rule, validations, type Rule } from '../common/rules.ts'
-import { AnyMetricName, shownName, USES_CONTAINER } from './trainer.ts'
+import { AnyMetricName, declaresMetric, IS_BUILTIN, USES_CONTAINER } from './trainer.ts'
 
 export const Until = z
   .object({
@@ -73,8 +73,6 @@ function buildRules(kind: 'Classes' | 'Numbers', otherKind: 'Classes' | 'Numbers
 }
 
 const KNOWN = celList(METRIC_NAMES)
-const isDeclared = (name: string, condition = 'true'): string =>
-  `self.trainer.container.metrics.exists(m, ${shownName('m')} == ${name} && ${condition})`
 const UNTIL_METRIC = { fieldPath: '.until.metric', value: 'self.until.metric' }
 
 export const metricRules = [
@@ -86,13 +84,13 @@ export const metricRules = [
     UNTIL_METRIC,
   ),
   rule(
-    `!has(self.until) || !${USES_CONTAINER} || (has(self.evaluation.metrics) && self.until.metric in self.evaluation.metrics) || ` +
-      isDeclared('self.until.metric', `(has(m.better) || self.until.metric in ${KNOWN})`),
+    `${IS_BUILTIN} || !has(self.until) || (has(self.evaluation.metrics) && self.until.metric in self.evaluation.metrics) || ` +
+      declaresMetric('self.until.metric', `(has(m.better) || self.until.metric in ${KNOWN})`),
     'until.metric must be declared in trainer.container.metrics, with better unless it is one of the built-in metrics, or be listed in evaluation.metrics',
     UNTIL_METRIC,
   ),
   rule(
-    `self.publish != 'BestRound' || has(self.until) || !${USES_CONTAINER} || ${isDeclared("'loss'")}`,
+    `${IS_BUILTIN} || self.publish != 'BestRound' || has(self.until) || ${declaresMetric("'loss'")}`,
     'BestRound needs a metric: set until.metric, or declare one that is reported as loss in trainer.container.metrics',
     { fieldPath: '.publish' },
   ),

@@ -1,5 +1,12 @@
 // Valid and invalid updates of a stored object. Both the API server tests and the offline tests use them.
-import { evaluationRound, minimalModel, minimalRound, statisticsRound, type Manifest } from './manifests.ts'
+import {
+  containerRound,
+  evaluationRound,
+  minimalModel,
+  minimalRound,
+  statisticsRound,
+  type Manifest,
+} from './manifests.ts'
 
 export interface Change {
   name: string
@@ -39,6 +46,22 @@ const reordering = (list: string, statistics: object): Change & { says: string }
   says: 'the lists cannot be changed or reordered: create another FederatedRound',
 })
 
+const METRICS = [
+  { name: 'eval_acc', reportAs: 'accuracy', scale: 0.01 },
+  { name: 'mAP@0.5', better: 'Higher', scale: 100 },
+]
+
+const trainerChange = (
+  name: string,
+  trainer: unknown,
+  stored = containerRound({}, { metrics: METRICS }),
+) => ({
+  name,
+  stored,
+  change: { trainer },
+  says: 'trainer cannot be changed: create another FederatedRound',
+})
+
 export const INVALID_CHANGES: (Change & { says: string })[] = [
   reordering('columns', { columns: [WARD, AGE] }),
   reordering('edges', { columns: [{ ...AGE, binEdges: [50, 0] }, WARD] }),
@@ -52,6 +75,10 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
     change: { task: { evaluation: { version: 2 } } },
     says: 'task cannot be changed: create another FederatedRound',
   },
+  trainerChange("a trainer's image", { container: { image: 'other' } }),
+  trainerChange("a trainer's config", { container: { config: { depth: '2' } } }),
+  trainerChange("the order of a trainer's metrics", { container: { metrics: METRICS.toReversed() } }),
+  trainerChange('the built-in engine', containerRound().spec['trainer'], minimalRound({}, 'builtin')),
   roundChange('dataset', 'other'),
   roundChange('training', { epochs: 7 }),
   roundChange('evaluation', { split: 'Random' }),
@@ -97,6 +124,25 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
 const zones = { minUpdates: '20%', deadlineSeconds: 7, controller: { whenLost: 'UseHub', port: 8444 } }
 
 export const VALID_CHANGES: Change[] = [
+  {
+    name: 'an explicit default trainer',
+    stored: minimalRound({}, 'default-trainer'),
+    change: { trainer: {} },
+  },
+  ...['accuracy', 'mAP@0.5', 'macroF1'].map((metric, index) => ({
+    name: `until with the metric ${metric} of a container trainer`,
+    stored: containerRound(
+      { training: { epochs: 2 }, evaluation: { metrics: ['macroF1'] } },
+      { metrics: METRICS, supplementalGroups: [44], resources: { limits: { 'nvidia.com/gpu': 1 } } },
+      `trainer-until-${index}`,
+    ),
+    change: { until: { metric, patience: 2 }, publish: 'BestRound' },
+  })),
+  {
+    name: 'suspend of an evaluation by a container trainer',
+    stored: containerRound({ task: { type: 'Evaluation' }, rounds: undefined }, {}, 'trainer-evaluation'),
+    change: { suspend: true },
+  },
   {
     name: 'an explicit default task, patience and publish',
     stored: minimalRound({ evaluation: { metrics: ['auc'], split: 'Stratified' } }, 'mutable-best'),

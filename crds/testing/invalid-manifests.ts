@@ -14,6 +14,7 @@ import { retrainings } from './invalid-retrainings.ts'
 import { rollouts } from './invalid-rollouts.ts'
 import { sensorsAndActuators } from './invalid-sensors.ts'
 import { tasks } from './invalid-tasks.ts'
+import { trainers } from './invalid-trainers.ts'
 import { lateUpdates, zones } from './invalid-zones.ts'
 
 const regression = { loss: { type: 'MeanSquaredError' } }
@@ -571,6 +572,7 @@ const personalizations: InvalidManifest[] = [
 export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...rounds,
   ...tasks,
+  ...trainers,
   ...strategies,
   ...personalizations,
   ...lateUpdates,

@@ -33,6 +33,16 @@ export const statisticsRound = (spec: Record<string, unknown> = {}, name = 'stat
   return evaluationRound({ task, modelRef: undefined, ...spec }, name)
 }
 
+/** A campaign with a container trainer and no spec.training. */
+export const containerRound = (
+  spec: Record<string, unknown> = {},
+  container: Record<string, unknown> = {},
+  name = 'own-trainer',
+): Manifest => {
+  const trainer = { type: 'Container', container: { image: 'registry.example/trainer:1', ...container } }
+  return minimalRound({ training: undefined, trainer, ...spec }, name)
+}
+
 export const minimalModel = (spec: Record<string, unknown> = {}, name = 'digits'): Manifest =>
   manifest('EdgeModel', name, { source: { storageUri: 'configmap://digits-model/model.onnx' }, ...spec })
 

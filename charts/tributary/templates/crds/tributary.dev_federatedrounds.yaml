@@ -467,12 +467,10 @@ spec:
                             required:
                               - name
                             x-kubernetes-validations:
-                              - rule: "!has(self.better) || !((has(self.reportAs) ? self.reportAs : self.name) in ['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError', 'balancedAccuracy', 'macroF1', 'auc', 'averagePrecision', 'meanIoU', 'dice', 'rootMeanSquaredError', 'r2'])"
+                              - rule: "!has(self.better) || !((has(self.reportAs) && self.reportAs in ['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError', 'balancedAccuracy', 'macroF1', 'auc', 'averagePrecision', 'meanIoU', 'dice', 'rootMeanSquaredError', 'r2']) || (!has(self.reportAs) && self.name in ['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError', 'balancedAccuracy', 'macroF1', 'auc', 'averagePrecision', 'meanIoU', 'dice', 'rootMeanSquaredError', 'r2']))"
                                 message: "Tributary's own metrics already have a direction: remove better"
                                 fieldPath: .better
-                          x-kubernetes-list-type: map
-                          x-kubernetes-list-map-keys:
-                            - name
+                          x-kubernetes-list-type: atomic
                         runningState:
                           default:
                             - "*.running_mean"
@@ -484,7 +482,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                          x-kubernetes-list-type: set
+                          x-kubernetes-list-type: atomic
                         startTimeoutSeconds:
                           default: 300
                           description: "Seconds that the trainer may take to ask for a waiting task, for example while it loads, before its node fails the round. At most 80% of the round's deadline applies. Default: 300."
@@ -2228,50 +2226,50 @@ spec:
                   message: the built-in engine needs a loss
                   fieldPath: .training.loss
                   reason: FieldValueRequired
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || !has(self.training.classWeights))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) || !has(self.training.classWeights))"
                   message: "a container trainer does not receive training.classWeights: remove it; do this in the trainer, and pass settings in trainer.container.config"
                   fieldPath: .training.classWeights
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || !has(self.training.augmentation))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) || !has(self.training.augmentation))"
                   message: "a container trainer does not receive training.augmentation: remove it; do this in the trainer, and pass settings in trainer.container.config"
                   fieldPath: .training.augmentation
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || !has(self.training.gradientClipping))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) || !has(self.training.gradientClipping))"
                   message: "a container trainer does not receive training.gradientClipping: remove it; do this in the trainer, and pass settings in trainer.container.config"
                   fieldPath: .training.gradientClipping
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || !has(self.training.output))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) || !has(self.training.output))"
                   message: "a container trainer does not receive training.output: remove it; do this in the trainer, and pass settings in trainer.container.config"
                   fieldPath: .training.output
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || !has(self.training.frozenParameters))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) || !has(self.training.frozenParameters))"
                   message: "a container trainer does not receive training.frozenParameters: remove it; do this in the trainer, and pass settings in trainer.container.config"
                   fieldPath: .training.frozenParameters
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || !has(self.training.adapters))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) || !has(self.training.adapters))"
                   message: "a container trainer does not receive training.adapters: remove it; do this in the trainer, and pass settings in trainer.container.config"
                   fieldPath: .training.adapters
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || !has(self.training.memoryLimit))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) || !has(self.training.memoryLimit))"
                   message: "a container trainer does not receive training.memoryLimit: remove it; set trainer.container.resources"
                   fieldPath: .training.memoryLimit
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || !has(self.training.device))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) || !has(self.training.device))"
                   message: "a container trainer does not receive training.device: remove it; request a GPU in trainer.container.resources"
                   fieldPath: .training.device
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.training) || self.training.threads == 1)"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) || self.training.threads == 1)"
                   message: "a container trainer does not receive training.threads: remove it; do this in the trainer, and pass settings in trainer.container.config"
                   fieldPath: .training.threads
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (!has(self.personalization))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.personalization))"
                   message: "a container trainer does not receive personalization: remove it; keep personal parameters in the trainer's local state"
                   fieldPath: .personalization
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (self.evaluation.holdoutFraction == 0.2)"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (self.evaluation.holdoutFraction == 0.2)"
                   message: "a container trainer does not receive evaluation.holdoutFraction: remove it; it holds out samples itself"
                   fieldPath: .evaluation.holdoutFraction
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || (self.evaluation.split == 'Tail')"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (self.evaluation.split == 'Tail')"
                   message: "a container trainer does not receive evaluation.split: remove it; it holds out samples itself"
                   fieldPath: .evaluation.split
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || !(self.aggregation.strategy.type in ['FedProx', 'Scaffold', 'FedDyn'])"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || !(self.aggregation.strategy.type in ['FedProx', 'Scaffold', 'FedDyn'])"
                   message: "this strategy changes the local objective in the compiled graph, which a container trainer does not run: use one that only merges, such as FedAvg, and add any proximal term in the trainer"
                   messageExpression: "'\"' + self.aggregation.strategy.type + '\": this strategy changes the local objective in the compiled graph, which a container trainer does not run: use one that only merges, such as FedAvg, and add any proximal term in the trainer'"
                   fieldPath: .aggregation.strategy.type
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || !has(self.task) || self.task.type != 'Statistics'"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || !has(self.task) || self.task.type != 'Statistics'"
                   message: "task.type Statistics reads the data set itself and runs no trainer: remove trainer"
                   fieldPath: .trainer
-                - rule: "!(has(self.trainer) && has(self.trainer.container)) || self.aggregation.strategy.type != 'QFedAvg' || (has(self.training) && self.trainer.container.metrics.exists(m, (has(m.reportAs) ? m.reportAs : m.name) == 'loss'))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || self.aggregation.strategy.type != 'QFedAvg' || (has(self.training) && self.trainer.container.metrics.exists(m, ((has(m.reportAs) && m.reportAs == 'loss') || (!has(m.reportAs) && m.name == 'loss')) && true))"
                   message: "QFedAvg needs the trainer's learning rate and loss: set training.optimizer.learningRate, and declare a metric that is reported as loss"
                   fieldPath: .aggregation.strategy.type
                 - rule: self.aggregation.strategy.type != 'TrimmedMean' || !has(self.aggregation.strategy.trimmedMean) || self.completion.minUpdates >= 2 * self.aggregation.strategy.trimmedMean.trimmed + 1
@@ -2343,11 +2341,11 @@ spec:
                   message: until.metric must be one of loss, accuracy, meanAbsoluteError, meanSquaredError, balancedAccuracy, macroF1, auc, averagePrecision, meanIoU, dice, rootMeanSquaredError, r2
                   messageExpression: "'\"' + self.until.metric + '\": until.metric must be one of loss, accuracy, meanAbsoluteError, meanSquaredError, balancedAccuracy, macroF1, auc, averagePrecision, meanIoU, dice, rootMeanSquaredError, r2'"
                   fieldPath: .until.metric
-                - rule: "!has(self.until) || !(has(self.trainer) && has(self.trainer.container)) || (has(self.evaluation.metrics) && self.until.metric in self.evaluation.metrics) || self.trainer.container.metrics.exists(m, (has(m.reportAs) ? m.reportAs : m.name) == self.until.metric && (has(m.better) || self.until.metric in ['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError', 'balancedAccuracy', 'macroF1', 'auc', 'averagePrecision', 'meanIoU', 'dice', 'rootMeanSquaredError', 'r2']))"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || !has(self.until) || (has(self.evaluation.metrics) && self.until.metric in self.evaluation.metrics) || self.trainer.container.metrics.exists(m, ((has(m.reportAs) && m.reportAs == self.until.metric) || (!has(m.reportAs) && m.name == self.until.metric)) && (has(m.better) || self.until.metric in ['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError', 'balancedAccuracy', 'macroF1', 'auc', 'averagePrecision', 'meanIoU', 'dice', 'rootMeanSquaredError', 'r2']))"
                   message: until.metric must be declared in trainer.container.metrics, with better unless it is one of the built-in metrics, or be listed in evaluation.metrics
                   messageExpression: "'\"' + self.until.metric + '\": until.metric must be declared in trainer.container.metrics, with better unless it is one of the built-in metrics, or be listed in evaluation.metrics'"
                   fieldPath: .until.metric
-                - rule: "self.publish != 'BestRound' || has(self.until) || !(has(self.trainer) && has(self.trainer.container)) || self.trainer.container.metrics.exists(m, (has(m.reportAs) ? m.reportAs : m.name) == 'loss' && true)"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || self.publish != 'BestRound' || has(self.until) || self.trainer.container.metrics.exists(m, ((has(m.reportAs) && m.reportAs == 'loss') || (!has(m.reportAs) && m.name == 'loss')) && true)"
                   message: "BestRound needs a metric: set until.metric, or declare one that is reported as loss in trainer.container.metrics"
                   fieldPath: .publish
                 - rule: "!has(self.personalization) || !has(self.personalization.serve) || self.personalization.serve != 'Personalized' || self.publish != 'Never'"
