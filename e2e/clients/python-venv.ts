@@ -2,8 +2,8 @@
 // benchmarks use that interpreter without checking its packages.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { access, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { access, chmod, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 
 const run = promisify(execFile)
@@ -47,16 +47,25 @@ function hashRequirements(requirements: readonly string[]): string {
     .slice(0, 16)
 }
 
-/** Writes the `complete` marker last, so that an interrupted install is redone. */
+/**
+ * Installs into a directory of its own and then links it, so that test files which run in parallel never see or remove
+ * each other's unfinished venv. A venv cannot be renamed: its scripts contain its path.
+ */
 async function install(venv: string, requirements: readonly string[]): Promise<void> {
   await mkdir(VENVS, { recursive: true })
   console.error(`Installing ${requirements.join(', ')} into ${venv}`)
-  await run('python3', ['-m', 'venv', venv], { timeout: INSTALL_TIMEOUT_MS })
-  const arguments_ = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...requirements]
-  await run(join(venv, 'bin', 'python'), arguments_, { timeout: INSTALL_TIMEOUT_MS, maxBuffer: 2 ** 24 })
-  const marker = join(venv, 'complete')
-  await writeFile(`${marker}.new`, `${requirements.join('\n')}\n`)
-  await rename(`${marker}.new`, marker)
+  const own = await mkdtemp(`${venv}-`)
+  try {
+    await run('python3', ['-m', 'venv', own], { timeout: INSTALL_TIMEOUT_MS })
+    const arguments_ = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...requirements]
+    await run(join(own, 'bin', 'python'), arguments_, { timeout: INSTALL_TIMEOUT_MS, maxBuffer: 2 ** 24 })
+    await writeFile(join(own, 'complete'), `${requirements.join('\n')}\n`)
+    await chmod(own, 0o755)
+    await symlink(basename(own), venv)
+  } catch (error) {
+    await rm(own, { recursive: true, force: true })
+    if (!(await exists(join(venv, 'complete')))) throw error
+  }
 }
 
 async function exists(path: string): Promise<boolean> {
