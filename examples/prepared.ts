@@ -24,6 +24,8 @@ export interface PreparedData {
   readonly test: PreparedFile
 }
 
+export type Prepare = (request: PrepareRequest) => PreparedData | Promise<PreparedData>
+
 export const getUnit = ({ path }: PreparedFile): string => (path.endsWith('.csv') ? 'rows' : 'files')
 
 /** Returns an example's directory. It is next to this file or, in a bundle, inside the `examples` directory. */
@@ -81,14 +83,14 @@ export function checkNodes(nodes: readonly string[]): void {
 }
 
 /** Entry point for `node examples/<example>/prepare.ts <folder> <node>…`. */
-export function prepareFromCommandLine(prepare: (request: PrepareRequest) => PreparedData): void {
+export async function prepareFromCommandLine(prepare: Prepare): Promise<void> {
   const [outDir, ...nodes] = process.argv.slice(2)
   if (outDir === undefined || nodes.length === 0) {
     process.stderr.write(`usage: node examples/${getExampleName()}/prepare.ts <folder> <node> [<node> …]\n`)
     process.exitCode = 2
     return
   }
-  const prepared = prepare({ nodes, outDir, seed: 1 })
+  const prepared = await prepare({ nodes, outDir, seed: 1 })
   for (const { path, rows } of [...prepared.nodes.values(), prepared.test]) {
     process.stdout.write(`${path}: ${rows} ${getUnit(prepared.test)}\n`)
   }

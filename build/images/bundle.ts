@@ -3,6 +3,7 @@
 import { chmod, cp, glob, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { build, type Plugin } from 'esbuild'
+import { SHIPPED_FILES } from '../../examples/shipped-files.ts'
 import { checkoutFolder } from '../common/paths.ts'
 
 export const images = ['operator', 'edge-agent'] as const
@@ -69,12 +70,12 @@ export async function bundleImages(): Promise<void> {
   )
 }
 
-/** Bundles the CLI and copies the examples next to it, where `tributary new` looks for them. */
+/** Bundles the CLI and copies the examples and tributary-fl next to it, where `tributary new` looks for them. */
 export async function bundleCli(dir: string): Promise<void> {
   const output = path.join(dir, 'main.mjs')
   await bundle(path.join(checkoutFolder, 'cli', 'main.ts'), output)
   await chmod(output, 0o755)
-  for await (const file of glob('examples/*/{manifests/*,data/*,model.onnx}', { cwd: checkoutFolder })) {
+  for await (const file of glob(SHIPPED_FILES, { cwd: checkoutFolder })) {
     await cp(path.join(checkoutFolder, file), path.join(dir, file))
   }
 }

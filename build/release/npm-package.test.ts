@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, globSync } from 'node:fs'
 import path from 'node:path'
 import { build } from 'esbuild'
 import { expect, it } from 'vitest'
 import { checkoutFolder } from '../common/paths.ts'
+import { SHIPPED_FILES } from '../../examples/shipped-files.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 
 const launcher = path.join(checkoutFolder, 'bin/tributary.mjs')
@@ -14,7 +15,7 @@ it('exits with a clear error on an unsupported Node.js version', () => {
   expect([status, stderr.toString()]).toEqual([2, 'tributary: needs Node.js 24 or newer; this is 22.22.0\n'])
 })
 
-it('includes every file that the CLI imports when installed from git', async () => {
+it('includes every file that the CLI imports or copies when installed from git', async () => {
   const { metafile } = await build({
     absWorkingDir: checkoutFolder,
     entryPoints: ['cli/main.ts', 'bin/tributary.mjs', 'bin/sources.mjs'],
@@ -28,6 +29,9 @@ it('includes every file that the CLI imports when installed from git', async () 
   })
   const packed = listPackedFiles()
   const imported = Object.keys(metafile.inputs).filter((file) => existsSync(path.join(checkoutFolder, file)))
+  const copied = globSync(SHIPPED_FILES, { cwd: checkoutFolder })
+  expect(copied).toContain('python/src/tributary_fl/flower/__main__.py')
+  expect(copied.filter((file) => !packed.includes(file))).toEqual([])
   expect(imported.length).toBeGreaterThan(100)
   expect(imported.filter((file) => !packed.includes(file))).toEqual([])
   expect(packed.filter((file) => /\.test\.ts$|^(e2e|bench|build)\//.test(file))).toEqual([])

@@ -1,4 +1,4 @@
-// Builds the npm package. It contains the CLI, the examples and the native code for both architectures.
+// Builds the npm package. It contains the CLI, the examples, tributary-fl and the native code for both architectures.
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { checkoutFolder } from '../common/paths.ts'
@@ -42,6 +42,8 @@ async function stagePackage(staged: string, progress: Progress): Promise<void> {
   // bin/tributary.mjs loads the bundle from this directory.
   const program = path.join(staged, 'program')
   await bundleCli(program)
+  // Users install tributary-fl from this path, which an installation from git has too.
+  await cp(path.join(program, 'python'), path.join(staged, 'python'), { recursive: true })
   for (const architecture of ['amd64', 'arm64'] as const) {
     await copyOnnxRuntime(path.join(program, 'node_modules'), architecture)
     await addKernels(program, architecture, progress)

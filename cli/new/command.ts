@@ -15,10 +15,11 @@ export function createNewCommand(): Command {
     .action((example: Example, folder: string = example, { devices }: Flags) =>
       runAndReportErrors(async () => {
         const { getUnit, writeExample } = await import('./new.ts')
-        const { nodes, test } = writeExample({ example, folder, devices, seed: 1 })
+        const { formatNextSteps } = await import('./next-steps.ts')
+        const { nodes, test } = await writeExample({ example, folder, devices, seed: 1 })
         const rows = [...nodes.values()].reduce((sum, file) => sum + file.rows, 0)
         process.stdout.write(
-          `${folder}: manifests, a model, and ${rows} ${getUnit(test)} on ${nodes.size} devices. Next: tributary run ${folder}\n`,
+          `${folder}: manifests, a model, and ${rows} ${getUnit(test)} on ${nodes.size} devices. ${formatNextSteps(example, folder)}\n`,
         )
       }),
     )

@@ -1,5 +1,7 @@
 // The examples of `tributary new`. Kept in a separate file so that printing the help loads no example code.
-export const EXAMPLES = ['traffic', 'digits', 'machines', 'lights', 'sirens'] as const
+export const EXAMPLES = ['traffic', 'digits', 'machines', 'lights', 'sirens', 'flower', 'detection'] as const
 export type Example = (typeof EXAMPLES)[number]
+/** These train with their own Python program. */
+export const TRAINER_EXAMPLES: readonly Example[] = ['flower', 'detection']
 /** Default device names. The `traffic` example assigns one district to each device. */
 export const DEVICES = ['device-1', 'device-2', 'device-3', 'device-4']

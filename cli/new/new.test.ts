@@ -14,14 +14,14 @@ afterEach(() => rmSync(parent, { recursive: true }))
 
 it.each(EXAMPLES)('writes the %s example as a valid campaign folder', async (example) => {
   const folder = join(parent, example)
-  writeExample({ example, folder, devices: DEVICES, seed: 1 })
+  await writeExample({ example, folder, devices: DEVICES, seed: 1 })
   const campaign = await readCampaignFolder(folder)
   expect([...campaign.data.keys()]).toEqual(DEVICES)
   expect(campaign.rounds).toHaveLength(1)
 })
 
-it('rejects a directory that is not empty', () => {
+it('rejects a directory that is not empty', async () => {
   writeFileSync(join(parent, 'mine'), '')
   const request = { example: 'digits' as const, folder: parent, devices: DEVICES, seed: 1 }
-  expect(() => writeExample(request)).toThrow('is not empty; pass another folder')
+  await expect(writeExample(request)).rejects.toThrow('is not empty; pass another folder')
 })

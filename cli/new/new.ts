@@ -1,18 +1,31 @@
 // `tributary new`: writes an example campaign folder with manifests, the model and each device's data.
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, join } from 'node:path'
+import { prepare as prepareDetection } from '../../examples/detection/scenes.ts'
 import { prepare as prepareDigits } from '../../examples/digits/samples.ts'
 import { prepare as prepareLights } from '../../examples/lights/frames.ts'
 import { prepare as prepareMachines } from '../../examples/machines/logs.ts'
-import { getExampleDir, type PreparedData, type PrepareRequest } from '../../examples/prepared.ts'
+import { getExampleDir, type Prepare, type PreparedData } from '../../examples/prepared.ts'
+import { PYTHON_PACKAGE_FILES, TRAINER_FILES } from '../../examples/shipped-files.ts'
 import { prepare as prepareSirens } from '../../examples/sirens/clips.ts'
 import { prepare as prepareTraffic } from '../../examples/traffic/samples.ts'
-import type { Example } from './examples.ts'
+import { TRAINER_EXAMPLES, type Example } from './examples.ts'
 
 export { getUnit } from '../../examples/prepared.ts'
 
-const PREPARE: Readonly<Record<Example, (request: PrepareRequest) => PreparedData>> = {
+const PREPARE: Readonly<Record<Example, Prepare>> = {
+  detection: prepareDetection,
   digits: prepareDigits,
+  flower: prepareDigits,
   lights: prepareLights,
   machines: prepareMachines,
   sirens: prepareSirens,
@@ -26,15 +39,27 @@ export interface NewRequest {
   readonly seed: number
 }
 
-/** Throws before writing anything if the directory is not empty. */
-export function writeExample({ example, folder, devices, seed }: NewRequest): PreparedData {
+/** Rejects before writing anything if the directory is not empty. */
+export async function writeExample({ example, folder, devices, seed }: NewRequest): Promise<PreparedData> {
   if (existsSync(folder) && readdirSync(folder).length > 0)
     throw new Error(`${folder} is not empty; pass another folder after the example name`)
-  const prepared = PREPARE[example]({ nodes: devices, outDir: join(folder, 'data'), seed })
+  const prepared = await PREPARE[example]({ nodes: devices, outDir: join(folder, 'data'), seed })
   renameSync(prepared.test.path, join(folder, basename(prepared.test.path)))
   writeManifests(example, folder)
-  cpSync(join(getExampleDir(example), 'model.onnx'), join(folder, 'model.onnx'))
+  copyFiles(['model.{onnx,safetensors}'], getExampleDir(example), folder)
+  if (TRAINER_EXAMPLES.includes(example)) writeTrainer(example, folder)
   return prepared
+}
+
+/** The folder gets its own copy of tributary-fl, because an image can be built only from files in its context. */
+function writeTrainer(example: Example, folder: string): void {
+  copyFiles(TRAINER_FILES, getExampleDir(example), folder)
+  copyFiles(PYTHON_PACKAGE_FILES, getExampleDir('../python'), join(folder, 'tributary-fl'))
+  writeFileSync(join(folder, '.dockerignore'), ['.venv', 'data', 'out', 'test', 'test.csv', ''].join('\n'))
+}
+
+function copyFiles(globs: readonly string[], from: string, to: string): void {
+  for (const file of globSync(globs, { cwd: from })) cpSync(join(from, file), join(to, file))
 }
 
 function writeManifests(example: string, folder: string): void {

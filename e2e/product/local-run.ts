@@ -16,7 +16,7 @@ export async function runLocally(cluster: Cluster, spec: Record<string, unknown>
   const folder = await mkdtemp(path.join(tmpdir(), 'tributary-same-'))
   try {
     const campaign = path.join(folder, 'campaign')
-    writeExample({ example: EXAMPLE, folder: campaign, devices: edgeNodes(cluster), seed: 1 })
+    await writeExample({ example: EXAMPLE, folder: campaign, devices: edgeNodes(cluster), seed: 1 })
     const round = withSpec(await readManifest(EXAMPLE, 'federated-round'), spec)
     await writeFile(path.join(campaign, 'manifests/federated-round.yaml'), JSON.stringify(round))
     const tool = path.join(checkoutFolder, 'cli/main.ts')

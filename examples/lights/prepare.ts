@@ -2,4 +2,4 @@
 import { prepareFromCommandLine } from '../prepared.ts'
 import { prepare } from './frames.ts'
 
-prepareFromCommandLine(prepare)
+await prepareFromCommandLine(prepare)
