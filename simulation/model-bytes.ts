@@ -9,8 +9,15 @@ import { InvalidFolderError } from '#local/folder/errors.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import { getConfigMapBytes } from '#operator/kube/config-map.ts'
 
-export async function loadModelBytes(
-  { configMaps, downloads }: Pick<CampaignFolder, 'configMaps' | 'downloads'>,
+type Sources = Pick<CampaignFolder, 'configMaps' | 'downloads'>
+
+export async function loadModelBytes(sources: Sources, model: Manifest<EdgeModelSpec>): Promise<Uint8Array> {
+  return prepareForServing(await loadSourceBytes(sources, model), serializeDataSpec(model.spec))
+}
+
+/** Returns the file as it is, in any format. */
+export async function loadSourceBytes(
+  { configMaps, downloads }: Sources,
   { metadata, spec }: Manifest<EdgeModelSpec>,
 ): Promise<Uint8Array> {
   const { storageUri, digest } = spec.source
@@ -31,5 +38,5 @@ export async function loadModelBytes(
   const found = computeDigest(bytes)
   if (digest !== undefined && found !== digest)
     fail('digest', `expected ${digest}, but the local file has ${found}`)
-  return prepareForServing(bytes, serializeDataSpec(spec))
+  return bytes
 }

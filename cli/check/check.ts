@@ -5,18 +5,16 @@ import { API_VERSION } from '#crds/common/names.ts'
 import { KINDS } from '#crds/definition.ts'
 import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { Fields } from '#crds/validation/schema.ts'
-import type { Manifest } from '#local/folder/campaign-folder.ts'
+import { detectFormat, isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import { findManifests, formatKindAndName, MANIFESTS_DIR, readAndValidate } from '#local/folder/manifests.ts'
 import { checkAgentMemory } from '#operator/runtime/agent-memory.ts'
+import { toManifest, type Checked } from './checked.ts'
+import { checkTrainers } from './trainers.ts'
 
 const SKIPPED_WARNING = `warning: skipped because of its API group; did you mean apiVersion: ${API_VERSION}?`
-
-interface Checked {
-  readonly file: string
-  readonly object: Fields
-}
 
 /** Each path is a manifest file or a campaign folder. */
 export async function checkFiles(paths: string[], { json = false }: { json?: boolean }): Promise<void> {
@@ -37,12 +35,19 @@ export async function checkFiles(paths: string[], { json = false }: { json?: boo
     if (errors.length > 0) process.exitCode = 2
     if (!json) for (const line of [...errors, ...warnings]) process.stdout.write(`${line}\n`)
   }
-  for (const line of await checkCampaigns(objects.valid, objects.others)) {
+  const { warnings, chartValues } = checkTrainers(objects.valid)
+  for (const line of [...warnings, ...(await checkCampaigns(objects.valid, objects.others))]) {
     result.warnings.push(line)
     if (!json) process.stdout.write(`${line}\n`)
   }
-  const summary = `${result.valid} valid, ${result.skipped} skipped (other API groups)`
-  process.stdout.write(`${json ? JSON.stringify(result) : summary}\n`)
+  const summary = `${formatChartValues(chartValues)}${result.valid} valid, ${result.skipped} skipped (other API groups)`
+  process.stdout.write(`${json ? JSON.stringify({ ...result, chartValues }) : summary}\n`)
+}
+
+function formatChartValues(values: string | undefined): string {
+  return values === undefined
+    ? ''
+    : `On a cluster, the chart must allow the trainer. Add to its values:\n\n${values}\n\n`
 }
 
 async function listFiles(path: string): Promise<readonly string[]> {
@@ -52,14 +57,6 @@ async function listFiles(path: string): Promise<readonly string[]> {
 function listModelDirs(file: string): string[] {
   const dir = dirname(file)
   return basename(dir) === MANIFESTS_DIR ? [dir, dirname(dir)] : [dir]
-}
-
-function toManifest(object: Fields): Manifest<EdgeModelSpec> {
-  const manifest = object as unknown as Manifest<EdgeModelSpec>
-  return {
-    ...manifest,
-    metadata: { ...manifest.metadata, namespace: manifest.metadata.namespace ?? 'default' },
-  }
 }
 
 /** Warns about the model and memory of each campaign whose EdgeModel is among the objects. Prefers one in the same directory. */
@@ -77,8 +74,15 @@ async function checkCampaigns(valid: readonly Checked[], others: readonly Fields
     const named = models.get(`${toManifest(object).metadata.namespace}/${spec.modelRef?.name}`) ?? []
     const model = named.find((each) => dirname(each.file) === dirname(file)) ?? named[0]
     if (!model) continue
-    const local = { manifest: toManifest(model.object), others, dirs: listModelDirs(model.file) }
-    for (const message of await (await import('./memory.ts')).listModelWarnings(spec, local))
+    const local = {
+      manifest: toManifest<EdgeModelSpec>(model.object),
+      others,
+      dirs: listModelDirs(model.file),
+    }
+    const { listModelWarnings } = await (getContainerTrainer(spec)
+      ? import('./tensors.ts')
+      : import('./memory.ts'))
+    for (const message of await listModelWarnings(spec, local))
       warnings.push(escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`))
   }
   return warnings
@@ -94,9 +98,11 @@ async function checkModelSize(file: string, object: Fields): Promise<string[]> {
     ? dirs.map((place) => join(place, inConfigMap.key)).find(existsSync)
     : findLocalDownload(source.storageUri, dirs)
   if (model === undefined) return []
+  // Agents only store a safetensors file.
+  const isLoaded = serving && statSync(model).isFile() && !isWeightsOnly(await detectFormat(model))
   return [
     inConfigMap && (await describeOversizedModel(model)),
-    serving && checkAgentMemory(statSync(model).size),
+    isLoaded ? checkAgentMemory(statSync(model).size) : undefined,
   ]
     .filter((warning) => warning !== undefined)
     .map((warning) => escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${warning}`))

@@ -5,6 +5,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { flattenUnion } from '#crds/common/unions.ts'
 import type { Fields } from '#crds/validation/schema.ts'
+import { isSafetensors } from '#lib/safetensors/header.ts'
 import { type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import { checkMemory, getPlanningLimit } from '#operator/federated-round/memory.ts'
 import { buildTrainingConfig } from '#operator/federated-round/plan.ts'
@@ -26,6 +27,9 @@ import {
 } from '#training/index.ts'
 import type { Model } from '#training/onnx/read.ts'
 
+const NO_GRAPH =
+  'the model is a safetensors file, which has no graph for the built-in engine; set spec.trainer, or use an ONNX file'
+
 export interface LocalModel {
   readonly manifest: Manifest<EdgeModelSpec>
   /** Objects of other API groups, among which may be the model's ConfigMap. */
@@ -39,6 +43,7 @@ export async function listModelWarnings(spec: FederatedRoundSpec, local: LocalMo
   const { manifest, others, dirs } = local
   try {
     const bytes = await loadModelBytes(await readModelSources([manifest], others, dirs), manifest)
+    if (isSafetensors(bytes)) return [NO_GRAPH]
     const model = readModel(bytes)
     const { podBytes, slowdown } = await compile(spec, manifest.spec, model)
     // The agents' memory is checked with the EdgeModel.

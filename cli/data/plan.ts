@@ -15,6 +15,7 @@ import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
 import { buildNodes } from '#local/folder/nodes.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
+import { hasTrainer } from '#local/folder/trainers.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import {
   type NodeDataset,
@@ -73,6 +74,7 @@ export async function planInspection(path: string, device?: string): Promise<Pla
     errors.push(`${path}: no DeviceProfile has a data set; add one to spec.datasets`)
   if (errors.length === 0) errors.push(...found.rounds.flatMap((round) => findMismatches(found, round)))
   if (errors.length > 0) throw new InvalidFolderError(errors)
+  const skipped = listTrainerNotes(found)
   const folder = {
     ...manifests,
     path,
@@ -94,8 +96,20 @@ export async function planInspection(path: string, device?: string): Promise<Pla
       ...targets.toSorted((a, b) => a.device.localeCompare(b.device, 'en')),
       ...(device === undefined ? planTestSet(path, tests) : []),
     ],
-    notes: [...notes, ...idle],
+    notes: [...notes, ...skipped, ...idle],
   }
+}
+
+/** Throws if no campaign is left to inspect. The built-in reader's verdict would say nothing about a trainer's. */
+function listTrainerNotes({ rounds }: FolderManifests['found']): string[] {
+  const notes = rounds
+    .filter(hasTrainer)
+    .map(
+      ({ metadata, spec }) =>
+        `FederatedRound ${JSON.stringify(metadata.name)}: data set ${JSON.stringify(spec.dataset)} is not inspected, because the container trainer reads it in its own way; try it with \`tributary run --allow-trainer\``,
+    )
+  if (notes.length > 0 && notes.length === rounds.length) throw new InvalidFolderError(notes)
+  return notes
 }
 
 /** Plans test/ once for each data set of images or audio and each model. */
@@ -146,7 +160,7 @@ async function planRounds(folder: Folder): Promise<FolderPlan> {
   const targets = new Map<string, Target>()
   const tests: FolderPlan['tests'][number][] = []
   const notes = new Set<string>()
-  for (const round of found.rounds) {
+  for (const round of found.rounds.filter((each) => !hasTrainer(each))) {
     const { spec } = round
     const model = findCampaignModel(found, round)
     // A Statistics task has no model.

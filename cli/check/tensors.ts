@@ -1,0 +1,54 @@
+// Admits and describes a container campaign's local model with the hub's own jobs, and reports their objections.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getContainerTrainer, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { admit, rejectModel } from '#hub/compiler/admit.ts'
+import { compileTensors } from '#hub/compiler/compile-tensors.ts'
+import { createOutputWriter } from '#hub/compiler/output.ts'
+import { readModelSources } from '#local/folder/campaign-folder.ts'
+import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
+import { loadSourceBytes } from '#simulation/model-bytes.ts'
+import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
+import { ModelError } from '#training/errors.ts'
+import type { LocalModel } from './memory.ts'
+
+/** Returns nothing if the model's file is not here. `run` explains that case. */
+export async function listModelWarnings(
+  spec: FederatedRoundSpec,
+  local: LocalModel,
+): Promise<readonly string[]> {
+  const { manifest, others, dirs } = local
+  const bytes = await readModelSources([manifest], others, dirs)
+    .then((sources) => loadSourceBytes(sources, manifest))
+    .catch(() => undefined)
+  if (!bytes) return []
+  const dir = await mkdtemp(join(tmpdir(), 'tributary-check-'))
+  try {
+    return await describeModel(bytes, serializeDataSpec(manifest.spec), spec, dir).catch(rejectModel)
+  } catch (error) {
+    if (!(error instanceof ModelError)) throw error
+    return [`the hub will reject EdgeModel ${manifest.metadata.name}: ${error.message}`]
+  } finally {
+    await rm(dir, { recursive: true, force: true })
+  }
+}
+
+async function describeModel(
+  bytes: Uint8Array,
+  data: string,
+  spec: FederatedRoundSpec,
+  dir: string,
+): Promise<readonly string[]> {
+  const output = createOutputWriter(join(dir, 'model'))
+  const { path } = await output(bytes)
+  const { described } = await admit({ kind: 'admit', model: path, data }, output)
+  const settings = {
+    configuration: '',
+    trainer: { runningState: getContainerTrainer(spec)?.runningState ?? [] },
+    evaluationOnly: !isTrainingSpec(spec),
+    unsurveyed: getDataNeedingSurvey(data),
+  }
+  return (await compileTensors(described?.path ?? path, settings, output)).warnings ?? []
+}
