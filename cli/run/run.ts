@@ -23,7 +23,12 @@ import { MetricHistory } from './metric-history.ts'
 import { waitForOutcome, type Outcome } from './outcome.ts'
 import { saveResults } from './results.ts'
 import { printTestResults, readTestSets, type TestSets } from './test-results.ts'
-import { cannotStart, formatTrainerFailures } from './trainer-failures.ts'
+import {
+  cannotStart,
+  createCrashLoopReporter,
+  formatCannotStart,
+  formatTrainerFailures,
+} from './trainer-failures.ts'
 import { prepareTrainers, validateTrainers } from './trainers.ts'
 
 export interface RunOptions {
@@ -89,8 +94,7 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
     for (const line of formatResults(round)) printAsOnDevice(line)
   if (out !== undefined) print(`\nSaved to ${out}: ${(await saveResults(campaign, root, out)).join(', ')}`)
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, history.renderPlot()))
-  if (outcome !== 'completed')
-    printAsOnDevice(formatFailure(outcome.failed, await campaign.client.listAll(events), machine.clock.now()))
+  if (outcome !== 'completed') printAsOnDevice(await explainFailure(campaign, outcome, machine.clock.now()))
   printTrainerFailures(campaign, print)
   if (outcome !== 'completed') return false
   if (folder.models.length > 0) print(`\n${formatTable(campaign.caches.models.list(), machine.clock.now())}`)
@@ -98,6 +102,20 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
   print(`\n${CLUSTER_DIFFERENCES}\n${formatClusterCommands(folder)}`)
   if (serve) await serveUntilStopped(campaign, options)
   return allServeLatest
+}
+
+async function explainFailure(
+  campaign: LocalCampaign,
+  { failed }: Exclude<Outcome, 'completed'>,
+  now: number,
+): Promise<string> {
+  const round = campaign.caches.campaigns.list().find(({ metadata }) => metadata.uid === failed.metadata.uid)
+  const text =
+    round && cannotStart(round, campaign.listTrainers())
+      ? formatCannotStart(round)
+      : formatFailure(failed, await campaign.client.listAll(events), now)
+  // The operator points to a pod's log. A local trainer's log follows instead.
+  return text.replaceAll(/; see kubectl logs [\w. -]+/g, '')
 }
 
 function printTrainerFailures(campaign: LocalCampaign, print: RunContext['print']): void {
@@ -117,6 +135,7 @@ async function followCampaigns(
     print,
     folder.rounds.map(({ metadata }) => metadata.name),
   )
+  const showCrashLoops = createCrashLoopReporter(print)
   const unsubscribe = caches.campaigns.subscribe(({ object }) => history.add(object))
   try {
     return await waitForOutcome(caches, {
@@ -124,7 +143,10 @@ async function followCampaigns(
       now: () => runtime.clock.now(),
       isDoomed: (round) => cannotStart(round, campaign.listTrainers()),
       onPoll: () => {
-        for (const round of caches.campaigns.values()) progress.show(round)
+        for (const round of caches.campaigns.values()) {
+          progress.show(round)
+          showCrashLoops(round, campaign.listTrainers())
+        }
       },
     })
   } catch (error) {

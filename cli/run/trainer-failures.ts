@@ -10,17 +10,50 @@ type Campaign = Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>
 
 /** The first restart is immediate, so the second exit tells a broken trainer from an accident without any wait. */
 const EXITS_OF_BROKEN_TRAINER = 2
+const FAILED_TASK = ['TrainerFailed', 'TrainerResultInvalid']
 const TAIL = { bytes: 16_384, lines: 20 }
 
-/** Whether so many trainers keep exiting before the first round has ended that the quorum is out of reach. */
+/** Whether so many trainers keep exiting or failing before the first round has ended that the quorum is out of reach. */
 export function cannotStart(
   { metadata, spec, status }: Campaign,
   records: readonly TrainerRecord[],
 ): boolean {
   if (status?.history?.length || status?.phase === 'Completed') return false
   const own = records.filter(({ campaignUid }) => campaignUid === metadata.uid)
-  const broken = own.filter(({ exitCodes }) => exitCodes.length >= EXITS_OF_BROKEN_TRAINER).length
+  const failed = status?.phase === 'Waiting' ? (status.participants ?? []) : []
+  const broken = own.filter(
+    ({ node, exits }) =>
+      exits.length >= EXITS_OF_BROKEN_TRAINER ||
+      failed.some((each) => each.node === node && FAILED_TASK.includes(each.reason)),
+  ).length
   return broken > 0 && own.length - broken < spec.completion.minUpdates
+}
+
+/** Returns a function that shows each crash-looping trainer once, while the campaign goes on without it. */
+export function createCrashLoopReporter(
+  print: (line: string) => void,
+): (campaign: Campaign, records: readonly TrainerRecord[]) => void {
+  const shown = new Set<TrainerRecord>()
+  return (campaign, records) => {
+    // One more exit than for `cannotStart`, which then has had time to see whether the other trainers work.
+    const looping = records
+      .filter((record) => record.campaignUid === campaign.metadata.uid && !shown.has(record))
+      .filter(({ exits }) => exits.length > EXITS_OF_BROKEN_TRAINER)
+    if (looping.length === 0) return
+    for (const record of looping) shown.add(record)
+    for (const line of formatTrainerFailures(campaign, looping)) print(line)
+    print(
+      'As on a cluster, a round waits for it up to trainer.container.startTimeoutSeconds. Ctrl-C stops the run.\n',
+    )
+  }
+}
+
+/** Takes the place of the conditions, which may not know of the failure yet. */
+export function formatCannotStart({ metadata, spec, status }: Campaign): string {
+  return [
+    `\nFederatedRound ${metadata.name} cannot finish its first round: fewer trainers work than completion.minUpdates, which is ${spec.completion.minUpdates}.`,
+    ...(status?.participants ?? []).map(({ node, reason, message }) => `${node}: ${reason}: ${message}`),
+  ].join('\n')
 }
 
 /** Describes the trainers that have exited or that the status blames. Equal logs are shown once. */
@@ -34,33 +67,37 @@ export function formatTrainerFailures(
     .flatMap((record) => {
       const reason = status?.participants?.find(({ node }) => node === record.node)?.reason
       const problem = describeProblem(record, reason)
-      return problem === undefined ? [] : [{ ...record, problem, tail: readTail(record.log) }]
+      return problem === undefined ? [] : [{ ...record, problem, tail: readTail(record) }]
     })
-  const groups = Map.groupBy(failures, ({ node, tail }) => tail.join('\n').replaceAll(node, ''))
+  const groups = Map.groupBy(failures, ({ node, tail }) =>
+    tail.join('\n').replaceAll(new RegExp(`\\b${node}\\b`, 'g'), ''),
+  )
   return [...groups.values()].flatMap(([first, ...others]) => {
     if (!first) return []
     const { node, problem, log, tail } = first
     return [
-      `\nThe trainer on ${node} ${problem}. ${tail.length === 0 ? `${log} is empty.` : `End of ${log}:`}`,
+      `\nThe trainer on ${node} ${problem}. ${tail.length === 0 ? `It wrote nothing to ${log}.` : `End of ${log}:`}`,
       ...tail.map((line) => `  ${line}`),
       ...(others.length > 0 ? [`The same on ${others.map((other) => other.node).join(', ')}.`] : []),
     ]
   })
 }
 
-function describeProblem({ exitCodes }: TrainerRecord, reason = ''): string | undefined {
-  const [count, code] = [exitCodes.length, exitCodes.at(-1)]
+function describeProblem({ exits }: TrainerRecord, reason = ''): string | undefined {
+  const [count, code] = [exits.length, exits.at(-1)?.code]
   if (code === undefined) return /^Train(er|ingDiverged)/.test(reason) ? `failed with ${reason}` : undefined
   const exited = count === 1 ? `exited with code ${code}` : `exited ${count} times, last with code ${code}`
   return code === 0 ? `${exited}, but it must keep asking for tasks` : exited
 }
 
-function readTail(path: string): string[] {
+/** Prefers the output of the process that exited last, because its successor may only have started. */
+function readTail({ log: path, exits }: TrainerRecord): string[] {
   if (!existsSync(path)) return []
   const file = openSync(path, 'r')
   try {
-    const buffer = Buffer.alloc(TAIL.bytes)
-    const length = readSync(file, buffer, { position: Math.max(0, fstatSync(file).size - TAIL.bytes) })
+    const { start = 0, end = fstatSync(file).size } = exits.at(-1)?.output ?? {}
+    const buffer = Buffer.alloc(Math.max(0, Math.min(TAIL.bytes, end - start)))
+    const length = readSync(file, buffer, { position: end - buffer.length })
     return (
       stripVTControlCharacters(buffer.toString('utf8', 0, length))
         .split('\n')

@@ -1,5 +1,5 @@
 // Starts the container trainers of local pods as the user's own processes, and records how they end.
-import { lstatSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
+import { lstatSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { PodLocation } from './command.ts'
@@ -21,8 +21,14 @@ export interface TrainerRecord {
   readonly campaignUid: string
   readonly node: string
   readonly log: string
-  /** One for each exit that was not requested. */
-  readonly exitCodes: number[]
+  /** Only the exits that were not requested. */
+  readonly exits: TrainerExit[]
+}
+
+interface TrainerExit {
+  readonly code: number
+  /** The positions in the log between which the process wrote. */
+  readonly output: { readonly start: number; readonly end: number }
 }
 
 export interface LocalSidecar {
@@ -58,7 +64,7 @@ export class LocalTrainers {
     if (!container) return undefined
     const sharedDir = join(this.#sharedRoot, String(++this.#pods))
     mkdirSync(sharedDir)
-    const { log, exitCodes } = this.#getRecord(pod, location.node)
+    const { log, exits } = this.#getRecord(pod, location.node)
     const cwd = resolve(this.#options.folder)
     const protocol = buildProtocolEnvironment(pod, container, { ...location, trainerDir: sharedDir })
     const environment = {
@@ -68,11 +74,12 @@ export class LocalTrainers {
       PWD: cwd,
     }
     const start = (): StartedProcess => {
+      const first = getSize(log)
       const started = startProcessGroup({ command: getSidecarCommand(container), cwd, environment, log })
       let isRequested = false
       return {
         exited: started.exited.then((exit) => {
-          if (!isRequested) exitCodes.push(exit.exitCode)
+          if (!isRequested) exits.push({ code: exit.exitCode, output: { start: first, end: getSize(log) } })
           return exit
         }),
         kill: (signal) => {
@@ -97,11 +104,13 @@ export class LocalTrainers {
     const prefix = metadata.namespace === 'default' ? '' : `${metadata.namespace ?? ''}_`
     const log = join(this.#options.logDir, `${prefix}${name}_${node}.log`)
     writeFileSync(log, '', { mode: 0o600 })
-    const record = { campaignUid: uid, node, log, exitCodes: [] }
+    const record = { campaignUid: uid, node, log, exits: [] }
     this.#records.set(key, record)
     return record
   }
 }
+
+const getSize = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0
 
 /** A simulated disk links to data/<device>/. The trainer gets that path, so that its errors name the user's files. */
 function followLink(path: string | undefined): string | undefined {
