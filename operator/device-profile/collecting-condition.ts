@@ -76,6 +76,11 @@ const falseVerdict = (reason: Reason, message: string): ConditionState => ({
   message,
 })
 
+const explainNoInputs = ({ isWeightsOnly }: { isWeightsOnly?: boolean }): string =>
+  isWeightsOnly
+    ? 'is a safetensors file, which agents store but do not serve: use an ONNX model'
+    : 'has no inputs'
+
 function checkActuators({ namespace, spec }: DeviceProfile, models: Models): ConditionState | undefined {
   for (const actuator of spec.actuators ?? []) {
     const { name, model } = actuator
@@ -85,7 +90,8 @@ function checkActuators({ namespace, spec }: DeviceProfile, models: Models): Con
       return falseVerdict('ModelNotFound', message)
     }
     const [input] = found.inputs ?? []
-    if (!input) return falseVerdict('ModelMismatch', `actuator ${name}: EdgeModel ${model} has no inputs`)
+    if (!input)
+      return falseVerdict('ModelMismatch', `actuator ${name}: EdgeModel ${model} ${explainNoInputs(found)}`)
     const sensor = findSensor(actuator, spec)
     const problem = findInputKindProblem(actuator, found, sensor) ?? findClassProblem(actuator, found)
     if (problem !== undefined) return falseVerdict('ModelMismatch', `actuator ${name}: ${problem}`)

@@ -9,7 +9,10 @@ import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
 
 /** EdgeModels in the profile's namespace, by name. */
-export type Models = ReadonlyMap<string, Pick<EdgeModelSpec, 'inputs' | 'outputs'>>
+export type Models = ReadonlyMap<
+  string,
+  Pick<EdgeModelSpec, 'inputs' | 'outputs'> & { isWeightsOnly?: boolean }
+>
 
 /** Linux fails to start a process if a single environment variable exceeds 128 KiB. */
 const MAX_CONFIG_BYTES = 130_000

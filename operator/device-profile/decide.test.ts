@@ -110,6 +110,10 @@ describe('DeviceProfile collectors', () => {
       want: ['False', 'ModelMismatch', 'EdgeModel traffic has no inputs'],
     },
     {
+      change: { collection: aCollection({}, { models: new Map([['traffic', { isWeightsOnly: true }]]) }) },
+      want: ['False', 'ModelMismatch', 'EdgeModel traffic is a safetensors file'],
+    },
+    {
       change: { collection: aCollection({}, { pods: [failing] }) },
       want: ['False', 'CollectorsFailing', 'a: ImagePullBackOff: no such image'],
     },

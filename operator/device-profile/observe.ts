@@ -1,5 +1,6 @@
 // Gathers the input for a DeviceProfile decision: objects from the caches, and collector reports from the hub.
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubResult } from '../hub-client/hub-result.ts'
@@ -67,7 +68,12 @@ async function observeCollection(
     labels[LABELS.component] === COMPONENTS.collector && labels[LABELS.deviceProfile] === uid
   return {
     settings,
-    models: new Map(found.map((model) => [model.metadata.name, model.spec])),
+    models: new Map(
+      found.map(({ metadata, spec, status }) => [
+        metadata.name,
+        { ...spec, isWeightsOnly: isWeightsOnly(status) },
+      ]),
+    ),
     daemonSet: daemonSets.get({ namespace, name: getDaemonSetName(profile) }),
     pods: pods.list(isOurs).map(toPodView),
     hub: spec.sensors?.length
