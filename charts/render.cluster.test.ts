@@ -342,10 +342,13 @@ describe('container configuration', () => {
     const {
       TRIBUTARY_COLLECTOR: collector,
       TRIBUTARY_AGENT_RESOURCES: agentBytes,
+      TRIBUTARY_ALLOWED_TRAINERS: trainers,
       ...settings
     } = parseOperatorEnvironment(operator)
     expect(collector).toEqual(JSON.parse(operator['TRIBUTARY_COLLECTOR'] ?? ''))
     expect(agentBytes).toBe(512 * 2 ** 20)
+    expect([trainers, operator['TRIBUTARY_ALLOWED_TRAINERS']]).toEqual([[], '[]'])
+    delete operator['TRIBUTARY_ALLOWED_TRAINERS']
     delete operator['TRIBUTARY_COLLECTOR']
     delete operator['TRIBUTARY_AGENT_RESOURCES']
     const read = Object.entries(settings).map(([name, value]) => [name, String(value)])

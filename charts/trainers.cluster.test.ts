@@ -1,6 +1,5 @@
 // Tests how trainers.allowed reaches the operator. Needs helm but no API server.
 import { describe, expect, it } from 'vitest'
-import { captureRejection } from '#crds/testing/cluster.ts'
 import { parseOperatorEnvironment } from '#operator/settings.ts'
 import { ADDRESS, getEnvironment, getPodSpec, renderChart } from './testing/helm.ts'
 
@@ -46,8 +45,8 @@ describe('trainers.allowed', () => {
     { entry: { namespaces: undefined }, want: 'namespaces' },
     { entry: { namespaces: ['team-*'] }, want: 'namespaces' },
     { entry: { supplementalGroups: [0] }, want: 'supplementalGroups' },
-    { entry: { env: {} }, want: 'env' },
+    { entry: { workingDir: '/' }, want: 'workingDir' },
   ])('rejects $entry', async ({ entry, want }) => {
-    expect(await captureRejection(render({ allowed: [ENTRY, { ...ENTRY, ...entry }] }))).toContain(want)
+    await expect(render({ allowed: [ENTRY, { ...ENTRY, ...entry }] })).rejects.toThrow(want)
   })
 })

@@ -25,8 +25,9 @@ import type { Observation } from './types.ts'
 const IMAGE = 'r.io/trainer:1'
 const NODES = ['a', 'b', 'c']
 const SETTINGS = {
-  ...{ image: 'tributary/edge-agent:1', imagePullPolicy: 'Never', hubAddress: 'hub:1' },
+  ...{ image: 'tributary/edge-agent:1', hubAddress: 'hub:1' },
   ...{ hubCertificateAuthority: 'PEM', campaignsFolder: '/campaigns' },
+  imagePullPolicy: 'Never',
 } as const
 const LOGS = `see kubectl logs -n city ${aPod('a').name} -c trainer`
 const DESCRIBE = `see kubectl describe pod -n city ${aPod('a').name}`
@@ -65,7 +66,7 @@ const running = (changes: Partial<Observation> = {}) =>
 const createPods = (observed: Observation): Pod[] =>
   decide(observed).actions.flatMap((action) => {
     if (action.kind !== 'createPod') return []
-    const pod = buildTrainingPod(observed.campaign, action.pod, SETTINGS)
+    const pod = buildTrainingPod(observed.campaign, action.pod, SETTINGS) as Pod
     const creationTimestamp = new Date(T0).toISOString()
     const metadata = { ...pod.metadata, uid: `uid-${action.pod.node}`, creationTimestamp }
     return [{ ...pod, metadata, spec: pod.spec && { ...pod.spec, nodeName: action.pod.node } }]
