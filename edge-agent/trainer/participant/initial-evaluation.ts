@@ -10,6 +10,7 @@ import type { EvaluateJob, Trainer, TrainJob } from '../jobs.ts'
 
 const Numbers = z.array(z.number())
 const Statistic = z.object({ length: z.number(), indices: Numbers, values: Numbers })
+const Ratios = z.object({ values: z.record(z.string(), z.object({ sum: z.number(), count: z.number() })) })
 
 const InitialRecord = z.object({
   formatVersion: z.literal(1),
@@ -19,7 +20,9 @@ const InitialRecord = z.object({
   result: z.object({
     samples: z.int(),
     metrics: z.record(z.string(), z.number()),
-    statistics: z.object({ values: z.record(z.string(), Statistic), withheld: z.string() }).optional(),
+    statistics: z
+      .object({ values: z.record(z.string(), Statistic), withheld: z.string(), ratios: Ratios.optional() })
+      .optional(),
   }),
 })
 type InitialRecord = z.infer<typeof InitialRecord>
