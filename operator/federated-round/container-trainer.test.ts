@@ -390,6 +390,40 @@ describe("a trainer's problems", () => {
   })
 })
 
+describe('a failed campaign', () => {
+  const failing = { round: 1, failureReason: 'TrainerFailed', failureMessage: 'failed' }
+  const participants = [aParticipant('a', failing), aParticipant('b', { round: 1, updateAccepted: true })]
+  const timedOut = running({
+    campaign: campaignWith({}, { activeDeadlineSeconds: 1 }),
+    hub: hubWith({ current: aRoundState({ participants: ['a', 'b'] }), participants }),
+    pods: [aPod('a'), aPod('b')],
+    now: T0 + 60 * SECOND,
+  })
+  const later = (seconds: number, changes: Partial<Observation> = {}): Observation => ({
+    ...timedOut,
+    campaign: { ...timedOut.campaign, status: decide(timedOut).status },
+    now: timedOut.now + seconds * SECOND,
+    pods: [aPod('a')],
+    ...changes,
+  })
+
+  it('keeps the pod whose log the status points to, and tells it to end', () => {
+    expect(issues(timedOut)).toEqual([{ node: 'a', reason: 'TrainerFailed', message: `failed; ${LOGS}` }])
+    expect(deleted(timedOut)).toEqual(['b'])
+    expect(decide(timedOut).actions).toContainEqual(
+      expect.objectContaining({ plan: expect.objectContaining({ finished: true }) as unknown }),
+    )
+    expect(decide(later(3590)).requeueAfterMs).toBe(10 * SECOND)
+  })
+
+  it('keeps it for good once it has ended, and otherwise for an hour while it is allowed', () => {
+    expect(deleted(later(10 ** 6, { pods: [{ ...aPod('a'), phase: 'Succeeded' }] }))).toEqual([])
+    expect(deleted(later(3599))).toEqual([])
+    expect(deleted(later(3600))).toEqual(['a'])
+    expect(deleted(later(1, { allowedTrainers: [] }))).toEqual(['a'])
+  })
+})
+
 describe('declared metrics', () => {
   const after = (name: string, metrics: Record<string, number>, until?: object) =>
     running({

@@ -8,6 +8,7 @@ import type { Action, Decision, Observation } from './types.ts'
 import type { Candidate } from './participants/participants.ts'
 import { getPodName } from './participants/participants.ts'
 import { findIdlePods } from './training-pod/idle-pods.ts'
+import { findRetainedPods } from './training-pod/retained-logs.ts'
 import { findTrainersToStop, getHungAttempt } from './training-pod/stopped-trainers.ts'
 import { isHubTooOld } from './trainer-plan.ts'
 import { buildCampaignPlan, rebuildRoundPlan } from './plan.ts'
@@ -42,7 +43,6 @@ export function decide(rawObservation: Observation): Decision {
   const placed = placeControllers(observation, getPlacementMode(situation))
   const retainUntil = getRetentionDeadline(observation, situation, placed)
   const zoneState = { placed, controllersStay: retainUntil !== undefined }
-  const requeueMs = getRequeueDelay(observation, situation, retainUntil)
   const planned = planActions(observation, situation, zoneState)
   // Even a suspended or ended campaign sends plans, for example to a hub that was downgraded.
   const actions = [
@@ -55,8 +55,12 @@ export function decide(rawObservation: Observation): Decision {
     ? getReportedRejection(observation)
     : describeRejection(observation, actions)
   const status = buildStatus(observation, situation, placed, rejection)
+  const retained = findRetainedPods(observation, status)
+  const requeueMs = getRequeueDelay(observation, situation, retainUntil ?? retained.until)
+  const isRetained = (action: Action): boolean =>
+    action.kind === 'deletePod' && retained.names.has(action.name)
   return {
-    actions: [...actions, ...updateRecord(observation, status)],
+    actions: [...actions.filter((action) => !isRetained(action)), ...updateRecord(observation, status)],
     status,
     ...(requeueMs === undefined ? {} : { requeueAfterMs: requeueMs }),
   }
