@@ -8,6 +8,7 @@ const blob = (digest: string) => ({ digest, size: 1 })
 it.each([
   { learns: 'the model', graphs: {}, against: 'version' },
   { learns: 'a head', graphs: { base: blob('backbone') }, against: 'version' },
+  { learns: 'in a container', graphs: { base: blob('constants') }, trainer: '{}', against: 'version' },
   {
     learns: 'adapters',
     graphs: { base: blob('weights') },
@@ -16,10 +17,13 @@ it.each([
   },
 ])(
   'chooses the base of the final quantized delta (trained: $learns, base: $against)',
-  ({ graphs, adapters, against }) => {
+  ({ graphs, adapters, trainer, against }) => {
     const training = { loss: { type: 'Huber' }, optimizer: { type: 'SGD' }, batchSize: 1, adapters }
     const campaign = {
-      plan: { round: { round: 3, rounds: 3 }, training: { training: JSON.stringify(training) } },
+      plan: {
+        round: { round: 3, rounds: 3 },
+        training: { training: JSON.stringify(trainer ? {} : training), local: { trainer } },
+      },
       download: 'Int8',
       rounds: new Map(),
       start: { baseDigest: 'file', parameters: blob('version'), graphs },
