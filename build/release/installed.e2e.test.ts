@@ -1,5 +1,5 @@
 // Tests the CLI as users install it: from the npm package, offline, unprivileged and without a checkout.
-import { chown, copyFile, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { chown, copyFile, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -34,6 +34,13 @@ it('creates an example, validates its manifest and inspects its model', async ()
   expect(await tributary('new', 'traffic', 'looked-into')).toContain('on 4 devices')
   expect(await tributary('check', 'looked-into/manifests/federated-round.yaml')).toContain('1 valid')
   expect(await tributary('model', 'inspect', 'looked-into/model.onnx')).toContain('learns')
+})
+
+it('ships tributary-fl, and copies it into an example with a trainer', async () => {
+  await tributary('new', 'flower')
+  expect(await tributary('check', 'flower')).toMatch(/^On a cluster, the chart must allow the trainer/)
+  for (const dir of ['flower/tributary-fl', 'installed/lib/node_modules/tributary/python'])
+    expect(await readdir(path.join(home, dir, 'src/tributary_fl/flower'))).toContain('__main__.py')
 })
 
 it('decodes images with the packaged decoder', async () => {

@@ -105,3 +105,8 @@ function readProcFile(path: string): string {
     return ''
   }
 }
+
+/** False for a zombie, which has ended although nobody has collected its status. */
+export function isRunning(pid: number): boolean {
+  return /\) [^Z] [^)]*$/.test(readProcFile(`/proc/${pid}/stat`))
+}
