@@ -46,7 +46,8 @@ export function readOnnxFile(bytes: Uint8Array): TensorFile {
   }
 }
 
-function withData(proto: TensorProto, rawData: Uint8Array | undefined): TensorProto {
-  if (!rawData) return proto
+function withData(proto: TensorProto, data: Uint8Array | undefined): TensorProto {
+  if (!data) return proto
+  const rawData = data as Uint8Array<ArrayBuffer>
   return create(TensorProtoSchema, { ...proto, rawData, floatData: [], doubleData: [], int32Data: [] })
 }
