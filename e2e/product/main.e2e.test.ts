@@ -21,6 +21,8 @@ import { CLUSTER, clusterDown, clusterUp, productUp } from './up.ts'
 import { loseVolumeThenObjects } from './restore-scenario.ts'
 import { runLocally } from './local-run.ts'
 import { servePersonalized } from './personal-scenario.ts'
+import { ALLOW_TRAINERS } from './trainer/campaign.ts'
+import { SECRET, trainInContainers } from './trainer/scenario.ts'
 import { reconnectZone } from './zone-partition.ts'
 import { loseControllerNode, partitionZone } from './zone-scenarios.ts'
 
@@ -38,7 +40,7 @@ beforeAll(async () => {
   // A killed test run may have left a zone partitioned, which would block cluster startup.
   if (existing) await reconnectZone(existing, 'zone-b').catch(() => undefined)
   cluster = await clusterUp(silentProgress)
-  await productUp(cluster, silentProgress)
+  await productUp(cluster, silentProgress, ALLOW_TRAINERS)
   test = await copyDataToNodes(cluster, EXAMPLE, 1)
 }, 60 * MINUTE)
 
@@ -206,6 +208,31 @@ describe('a campaign in zones', () => {
       expect(result.late.dropped).toBe(0)
       expect(result.served.failures).toEqual([])
       expect(result.served.asked).toBeGreaterThan(0)
+    }))
+})
+
+describe('a container trainer', () => {
+  it('trains in zones despite kills, sees only its file, leaks no text, and runs only if it is allowed', () =>
+    withNamespace('e2e-trainer', async (ref) => {
+      const result = await trainInContainers(cluster, ref)
+      const history = result.status?.history ?? []
+      expect(history.map(({ updates }) => updates)).toEqual([4, 3, 4])
+      expect(history[0]?.metrics['accuracy']).toBeGreaterThan(0.6)
+      expect(result.ledgerErrors).toEqual([])
+      expect(result.digests).toEqual(Array(4).fill(result.publishedDigest))
+      expect(result.sandbox).toEqual({
+        root: false,
+        readOnly: ['/', '/data/samples.csv'],
+        writable: ['/scratch', '/tmp', '/trainer'],
+        data: ['samples.csv'],
+        variables: ['TRIBUTARY_DATA', 'TRIBUTARY_TRAINER'],
+      })
+      expect(result.terminationMessages).toContain(SECRET)
+      expect(result.reported).toContain('TrainerExited')
+      expect(result.reported).toContain('TrainerFailed')
+      expect(result.reported).not.toContain(SECRET)
+      expect(result.forbidden.status?.conditions?.map(({ reason }) => reason)).toContain('TrainerNotAllowed')
+      expect(result.forbidden.pods).toEqual([])
     }))
 })
 

@@ -9,7 +9,7 @@ import type { Topology } from '#e2e/cluster/topology.ts'
 import { buildImages, imageArchive } from '#build/images/build.ts'
 import { images } from '#build/images/bundle.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
-import { CHART, installRelease } from './install.ts'
+import { CHART, installRelease, type Release } from './install.ts'
 
 /** Name of the cluster shared by `make up`, `make demo-cluster` and the e2e tests. */
 export const CLUSTER = 'default'
@@ -41,9 +41,15 @@ function settings(
 }
 
 /** Builds both images, loads them onto every node and installs the chart. */
-export async function productUp(cluster: Cluster, progress: Progress): Promise<void> {
+export async function productUp(
+  cluster: Cluster,
+  progress: Progress,
+  values: Release['values'] = {},
+): Promise<void> {
   await imagesUp(cluster, progress)
-  await step(progress, 'helm upgrade --install tributary', () => installRelease(cluster, { chart: CHART }))
+  await step(progress, 'helm upgrade --install tributary', () =>
+    installRelease(cluster, { chart: CHART, values }),
+  )
 }
 
 export async function imagesUp(cluster: Cluster, progress: Progress): Promise<void> {
