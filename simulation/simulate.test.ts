@@ -40,8 +40,8 @@ async function loadIntoMemory(compiling: Promise<CompiledTraining>): Promise<Com
   const bytes = async (made: typeof manifest) => ('path' in made ? await readFile(made.path) : made)
   return {
     ...rest,
-    ...{ manifest: await bytes(manifest), trainingStep: await bytes(trainingStep) },
-    ...{ evaluation: await bytes(evaluation), parameters: await bytes(parameters) },
+    ...{ manifest: await bytes(manifest), trainingStep: await bytes(trainingStep!) },
+    ...{ evaluation: await bytes(evaluation!), parameters: await bytes(parameters) },
   }
 }
 

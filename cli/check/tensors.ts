@@ -50,5 +50,6 @@ async function describeModel(
     evaluationOnly: !isTrainingSpec(spec),
     unsurveyed: getDataNeedingSurvey(data),
   }
-  return (await compileTensors(described?.path ?? path, settings, output)).warnings ?? []
+  const admitted = described && 'path' in described ? described.path : path
+  return (await compileTensors(admitted, settings, output)).warnings ?? []
 }

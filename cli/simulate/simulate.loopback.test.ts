@@ -37,6 +37,7 @@ async function trainWithProcesses(signal: AbortSignal): Promise<Record<string, s
     fetch: () => Promise.reject(new Error('unexpected fetch')),
     program: [process.execPath, fileURLToPath(ENTRY), 'edge'],
     environment: { PATH, NODE_COMPILE_CACHE },
+    userEnvironment: {},
   })
   try {
     const outcome = await waitForOutcome(campaign.caches, {

@@ -4,6 +4,7 @@ import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import type { EvaluationSummary } from '#federation/wire/generated/tributary.ts'
+import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { buildPublication } from '#hub/campaigns/results/publication.ts'
 import { toPublishParts } from '#hub/models/version-publisher.ts'
@@ -57,7 +58,7 @@ async function evaluateOnTestSet(
     minimumSamples: 0,
     anomalyQuantile: undefined,
   }
-  const graphs = getGraphFiles(campaign.start.graphs, hub.blobs)
+  const graphs = getGraphFiles(toCompiledGraphs(campaign.start.graphs), hub.blobs)
   try {
     const result = await pool.evaluateOnTestSet({
       graphs,
