@@ -2,6 +2,7 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 
 import { plainPng } from '#edge-agent/testing/media-models.ts'
+import { containerTraining } from '#federation/coordinator/testing/plans.ts'
 import {
   type CampaignPlan,
   HoldoutSplit,
@@ -148,6 +149,16 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       expect(await waitForFailure(OLD_NODE)).toMatchObject({ failureReason: 'TaskNotSupported' })
     })
 
+    it("gives a pod and a controller no container trainer's campaign, and says why", async () => {
+      await admit()
+      await site.apply(plan([ZONE_NODE], containerTraining()))
+      await site.startController(released, 'east')
+      await site.startPod(released, ZONE_NODE)
+      expect(await waitForFailure(ZONE_NODE)).toMatchObject({ failureReason: 'TrainerNotSupported' })
+      const isReported = async () => (await site.campaign()).tiers[0]?.problemReason === 'TrainerNotSupported'
+      await site.until(isReported, 'the zone to report its controller')
+    })
+
     it('reports a pod and a controller that lack loss Model, and serves a file with a stored loss', async () => {
       const onnx = MODELS['output-named-loss']?.onnx ?? new Uint8Array()
       await admit({ storageUri: site.addModel('own-loss', onnx), data: JSON.stringify(SCALED) })
@@ -180,10 +191,12 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       expect((await site.model()).supportsLabelSettings).toBeUndefined()
       expect((await site.model()).supportsThreads).toBeUndefined()
       expect((await site.campaign()).supportsTasks).toBeUndefined()
+      expect((await site.campaign()).supportsTrainers).toBeUndefined()
       await site.startHub(PRESENT)
       expect((await site.model()).supportsLabelSettings).toBe(true)
       expect((await site.model()).supportsThreads).toBe(true)
       expect((await site.campaign()).supportsTasks).toBe(true)
+      expect((await site.campaign()).supportsTrainers).toBe(true)
     })
   },
 )
