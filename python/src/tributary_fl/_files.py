@@ -79,7 +79,8 @@ def write_tensors(tensors: Mapping[str, Any], path: Path, metadata: dict[str, st
 @contextmanager
 def replacing(path: Path) -> Iterator[Path]:
     """Yields a temporary name, and renames that file to `path` on success."""
-    partial = path.with_name(f".{path.name}.{os.getpid()}.partial")
+    # With this prefix, Tributary removes what a killed trainer leaves behind.
+    partial = path.with_name(f"{path.name}.{os.getpid()}.partial")
     try:
         # Newer safetensors make a file that only its owner can read. This one has the usual mode.
         partial.touch()

@@ -108,12 +108,7 @@ class Task:
         if statistics is not None:
             result["statistics"] = to_json(statistics)
         if self.kind == "train":
-            try:
-                self._write(parameters, state)
-            except Exception:
-                # Tributary removes the directory of a task that is over.
-                if self._file("output").parent.exists():
-                    raise
+            self._write(parameters, state)
         elif parameters is not None or state is not None:
             raise ValueError("an evaluate task takes no parameters and no state: check task.kind")
         return self._send(result)

@@ -20,7 +20,7 @@ NUMBER = re.compile(r"[-+]?(0|[1-9][0-9]*)(?P<fraction>(\.[0-9]+)?([eE][-+]?[0-9
 
 
 def read_defaults(pyproject: Path | None, module_file: Path) -> dict[str, Any]:
-    """Reads [tool.flwr.app.config]. An installed app has no pyproject.toml above it, so the working directory counts."""
+    """Reads [tool.flwr.app.config]. The working directory counts too: an installed app has no file above it."""
     nearby = [folder / "pyproject.toml" for folder in (*module_file.absolute().parents, Path.cwd())]
     for file in [pyproject] if pyproject else filter(Path.is_file, nearby):
         try:

@@ -22,7 +22,7 @@ class Reply(NamedTuple):
 
 
 def make_content(task: Task, config: dict[str, Any], options: Namespace) -> RecordDict:
-    class GlobalArrays(ArrayRecord):  # type: ignore[misc]
+    class GlobalArrays(ArrayRecord):
         def to_numpy_ndarrays(self, *, keep_input: bool = True) -> Any:
             require_order(task)
             return super().to_numpy_ndarrays(keep_input=keep_input)

@@ -1,4 +1,4 @@
-"""NVFlare's Client API on top of tasks. As in NVFlare, a task is held from the first call that needs it until `send`."""
+"""NVFlare's Client API on top of tasks. A task is held from the first call that needs it until `send`."""
 
 from __future__ import annotations
 
@@ -28,8 +28,12 @@ class Held:
     kind_asked: bool = False
     looped: bool = False
 
+    @property
+    def declined(self) -> bool:
+        return self.kind_asked and self.task.kind == "evaluate"
 
-class ClientAPI(APISpec):  # type: ignore[misc]
+
+class ClientAPI(APISpec):
     def __init__(self, pending: Iterator[Task], exchange: str, evaluate: str) -> None:
         super().__init__()
         self._pending, self._exchange, self._evaluate = pending, exchange, evaluate
@@ -49,7 +53,7 @@ class ClientAPI(APISpec):  # type: ignore[misc]
         held = self._held
         if held and held.model is not None:
             held.looped = True
-        elif held and held.kind_asked and held.task.kind == "evaluate":
+        elif held and held.declined:
             self._abandon(held)
         self._hold()
         return True
@@ -129,8 +133,9 @@ class ClientAPI(APISpec):  # type: ignore[misc]
             if held.task.open:
                 held.task.fail(classify(error))
             self._release()
-        elif held and held.model is not None:
+        elif held and (held.model is not None or held.declined):
             self._abandon(held)
+        self._latest = self._held.task if self._held else None
 
     def _expect_evaluation(self) -> None:
         if self._evaluate == "auto":

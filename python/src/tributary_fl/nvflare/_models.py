@@ -45,7 +45,7 @@ def send_model(task: Task, model: FLModel, logged: Mapping[str, Any]) -> None:
         task.done(_read_parameters(task, model), samples=samples, steps=steps, metrics=metrics)
         return
     if model.params is not None:
-        log_once("the script sent params for an evaluate task; they are dropped. Check flare.is_evaluate() to save time")
+        log_once("the params of an evaluate reply are dropped: check flare.is_evaluate() to save the training")
     task.done(samples=samples if metrics else 0, metrics=metrics)
 
 

@@ -26,7 +26,7 @@ def mentions_evaluation(script: Path) -> bool:
 
 
 def enter_writable_directory() -> None:
-    """Scripts save checkpoints in their working directory, which is read-only in a pod. Links keep its files in reach."""
+    """Scripts save checkpoints in their working directory, which is read-only in a pod. Its files are linked."""
     original = Path.cwd()
     if os.access(original, os.W_OK):
         return
