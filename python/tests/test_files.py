@@ -1,0 +1,95 @@
+from __future__ import annotations
+
+import json
+import zipfile
+from pathlib import Path
+from typing import Any
+
+import ml_dtypes
+import numpy as np
+import pytest
+import tomli
+from conftest import SOURCE
+from flit_core import buildapi
+from safetensors import safe_open
+from safetensors.numpy import load_file
+
+from tributary_fl import save
+from tributary_fl._files import replacing, to_array
+from tributary_fl._frameworks import TESTED_VERSIONS, prepare_framework
+
+GRID = np.arange(6, dtype=np.float32).reshape(2, 3)
+
+
+def describe(path: Path) -> Any:
+    with safe_open(path, "np") as file:
+        return json.loads(file.metadata()["tributary.tensors"])
+
+
+@pytest.mark.parametrize(
+    "array",
+    [GRID.T, GRID[:, ::-2], GRID.astype(">f4"), GRID.astype(ml_dtypes.bfloat16), GRID[:0], GRID > 2, np.int64(3)],
+)
+def test_keeps_values_and_shape(tmp_path: Path, array: Any) -> None:
+    save({"x": array}, tmp_path / "model")
+    stored = load_file(tmp_path / "model")["x"]
+    assert (stored.shape, stored.tolist()) == (array.shape, array.tolist())
+
+
+def test_does_not_copy_a_contiguous_array() -> None:
+    assert np.shares_memory(to_array("x", GRID), GRID)
+
+
+def test_records_order_and_roles(tmp_path: Path) -> None:
+    save({"z": GRID, "a": GRID, "m": GRID}, tmp_path / "model", tied={"a": "z"}, frozen=["z"], buffers=["m"])
+    expected = {"version": 1, "names": ["z", "a", "m"], "tied": {"a": "z"}, "frozen": ["z"], "buffers": ["m"]}
+    assert describe(tmp_path / "model") == expected
+    assert sorted(load_file(tmp_path / "model")) == ["m", "z"]
+
+
+def test_numbers_a_list(tmp_path: Path) -> None:
+    save([GRID] * 11, tmp_path / "model")
+    assert describe(tmp_path / "model") == {"version": 1, "names": [str(i) for i in range(11)]}
+
+
+@pytest.mark.parametrize(
+    ("tensors", "options", "message"),
+    [
+        ({}, {}, "tensors is empty"),
+        ({"x": np.array(["text"])}, {}, "tensor 'x' has the type"),
+        ({"x": GRID}, {"frozen": ["y"]}, "frozen has 'y'"),
+        ({"x": GRID, "y": GRID + 1}, {"tied": {"y": "x"}}, "must have the same values"),
+    ],
+)
+def test_refuses_wrong_weights(tmp_path: Path, tensors: Any, options: Any, message: str) -> None:
+    with pytest.raises((TypeError, ValueError), match=message):
+        save(tensors, tmp_path / "model", **options)
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_a_failed_write_leaves_the_old_file(tmp_path: Path) -> None:
+    (tmp_path / "file").write_text("old")
+    with pytest.raises(OSError), replacing(tmp_path / "file") as partial:
+        partial.write_text("ne")
+        raise OSError("the disk is full")
+    assert [path.read_text() for path in tmp_path.iterdir()] == ["old"]
+
+
+def test_the_wheel_has_every_source_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(SOURCE.parent)
+    with zipfile.ZipFile(tmp_path / buildapi.build_wheel(str(tmp_path))) as wheel:
+        packed = {name for name in wheel.namelist() if name.startswith("tributary_fl/")}
+    assert packed == {str(path.relative_to(SOURCE)) for path in SOURCE.rglob("*.py")} | {"tributary_fl/py.typed"}
+
+
+def test_the_extras_pin_the_tested_versions() -> None:
+    extras = tomli.loads((SOURCE.parent / "pyproject.toml").read_text())["project"]["optional-dependencies"]
+    assert extras["flower"] + extras["nvflare"] == [f"{name}=={version}" for name, version in TESTED_VERSIONS.items()]
+
+
+def test_another_version_needs_the_flag(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+    monkeypatch.setitem(TESTED_VERSIONS, "flwr", "0.1")
+    with pytest.raises(SystemExit, match="pip install flwr==0.1, or pass --allow-untested-version"):
+        prepare_framework("flwr", allow_untested=False)
+    prepare_framework("flwr", allow_untested=True)
+    assert "tested only with 0.1" in capsys.readouterr().err

@@ -1,0 +1,188 @@
+from __future__ import annotations
+
+import sys
+import types
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, TypeAlias
+
+import numpy as np
+import pytest
+from conftest import END, Tributary
+from flwr.app import Array, ArrayRecord, ConfigRecord, Context, Error, Message, MetricRecord, RecordDict
+from flwr.client import NumPyClient
+from flwr.client.mod import secaggplus_mod
+from flwr.clientapp import ClientApp
+from flwr.clientapp.mod import LocalDpMod, arrays_size_mod, fixedclipping_mod
+
+from tributary_fl.flower.__main__ import main
+
+Capture: TypeAlias = pytest.CaptureFixture[str]
+Run = Callable[..., None]
+DONE = {"samples": 4, "metrics": {}}
+PYPROJECT = """
+[tool.flwr.app.config]
+learning-rate = 0.1
+local-epochs = 1
+decay = 0
+name = "a"
+model.wide = false
+"""
+
+
+@pytest.fixture
+def run(tributary: Tributary, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Run:
+    (tmp_path / "pyproject.toml").write_text(PYPROJECT)
+
+    def run_app(app: Any, *options: str, reference: str = "client:app") -> None:
+        module = types.SimpleNamespace(app=app, __file__=str(tmp_path / "package" / "client.py"))
+        monkeypatch.setitem(sys.modules, "client", module)
+        monkeypatch.setattr(sys, "argv", ["flower", reference, *options])
+        with pytest.raises(RuntimeError, match=END):
+            main()
+
+    return run_app
+
+
+def reply(message: Message, **records: Any) -> Message:
+    return Message(RecordDict({"metrics": MetricRecord({"num-examples": 4}), **records}), reply_to=message)
+
+
+def echo(message: Message, _context: Context) -> Message:
+    return reply(message, arrays=message.content["arrays"])
+
+
+def make_app(function: Any = echo, **options: Any) -> ClientApp:
+    app = ClientApp()
+    app.train(**options)(function)
+    return app
+
+
+def see_configs(tributary: Tributary, run: Run, **fields: Any) -> tuple[dict[str, Any], dict[str, Any]]:
+    seen = []
+
+    def train(message: Message, context: Context) -> Message:
+        seen.append((dict(context.run_config), dict(message.content["config"])))
+        return echo(message, context)
+
+    tributary.offer("train", **fields)
+    run(make_app(train))
+    return seen[0]
+
+
+def test_config_overrides_pyproject_with_the_type_of_the_default(tributary: Tributary, run: Run) -> None:
+    given = {"learning-rate": "1", "decay": "1e-2", "name": "5", "model.wide": "True", "n": "3", "id": "007"}
+    run_config, sent = see_configs(tributary, run, config=given)
+    expected = {"learning-rate": 1.0, "local-epochs": 1, "decay": 0.01, "name": "5", "model.wide": True}
+    assert repr(run_config) == repr({**expected, "n": 3, "id": "007"})
+    assert sent == {**run_config, "lr": 1.0, "server-round": 2}
+
+
+def test_training_overrides_pyproject_but_not_config(tributary: Tributary, run: Run, capsys: Capture) -> None:
+    given = {"local-epochs": "2"}
+    run_config, sent = see_configs(tributary, run, learningRate=0.5, epochs=3, batchSize=8, config=given)
+    assert [run_config["learning-rate"], sent["lr"], sent["local-epochs"], sent["batch-size"]] == [0.5, 0.5, 2, 8]
+    assert "local-epochs of trainer.container.config takes the place of training.epochs" in capsys.readouterr().err
+
+
+def by_position(message: Message, _context: Context) -> Message:
+    return reply(message, arrays=ArrayRecord([np.array(a + 1) for a in message.content["arrays"].to_numpy_ndarrays()]))
+
+
+def test_names_numbered_arrays_by_their_position(tributary: Tributary, run: Run) -> None:
+    tributary.offer("train")
+    run(make_app(by_position, mods=[arrays_size_mod]))
+    assert tributary.output() == {"w": [2, 3], "b": [11, 21], "count": 8}
+
+
+def test_runs_a_mod_that_clips_on_the_node(tributary: Tributary, run: Run) -> None:
+    tributary.offer("train", names=["w"])
+
+    def train(message: Message, _context: Context) -> Message:
+        return reply(message, arrays=ArrayRecord({"w": Array(np.array([31, 42], np.float32))}))
+
+    run(make_app(train, mods=[LocalDpMod(clipping_norm=5, sensitivity=0, epsilon=1, delta=0.1)]))
+    assert tributary.output()["w"] == pytest.approx([4, 6])
+
+
+@pytest.mark.parametrize(
+    ("function", "fields", "code", "logged"),
+    [
+        (echo, {"config": {"local-epochs": "two"}}, "Failed", "local-epochs: 'two', but its default is 1"),
+        (by_position, {"ordered": False}, "ModelMismatch", "records no order"),
+        (lambda message, _: Message(message.content, reply_to=message), {}, "Failed", "--weight-key"),
+        (lambda message, _: reply(message), {}, "Failed", "--arrays-key"),
+        (lambda message, _: Message(Error(7, "no luck"), reply_to=message), {}, "Failed", "error 7: no luck"),
+        (lambda *_: None, {}, "Failed", "return a Message"),
+        (lambda *_: bytearray(2**62), {}, "OutOfMemory", "MemoryError"),
+    ],
+)
+def test_an_error_fails_only_its_task(
+    tributary: Tributary, run: Run, capsys: Capture, function: Any, fields: Any, code: str, logged: str
+) -> None:
+    tributary.offer("train", **fields)
+    tributary.offer("evaluate")
+    run(make_app(function))
+    assert tributary.results == [{"error": code}, {"samples": 0, "metrics": {}}]
+    log = capsys.readouterr().err
+    assert "Traceback" in log and logged in log and "the app has no evaluate function" in log
+
+
+def test_takes_other_record_and_action_names(tributary: Tributary, run: Run, capsys: Capture) -> None:
+    def train(message: Message, _context: Context) -> Message:
+        metrics = MetricRecord({"n": 6, "num-steps": message.content["settings"]["server-round"], "loss": 0.5})
+        content = RecordDict({"trained": message.content["model"], "m": metrics, "extra": ConfigRecord()})
+        return Message(content, reply_to=message)
+
+    tributary.offer("train")
+    options = ["--arrays-key=model", "--config-key=settings", "--weight-key=n", "--train-action=tune"]
+    run(make_app(train, action="tune"), *options)
+    assert tributary.results == [{"samples": 6, "steps": 2, "metrics": {"loss": 0.5}}]
+    assert "the record 'extra' of the train reply is dropped" in capsys.readouterr().err
+
+
+def test_state_follows_accepted_updates_and_includes_evaluations(tributary: Tributary, run: Run) -> None:
+    seen = []
+
+    def remember(message: Message, context: Context) -> Message:
+        record = context.state.config_records.setdefault("calls", ConfigRecord({"kinds": ""}))
+        seen.append(record["kinds"])
+        record["kinds"] += message.metadata.message_type[0]
+        return echo(message, context)
+
+    app = make_app(remember)
+    app.evaluate()(remember)
+    tributary.offer("evaluate", "train")
+    tributary.offer("train", "train", state="state-2")
+    run(app)
+    assert seen == ["", "e", "et", "et"]
+
+
+class Client(NumPyClient):
+    def fit(self, parameters: list[Any], config: dict[str, Any]) -> Any:
+        return [parameters[0] * config["server-round"], *parameters[1:]], 4, {}
+
+
+def test_runs_a_numpy_client_only_on_an_ordered_file(tributary: Tributary, run: Run) -> None:
+    tributary.offer("train", "evaluate")
+    tributary.offer("train", ordered=False)
+    run(ClientApp(lambda context: Client().to_client()))
+    assert tributary.output() == {"w": [2, 4], "b": [10, 20], "count": 7}
+    assert tributary.results == [DONE, {"samples": 0, "metrics": {}}, {"error": "ModelMismatch"}]
+
+
+@pytest.mark.parametrize(
+    ("app", "reference", "message"),
+    [
+        (ClientApp(lambda context: Client(), mods=[secaggplus_mod]), "client:app", "secure aggregation needs"),
+        (make_app(mods=[arrays_size_mod, fixedclipping_mod]), "client:app", "uses fixedclipping_mod"),
+        (make_app(action="tune"), "client:app", "choose with --train-action"),
+        (3, "client:app", "name a ClientApp"),
+        (None, "client", "use MODULE:ATTRIBUTE"),
+        (None, "client:other", "has no other"),
+        (None, "absent.client:app", "there is no module absent.client"),
+    ],
+)
+def test_refuses_an_app_at_the_start(run: Run, app: Any, reference: str, message: str) -> None:
+    with pytest.raises(SystemExit, match=message):
+        run(app, reference=reference)

@@ -1,0 +1,138 @@
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from textwrap import dedent
+from typing import TypeAlias
+
+import pytest
+from conftest import END, Tributary
+
+from tributary_fl.nvflare.__main__ import main
+
+Capture: TypeAlias = pytest.CaptureFixture[str]
+Run = Callable[..., str]
+TRAINED = {"samples": 1, "metrics": {}}
+SKIPPED = {"samples": 0, "metrics": {}}
+ALWAYS_TRAINS = """
+while flare.is_running():
+    flare.send(flare.FLModel(params=flare.receive().params, metrics={"accuracy": 50}))
+"""
+
+
+@pytest.fixture
+def run(tributary: Tributary, monkeypatch: pytest.MonkeyPatch, capsys: Capture) -> Run:
+    def run_script(body: str, *options: str) -> str:
+        Path("client.py").write_text(f"import nvflare.client as flare\nflare.init()\n{dedent(body)}")
+        monkeypatch.setattr(sys, "argv", ["nvflare", *options, "client.py", "--evaluate", "own"])
+        with pytest.raises(SystemExit, match="client.py ended before it received a task"):
+            main()
+        captured = capsys.readouterr()
+        return captured.out + captured.err
+
+    return run_script
+
+
+def test_gives_the_script_its_arguments_site_and_settings(tributary: Tributary, run: Run) -> None:
+    tributary.offer("train", config={"mode": "fast"}, learningRate=0.5)
+    log = run("""
+        import sys
+        info, model = flare.system_info(), flare.receive()
+        print(sys.argv[1:], info["site_name"], model.current_round, model.total_rounds, model.meta, __name__)
+        flare.send(model)
+    """)
+    assert "['--evaluate', 'own'] edge-a 1 5 {'learning_rate': 0.5, 'mode': 'fast'} __main__" in log
+
+
+def test_adds_a_diff_to_the_global_model(tributary: Tributary, run: Run) -> None:
+    tributary.offer("train")
+    run("""
+        from nvflare.client.tracking import SummaryWriter
+        w = flare.receive().params["w"]
+        w *= 3
+        for loss in (0.75, 0.25):
+            SummaryWriter().add_scalar("loss", loss)
+        flare.send(flare.FLModel(params={"w": w}, params_type="DIFF", meta={"NUM_STEPS_CURRENT_ROUND": 6}))
+    """)
+    assert tributary.output() == {"w": [4, 8], "b": [10, 20], "count": 7}
+    assert tributary.results == [{"samples": 6, "steps": 6, "metrics": {"loss": 0.25}}]
+
+
+@pytest.mark.parametrize(("option", "evaluated"), [("auto", False), ("never", False), ("always", True)])
+def test_a_script_that_ignores_the_kind(tributary: Tributary, run: Run, option: str, evaluated: bool) -> None:
+    tributary.offer("evaluate", "train")
+    log = run(ALWAYS_TRAINS, "--evaluate", option)
+    sent = {"samples": 1, "metrics": {"accuracy": 50}}
+    assert tributary.results == [sent if evaluated else SKIPPED, sent]
+    assert ("evaluate reply are dropped" if evaluated else "gets no evaluate tasks") in log
+
+
+def test_a_chain_of_conditions_takes_one_branch_for_each_task(tributary: Tributary, run: Run) -> None:
+    tributary.offer("evaluate", "train", "evaluate")
+    run("""
+        while flare.is_running():
+            model = flare.receive()
+            if flare.is_train():
+                flare.send(model)
+            if flare.is_evaluate():
+                flare.send(flare.FLModel(metrics={"loss": 2}, meta={"samples": 9}))
+    """)
+    evaluated = {"samples": 9, "metrics": {"loss": 2}}
+    assert tributary.results == [evaluated, TRAINED, evaluated]
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "while flare.is_running():\n  model = flare.receive()\n  if flare.is_train(): flare.send(model)",
+        "while flare.is_running():\n  if flare.is_train(): flare.send(flare.receive())",
+        "model = flare.receive()\nif flare.is_train(): flare.send(model)",
+        "if flare.is_train(): flare.send(flare.receive())",
+        "with flare.init():\n  model = flare.receive()\n  if flare.is_train(): flare.send(model)\nraise SystemExit(0)",
+    ],
+)
+def test_a_script_that_skips_a_task_or_ends_gets_the_next(tributary: Tributary, run: Run, body: str) -> None:
+    tributary.offer("evaluate", "train", "train")
+    assert END in run(body, "--evaluate=always")
+    assert tributary.results == [SKIPPED, TRAINED, TRAINED]
+
+
+@pytest.mark.parametrize(
+    ("statement", "code", "logged"),
+    [
+        ("raise MemoryError", "OutOfMemory", "Traceback"),
+        ("raise SystemExit(3)", "Failed", "exited with 3"),
+        ("continue", "Failed", "sent no reply to the train task"),
+        ("model = flare.FLModel(metrics={})", "Failed", "has no params"),
+    ],
+)
+def test_an_error_fails_only_its_task(tributary: Tributary, run: Run, statement: str, code: str, logged: str) -> None:
+    tributary.offer("train", round=1)
+    tributary.offer("train")
+    log = run(f"""
+        while flare.is_running():
+            model = flare.receive()
+            if model.current_round == 0:
+                {statement}
+            flare.send(model)
+    """)
+    assert tributary.results == [{"error": code}, TRAINED]
+    assert logged in log
+
+
+def test_does_not_repeat_a_script_that_takes_no_task(tributary: Tributary, run: Run) -> None:
+    assert run("print('started')") == "started\n"
+    assert tributary.requests == []
+
+
+def test_leaves_a_read_only_directory(
+    tributary: Tributary, run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # Tests may run as root, whom no mode stops.
+    monkeypatch.setattr(os, "access", lambda *_: False)
+    Path("settings").write_text("kept")
+    run("from pathlib import Path; Path('checkpoint').write_text(Path('settings').read_text())")
+    assert Path("checkpoint").read_text() == "kept"
+    assert not (tmp_path / "checkpoint").exists()
