@@ -1,24 +1,12 @@
-// `make lint-python`: runs ruff and mypy on the Python files. Third-party packages are not installed, so their types are unchecked.
+// `make lint-python`: runs ruff and mypy on the Python files. Only the dependencies of tributary-fl are installed, so
+// the types of other third-party packages are unchecked.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { checkoutFolder as cwd } from '#build/common/paths.ts'
 import { ensureVenv, readRequirements } from '../clients/python-venv.ts'
 
-const RUFF = [
-  'ruff',
-  'check',
-  '--no-cache',
-  '--line-length=120',
-  '--target-version=py311',
-  '--select=E,F,B,ANN',
-  '--ignore=ANN401',
-]
-const MYPY = [
-  'mypy',
-  '--cache-dir=.tributary/mypy',
-  '--ignore-missing-imports',
-  '--disallow-untyped-defs',
-  '--explicit-package-bases',
-]
+const PACKAGE = 'python/src/'
+const RUFF = ['ruff', 'check', '--no-cache', '--line-length=120', '--select=E,F,B,ANN', '--ignore=ANN401']
+const MYPY = ['mypy', '--ignore-missing-imports', '--explicit-package-bases', '--follow-imports=silent']
 
 const python = await ensureVenv(await readRequirements(new URL('requirements.txt', import.meta.url)))
 const untyped = new Set(await readRequirements(new URL('untyped.txt', import.meta.url)))
@@ -27,7 +15,17 @@ const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclu
   encoding: 'utf8',
 })
 const files = listed.split('\n').filter((file) => file !== '' && !untyped.has(file))
-const statuses = [RUFF, MYPY].map(
-  (tool) => spawnSync(python, ['-m', ...tool, ...files], { cwd, stdio: 'inherit' }).status,
+const packaged = files.filter((file) => file.startsWith(PACKAGE))
+const others = files.filter((file) => !file.startsWith(PACKAGE))
+const commands = [
+  [...RUFF, '--target-version=py311', ...others],
+  // FA finds annotations that the package's oldest Python cannot evaluate. PyTorch's exporter needs a newer one anyway.
+  [...RUFF, '--target-version=py38', '--extend-select=FA', '--per-file-ignores=**/torch/*:FA', ...packaged],
+  [...MYPY, '--cache-dir=.tributary/mypy', '--disallow-untyped-defs', ...others],
+  [...MYPY, '--cache-dir=.tributary/mypy-strict', '--strict', '--allow-subclassing-any', ...packaged],
+]
+const statuses = commands.map(
+  (command) =>
+    spawnSync(python, ['-m', ...command], { cwd, stdio: 'inherit', env: { MYPYPATH: PACKAGE } }).status,
 )
 process.exitCode = statuses.every((status) => status === 0) ? 0 : 1
