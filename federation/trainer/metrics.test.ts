@@ -183,7 +183,7 @@ describe('metrics on the hub', () => {
     },
   )
 
-  it.each([
+  it.each<{ said: string; samples?: number; metrics: object; ratios: object }>([
     { said: 'metric "accuracy" is not known; expected loss', metrics: { accuracy: 1 }, ratios: {} },
     { said: 'metric "toString" is not known', metrics: {}, ratios: { toString: { sum: 1, count: 1 } } },
     { said: 'metric loss is NaN', metrics: {}, ratios: { loss: { sum: Number.NaN, count: 1 } } },
