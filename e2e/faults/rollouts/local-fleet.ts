@@ -53,6 +53,7 @@ export class LocalFleet {
       fetch: () => Promise.reject(new Error('fetch is disabled in this test')),
       program: [process.execPath, fileURLToPath(ENTRY), 'edge'],
       environment: { PATH, ...COMPILE_CACHE_ENV },
+      userEnvironment: {},
     })
     const fleet = new LocalFleet(root, campaign)
     try {
