@@ -73,8 +73,6 @@ interface SurveyedScales {
 
 export interface AdmissionResult {
   readonly parameterCount: number
-  /** Absent for ONNX. */
-  readonly format?: 'safetensors'
   /** The model with its data description embedded, if a description was given. */
   readonly described?: CompilerOutput
 }

@@ -29,10 +29,7 @@ async function admitSafetensors(path: string, data: string): Promise<CompilerRes
     )
   }
   const tensors = [...readSafetensorsFile(await readFile(path)).tensors.values()]
-  return {
-    format: 'safetensors',
-    parameterCount: countElements(tensors.filter(({ dtype }) => isFloatDtype(dtype))),
-  }
+  return { parameterCount: countElements(tensors.filter(({ dtype }) => isFloatDtype(dtype))) }
 }
 
 /** Returns undefined if the file is served as it is. */

@@ -46,7 +46,7 @@ describe('the compiler for a container trainer', () => {
       encodeSafetensors([{ name: 'w', dtype: 'F32', shape: [64, 64], data: toBytes(values) }, counter])
     const base = toFile()
     const model = await writeTemp(base)
-    expect(await compiler.admit(model)).toEqual({ format: 'safetensors', parameterCount: 4096 })
+    expect(await compiler.admit(model)).toEqual({ parameterCount: 4096 })
 
     const { manifest, base: constants, parameters, ...others } = await compiler.compile(model, settings)
     expect(others).toEqual({
