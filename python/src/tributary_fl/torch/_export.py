@@ -19,7 +19,9 @@ from torch.utils._pytree import tree_leaves
 from ._state import METADATA_KEY, State, list_names, require, unwrap
 
 if TYPE_CHECKING:
-    Example = torch.Tensor | Sequence[torch.Tensor] | Mapping[str, torch.Tensor]
+    from typing import TypeAlias
+
+    Example: TypeAlias = torch.Tensor | Sequence[torch.Tensor] | Mapping[str, torch.Tensor]
 
 MIN_TORCH = (2, 10)
 MAX_BYTES = 256 * 2**20
@@ -80,31 +82,36 @@ def export(
     results = [_predict(model, each) for each in checked]
     names = _choose_names(state, list(inputs.tensors), results[0], input_names, output_names)
     with _evaluating(model, dropout=dropout), _quietly():
-        program = torch.onnx.export(
-            model,
-            traced.split()[0],
-            kwargs=traced.split()[1],
-            dynamic_shapes=tuple({0: "batch"} for _ in inputs.tensors) if dynamic_batch else None,
-            dynamo=True,
-            # The optimizer folds BatchNorm into convolutions, and merges or drops parameters.
-            optimize=False,
-            verbose=False,
-        )
-        # Inside the block, so that buffers that forward changes are restored afterwards as well.
-        proto = _graph.convert(program, state, *names)
+        proto = _graph.convert(_trace(model, traced, dynamic_batch), state, *names)
     _graph.write_tensors(proto, state)
     proto.metadata_props.add(key=METADATA_KEY, value=state.to_metadata())
-    problem = _verify.find_fixed_batch(proto) if dynamic_batch else None
     data = proto.SerializeToString()
     _check_size(len(data))
-    if verify and problem is None:
+    if verify:
         cases = [(list(each.tensors.values()), _flatten(result)) for each, result in zip(checked, results, strict=True)]
         problem = _verify.find_difference(proto, data, cases)
-    if problem is not None:
-        raise ExportError(problem)
+        if problem is not None:
+            raise ExportError(problem)
     if dropout:
         _warn_of_lost_dropout(model)
     Path(path).write_bytes(data)
+
+
+def _trace(model: nn.Module, inputs: Inputs, dynamic_batch: bool) -> Any:
+    args, kwargs = inputs.split()
+    shapes = tuple({0: "batch"} for _ in inputs.tensors) if dynamic_batch else None
+    try:
+        # The optimizer folds BatchNorm into convolutions, and merges or drops parameters.
+        return torch.onnx.export(
+            model, args, kwargs=kwargs, dynamic_shapes=shapes, dynamo=True, optimize=False, verbose=False
+        )
+    except torch.onnx.OnnxExporterError as error:
+        if "inferred a static shape" not in str(error.__cause__):
+            raise
+        raise ExportError(
+            "forward fixes the batch size, for example by a loop over the batch: "
+            "use tensor operations, or pass dynamic_batch=False"
+        ) from error
 
 
 def _check_size(size: int) -> None:

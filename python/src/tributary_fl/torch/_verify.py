@@ -1,4 +1,4 @@
-"""Checks an exported file against its model. Each function returns a problem, or None."""
+"""Compares an exported file's outputs with its model's."""
 
 import warnings
 from collections.abc import Sequence
@@ -18,18 +18,8 @@ TOLERANCE = {torch.float16: 5e-2, torch.bfloat16: 5e-2}
 DEFAULT_TOLERANCE = 5e-3
 
 
-def find_fixed_batch(proto: onnx.ModelProto) -> str | None:
-    # If forward needs one batch size, the exporter fixes the axis without an error.
-    for value in proto.graph.input:
-        if value.type.tensor_type.shape.dim[0].HasField("dim_value"):
-            return (
-                f"forward fixes the batch size of {value.name}, for example by len(x) or a loop over the batch: "
-                "use x.shape[0] and tensor operations, or pass dynamic_batch=False"
-            )
-    return None
-
-
 def find_difference(proto: onnx.ModelProto, data: bytes, cases: Sequence[Case]) -> str | None:
+    """Describes the first problem, if there is one."""
     if find_spec("onnxruntime") is None:
         warnings.warn("the exported outputs are not verified: pip install onnxruntime", stacklevel=3)
         return None

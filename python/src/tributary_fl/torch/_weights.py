@@ -78,7 +78,8 @@ def get_parameters(model: nn.Module, names: Iterable[str]) -> dict[str, np.ndarr
 
 def to_array(tensor: torch.Tensor) -> np.ndarray:
     dtype = torch.float32 if tensor.dtype == torch.bfloat16 else tensor.dtype
-    return tensor.detach().to("cpu", dtype, copy=True).contiguous().numpy()
+    array: np.ndarray = tensor.detach().to("cpu", dtype, copy=True).contiguous().numpy()
+    return array
 
 
 def _to_tensor(array: np.ndarray) -> torch.Tensor:
