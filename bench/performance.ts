@@ -24,6 +24,17 @@ export const PERFORMANCE: Page = {
         'MiniLM classifies Debian’s fortunes into four topics, with rank-8 LoRA on queries and values. ' +
         'Two-node campaigns are compared with Tributary’s own full fine-tuning.',
     },
+    language: {
+      text:
+        'Container trainers in PyTorch on two nodes, with generated maintenance tickets. Held-out tickets name their ' +
+        'faults in other words, but follow the same template, so both tasks are easy. DistilGPT2 trains rank-8 LoRA ' +
+        'adapters; MiniLM trains its last two layers to tell four topics apart.',
+    },
+    'torch-export': {
+      text:
+        'The built-in engine trains files from `tributary_fl.torch.export` with SGD, and `load` reads the version back. ' +
+        'Dropout is off, and BatchNorm’s running variance is not compared: PyTorch’s is the sample variance.',
+    },
     gpu: {
       text: 'None of the GPU benchmarks (CNN, ResNet, transformer, adapters) has a result.',
       show: /^cnn, one step/,
