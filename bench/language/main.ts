@@ -30,7 +30,7 @@ try {
       note: `from ${lossBefore.toFixed(2)} to ${lossAfter.toFixed(2)}`,
     }),
     row({
-      name: 'DistilGPT2 with LoRA: the whole model against the tensors that travel',
+      name: 'DistilGPT2 with LoRA: bytes that travel, against the whole model',
       value: lora.modelBytes / lora.versionBytes,
       goal: 100,
       note: `${lora.versionBytes} against ${lora.modelBytes} bytes, without a codec`,
