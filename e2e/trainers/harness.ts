@@ -30,7 +30,7 @@ import { type FloatDtype, toBytes, writeFloats } from '#lib/safetensors/floats.t
 
 export interface Trained extends TrainJobResult {
   /** The new global value of each parameter. */
-  readonly tensors: Record<string, number[]>
+  readonly tensors: Record<string, readonly number[]>
 }
 
 type Settings = Omit<TrainerSettingsInput, 'version'>

@@ -65,7 +65,7 @@ export async function readArtifacts(
     merged.push(ResultRecord.parse(record).parameters)
   }
   const { manifest, trainingStep, evaluation } = start.graphs
-  const graphs = [manifest, trainingStep, evaluation]
+  const graphs = [manifest, trainingStep, evaluation].filter((blob) => blob !== undefined)
   const all = [...graphs, start.parameters, ...merged, version, version.manifest]
   const last = merged.at(-1)?.digest.replace(/^sha256:/, '') ?? ''
   return {
