@@ -6,7 +6,8 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { buildCommit } from '#federation/coordinator/campaign/commit.ts'
 import { Round } from '#federation/coordinator/campaign/round.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
-import { usesTrainer } from '#federation/coordinator/plan/trainer.ts'
+import { failOutdatedPods } from '#federation/coordinator/nodes/outdated-pods.ts'
+import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
 import type { WallClock } from '#lib/clock.ts'
@@ -36,6 +37,7 @@ export class ControllerStages implements Stages {
   }
 
   async prepare(campaign: Campaign): Promise<void> {
+    await failOutdatedPods(campaign)
     const tier = this.#context.plan()
     if (!tier) return
     const changed = await campaign.locked(async () => {

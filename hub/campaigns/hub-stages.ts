@@ -20,7 +20,8 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { type MergedWithDeltas, withDeltas, withoutDeltas } from '#federation/coordinator/merging/deltas.ts'
 import { chooseDeltaBase, type Published } from '#federation/coordinator/merging/delta-base.ts'
 import { getEvaluatedVersion, getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
-import { getTrainer } from '#federation/coordinator/plan/trainer.ts'
+import { failOutdatedPods } from '#federation/coordinator/nodes/outdated-pods.ts'
+import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { describeLargestUpdate } from '#federation/coordinator/summary/largest-update.ts'
 import { listSurveyOutliers } from './results/round-outliers.ts'
 import { dropFinalStatistics, dropStatistics, summarizeRound } from './results/summarize-round.ts'
@@ -66,6 +67,7 @@ export class HubStages implements Stages {
   async prepare(campaign: Campaign): Promise<void> {
     const { clock } = this.#context
     const { plan } = campaign
+    await failOutdatedPods(campaign)
     await dropFinalStatistics(campaign)
     if (campaign.start) return beginTraining(campaign, clock)
     if (campaign.failure || plan.finished || getStatisticsRequest(plan) !== undefined) return

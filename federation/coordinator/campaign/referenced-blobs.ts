@@ -1,7 +1,7 @@
 // Lists the blobs that a campaign still needs. Lagging nodes and late updates need earlier rounds' parameters. Only the
 // newest strategy state is kept, because it is large. A finished campaign keeps only its final and its best
 // parameters.
-import type { TrainerPlan } from '../plan/trainer.ts'
+import type { TrainerPlan } from '../planned-trainer.ts'
 import type { CampaignFailureRecord, StartRecord } from '../store/records.ts'
 import { findBestRound, findNewestResults } from '../summary/finished-rounds.ts'
 import type { Round } from './round.ts'

@@ -2,7 +2,6 @@
 // pass starts from the persisted records, so it can resume after a failure or crash at any point.
 import type { Logger } from 'pino'
 import { toRequestError } from '../errors.ts'
-import { failOutdatedPods } from '../nodes/outdated-pods.ts'
 import type { HubMetrics } from '../server/metrics.ts'
 import { wakeAfter, type WallClock } from '#lib/clock.ts'
 import type { AttemptRecord } from '../store/records.ts'
@@ -98,7 +97,6 @@ export class CampaignRunner {
 
   /** Does all work that is due. Returns the milliseconds until more work is due, if any is scheduled. */
   async #pass(): Promise<number | undefined> {
-    await failOutdatedPods(this.#campaign)
     await this.#context.stages.prepare(this.#campaign)
     if (await this.#openPlannedRound()) this.#campaign.changed()
     for (;;) {

@@ -15,7 +15,7 @@ import {
   findTrainingRound,
 } from '../placement.ts'
 import { withReleasedSplit } from '../plan/plan.ts'
-import { usesTrainer } from '../plan/trainer.ts'
+import { usesTrainer } from '../planned-trainer.ts'
 import type { StartRecord } from '../store/records.ts'
 import { assignTask } from './task-responses.ts'
 import { withLimits } from './trainer-limits.ts'

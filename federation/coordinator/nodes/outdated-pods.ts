@@ -1,7 +1,7 @@
 // Pods that cannot do a campaign's work get none. They fail in every attempt, so that no round waits for them.
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { usesTrainer } from '../plan/trainer.ts'
+import { usesTrainer } from '../planned-trainer.ts'
 import { recordFailure } from './node-reports.ts'
 
 const TASK = {

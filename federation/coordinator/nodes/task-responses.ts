@@ -7,7 +7,7 @@ import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import type { CheckedCampaignPlan } from '../plan/plan.ts'
 import { getStatisticsRequest, parseStatisticsRequest, type Task } from '../plan/task.ts'
-import { getTrainer, usesTrainer } from '../plan/trainer.ts'
+import { getTrainer, usesTrainer } from '../planned-trainer.ts'
 import { withLimits } from './trainer-limits.ts'
 import { validateEvaluation, validateSamples } from './validate-evaluation.ts'
 

@@ -1,7 +1,7 @@
 // The planned rounds and the deadline that assignments pass on to a container trainer.
 import type { LocalTraining } from '#federation/wire/generated/tributary.ts'
 import type { AttemptRecord } from '../store/records.ts'
-import { type TrainerPlan, usesTrainer } from '../plan/trainer.ts'
+import { type TrainerPlan, usesTrainer } from '../planned-trainer.ts'
 
 /**
  * The limits are fixed when an attempt opens. The plan cannot supply them later: it has no round during a pause, or on

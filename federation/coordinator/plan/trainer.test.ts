@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { CampaignPlan, TrainingPlan } from '../../wire/generated/tributary.ts'
 import { campaignPlan, containerTraining } from '../testing/plans.ts'
 import { assertSameCampaign, CampaignPlanSchema, validateCampaignPlan } from './plan.ts'
-import { getTrainer } from './trainer.ts'
+import { getTrainer } from '../planned-trainer.ts'
 
 const EVALUATION: Partial<CampaignPlan> = { task: { kind: { $case: 'evaluation', value: { version: 0 } } } }
 const check = (training: TrainingPlan, changes: Partial<CampaignPlan> = {}) =>

@@ -1,7 +1,6 @@
-// The parts of a plan that belong to a container trainer.
+// Schemas of the parts of a plan that belong to a container trainer.
 import { z } from 'zod'
-import { readTrainerSettings, TrainerSettings } from '#federation/trainer/settings.ts'
-import { memoize } from '#lib/memoize.ts'
+import { TrainerSettings } from '#federation/trainer/settings.ts'
 import { configuration } from './fields.ts'
 
 /** Fits the largest `config` that the CRD allows, even if every character is escaped. */
@@ -22,27 +21,4 @@ export function byEngine<T>(builtin: z.ZodType<T>, container: z.ZodType<T>): z.Z
       context.issues.push({ code: 'custom', path, message, input: training })
     return result.data ?? z.NEVER
   })
-}
-
-interface Local {
-  readonly trainer?: string | undefined
-}
-export interface TrainerPlan {
-  readonly training: { readonly local: Local }
-}
-
-export function usesTrainer({ training }: TrainerPlan): boolean {
-  return training.local.trainer !== undefined
-}
-
-const parseSettings = memoize(({ trainer }: Local) => ({ settings: readTrainerSettings(trainer) }))
-
-/** Undefined if the built-in engine trains. */
-export function getTrainer({ training }: TrainerPlan): TrainerSettings | undefined {
-  return parseSettings(training.local).settings
-}
-
-/** The update of a container trainer that reports no training loss has the loss 0. */
-export function isMeasuredLoss(plan: TrainerPlan, loss: number): boolean {
-  return loss !== 0 || !usesTrainer(plan)
 }

@@ -2,7 +2,7 @@
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
-import { getTrainer, isMeasuredLoss } from '#federation/coordinator/plan/trainer.ts'
+import { getTrainer, isMeasuredLoss } from '#federation/coordinator/planned-trainer.ts'
 import type { EvaluationRecord, Outlier, OutliersRecord } from '#federation/coordinator/store/results.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import { formatValue } from '#federation/coordinator/summary/largest-update.ts'

@@ -3,7 +3,7 @@
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
-import { getTrainer, usesTrainer } from '#federation/coordinator/plan/trainer.ts'
+import { getTrainer, usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import type { EvaluationRecord, ResultsRecord, SummaryRecord } from '#federation/coordinator/store/results.ts'
 import type { NodeStatistics } from '#federation/coordinator/store/statistics-files.ts'
 import {

@@ -9,7 +9,7 @@ import type {
   TokenKeys,
 } from '#federation/wire/generated/tributary.ts'
 import { hasControllers } from '#federation/coordinator/plan/plan.ts'
-import { usesTrainer } from '#federation/coordinator/plan/trainer.ts'
+import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { requireController } from '#federation/coordinator/campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '#federation/coordinator/campaign/campaign.ts'
 import { zoneKey } from '#federation/coordinator/campaign/observers.ts'
