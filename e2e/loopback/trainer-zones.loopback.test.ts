@@ -87,7 +87,7 @@ async function connect(parent: Parent, node: string): Promise<TestParticipant> {
   for (;;) {
     const pod = new TestParticipant(client, await getToken(node), CAMPAIGN, { hasTrainer: node !== 'old' })
     let hasEnded = false
-    void pod.ended.then(() => (hasEnded = true))
+    pod.ended.finally(() => (hasEnded = true)).catch(() => undefined)
     await until(() => hasEnded || pod.assignments.length > 0)
     if (pod.assignments.length > 0) return pod
   }

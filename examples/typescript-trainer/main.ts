@@ -11,13 +11,14 @@ const { TRIBUTARY_TRAINER: folder = '', TRIBUTARY_DATA: data = '' } = process.en
 
 async function call(path: string, body?: object): Promise<string> {
   const options = { socketPath: `${folder}/socket`, path, method: body ? 'POST' : 'GET' }
-  for (; ; await sleep(200)) {
+  for (;;) {
     const response = await new Promise<IncomingMessage | undefined>((resolve) => {
       const sent = request(options, resolve).on('error', () => resolve(undefined))
       sent.end(JSON.stringify(body))
     })
     const answer = response && (await text(response).catch(() => undefined))
     if (answer !== undefined && response?.statusCode !== 503) return answer
+    await sleep(200)
   }
 }
 

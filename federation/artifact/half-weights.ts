@@ -11,7 +11,10 @@ const ORIGIN = 1.5 * 2 ** 23
 
 /** Fills `into`, which has one value for each element. A float32 is its own code. */
 export function readCodes(dtype: WeightDtype, data: Uint8Array, into: Float32Array): void {
-  if (dtype === 'F32') return toBytes(into).set(data)
+  if (dtype === 'F32') {
+    toBytes(into).set(data)
+    return
+  }
   const view = new DataView(data.buffer, data.byteOffset, data.byteLength)
   for (let i = 0; i < into.length; i++) into[i] = ORIGIN + toOrdered(view.getInt16(2 * i, true))
 }

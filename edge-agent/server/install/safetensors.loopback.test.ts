@@ -95,7 +95,9 @@ describe('a safetensors version', () => {
 
   it("is readable by other users under a strict umask, unlike the agent's store", async () => {
     const umask = process.umask(0o077)
-    await withAgent(async (agent) => void (await sync(agent, V1))).finally(() => process.umask(umask))
+    await withAgent(async (agent) => {
+      await sync(agent, V1)
+    }).finally(() => process.umask(umask))
     const getMode = async (...parts: string[]) => (await stat(join(...parts))).mode & 0o777
     for (const dir of [join(mount, 'current'), mount, dirname(mount)]) expect(await getMode(dir)).toBe(0o755)
     for (const file of ['model.safetensors', 'manifest.json', 'version'])

@@ -179,7 +179,10 @@ export class ModelStore {
 
   /** Makes a verified version the one that the user's own server sees. That server sees no ONNX version. */
   async provide(manifest: ModelVersionManifest, stored: StoredDir): Promise<void> {
-    if (!isWeightsOnly(manifest)) return await this.withdraw(manifest)
+    if (!isWeightsOnly(manifest)) {
+      await this.withdraw(manifest)
+      return
+    }
     const files = [this.modelFile(stored, manifest), join(stored.folder, MANIFEST)]
     await this.#weights.provide(manifest, versionName(manifest), files)
   }

@@ -9,7 +9,7 @@ import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
 import { InvalidResultError } from './failures.ts'
 
 /** Tributary's own files, and those that it asks for. All other names belong to the trainer. */
-const OWN_FILE = /^tributary-/
+const OWN_PREFIX = 'tributary-'
 
 export class SharedFolder {
   readonly #path: string
@@ -23,11 +23,11 @@ export class SharedFolder {
   }
 
   async list(): Promise<string[]> {
-    return (await readdir(this.#path)).filter((name) => OWN_FILE.test(name))
+    return (await readdir(this.#path)).filter((name) => name.startsWith(OWN_PREFIX))
   }
 
   /** Replaces a file atomically, because a trainer that outlived this process's predecessor may be reading it. */
-  async write(name: string, fill: (file: FileHandle) => Promise<void>): Promise<void> {
+  async write(name: string, fill: (file: FileHandle) => Promise<unknown>): Promise<void> {
     const temporary = `${name}.writing`
     await retryOnFullDisk(async () => {
       await this.remove(temporary)

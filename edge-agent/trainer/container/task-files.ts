@@ -56,6 +56,6 @@ export class TaskFiles {
   async #copyState(path: string, name: string): Promise<void> {
     await using source = await open(path)
     const { size } = await source.stat()
-    await this.#folder.write(name, async (file) => void (await copyFile(source, file, size)))
+    await this.#folder.write(name, async (file) => await copyFile(source, file, size))
   }
 }

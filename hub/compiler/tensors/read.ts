@@ -1,5 +1,4 @@
 // Tells the formats of model files apart by their content. File names say nothing: the hub stores files by digest.
-/* eslint-disable no-control-regex -- file signatures contain control characters */
 import { open } from 'node:fs/promises'
 import type { TensorDescriptor } from '#federation/trainer/descriptor.ts'
 import { isSafetensors } from '#lib/safetensors/header.ts'
@@ -12,6 +11,7 @@ const SIGNATURE_BYTES = 256
 const SAVE_WEIGHTS = 'tributary_fl.save(arrays, path)'
 const FROM_PYTORCH = 'tributary_fl.torch.export(model, example, path) or tributary_fl.torch.save(model, path)'
 
+/* eslint-disable no-control-regex -- file signatures contain control characters */
 /** No ONNX file starts like one of these: its first byte is the tag of a ModelProto field. */
 const FOREIGN_FORMATS = [
   { start: /^PK\x03\x04[^]{26}[^/]{1,200}?\.npy/, what: 'a NumPy .npz archive', writer: SAVE_WEIGHTS },
@@ -32,6 +32,7 @@ const FOREIGN_FORMATS = [
     writer: `tf2onnx or ${SAVE_WEIGHTS}`,
   },
 ] as const
+/* eslint-enable no-control-regex */
 
 /** Throws ModelError for well-known formats that Tributary does not read. Anything else is taken for ONNX. */
 export function detectFormat(bytes: Uint8Array): TensorDescriptor['source'] {
