@@ -146,7 +146,13 @@ export const EdgeModelStatus = z
       .max(32)
       .optional()
       .describe('UPDATED column: connected agents that have loaded this version, out of all serving nodes.'),
-    metric: z.string().max(32).optional().describe('METRIC column: metric of this version.'),
+    metric: z
+      .string()
+      .max(32)
+      .optional()
+      .describe(
+        "METRIC column: this version's accuracy, or else a container trainer's own metric, or else its loss.",
+      ),
     parameterCount: z.int().min(0).optional().describe('Number of trainable parameters.'),
     format: z
       .string()

@@ -1133,7 +1133,8 @@ spec:
                   type: string
                   maxLength: 32
                 metric:
-                  description: "METRIC column: metric of this version."
+                  description: "METRIC column: this version's accuracy, or else a container trainer's own metric, or else its
+                    loss."
                   type: string
                   maxLength: 32
                 parameterCount:

@@ -6,6 +6,7 @@ import { buildCommonStatus, type ConditionInput, formatTimestamp } from '../runt
 import type { StatusEvent } from '../runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '../runtime/status-events.ts'
 import type { NodeView } from '../runtime/types.ts'
+import { findMetric } from '#federation/metrics/settings.ts'
 import { toStatusMetrics } from '../runtime/status-metrics.ts'
 import { buildConditions, MAX_AGENTS, BENIGN_REASONS, derivePhase } from './conditions.ts'
 import type { Observation } from './types.ts'
@@ -182,13 +183,21 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
   return [{ type: 'Warning', reason: 'VersionsLost', note }]
 }
 
+/** A container trainer's own metric, such as mAP, says more than its loss. Of several, the first by name is shown. */
+function chooseMetric(metrics: Readonly<Record<string, number>>): number | undefined {
+  const [own = 'loss'] = Object.keys(metrics)
+    .filter((name) => !findMetric(name))
+    .sort()
+  return metrics['accuracy'] ?? metrics[own]
+}
+
 function buildHubFields(
   state: ModelState,
   rollout: AgentSummary,
   staged: RolloutState | undefined,
 ): Partial<EdgeModelStatus> {
   const { latest, serving, updated, behind, disconnected, held } = rollout
-  const metric = latest && (latest.metrics['accuracy'] ?? latest.metrics['loss'])
+  const metric = latest && chooseMetric(latest.metrics)
   return {
     ...(latest ? { latestVersion: `v${latest.version}` } : {}),
     updated: `${updated}/${serving.length}`,

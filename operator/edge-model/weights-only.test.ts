@@ -12,7 +12,7 @@ const DRIFT = { federatedRoundRef: { name: 'first' }, drift: { nodesPercent: 50 
 
 function observe(
   spec: object,
-  hub: { rollout?: Partial<RolloutState>; format?: undefined } = {},
+  hub: { rollout?: Partial<RolloutState>; format?: undefined; versions?: (typeof VERSION)[] } = {},
 ): Observation {
   const state = ModelState.fromPartial({
     ...{ uid: 'uid', phase: ModelState_Phase.READY, format: 'safetensors', supportsThreads: true },
@@ -88,4 +88,13 @@ describe('an EdgeModel with safetensors versions', () => {
       expect(find(status, 'Stalled')?.status).toBe('True')
     },
   )
+})
+
+it.each([
+  [{ loss: 3, mAP: 0.5, r2: 0.1 }, '0.500'],
+  [{ accuracy: 0.9, mAP: 0.5 }, '0.900'],
+  [{ loss: 3, r2: 0.1 }, '3.000'],
+])('the METRIC column of a version with %j is %s', (metrics, shown) => {
+  const version = { ...VERSION, metrics }
+  expect(decide(observe({}, { versions: [version] })).status?.metric).toBe(shown)
 })
