@@ -5,8 +5,7 @@ import { open, readFile } from 'node:fs/promises'
 import type { Logger } from 'pino'
 
 import { findTrainerLoss, toTrainerEvaluation } from '#federation/trainer/metrics.ts'
-import { readTrainerSettings, type TrainerSettings } from '#federation/trainer/settings.ts'
-import { requireField, TrainingFailure } from '#federation/wire/training-failures.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import type {
   Engine,
@@ -29,6 +28,7 @@ import { readUpdate } from './read-update.ts'
 import { SharedFolder } from './shared-folder.ts'
 import { type Offer, TaskBroker } from './task-broker.ts'
 import { hashInputs, nameOutputs, TaskFiles } from './task-files.ts'
+import { describeJob, getSettings, getStartTimeout, type Job } from './task-settings.ts'
 import { serveTasks } from './task-server.ts'
 
 export interface ContainerOptions {
@@ -38,13 +38,7 @@ export interface ContainerOptions {
   readonly log: Logger
 }
 
-type Job = TrainJob<ModelFiles> | EvaluateJob<ModelFiles>
-
-/** The trainer's failure must reach the hub before the deadline, or the status could not show it. */
-const MAX_SHARE_OF_DEADLINE = 0.8
 const PROGRESS_INTERVAL_MS = 1000
-/** Most libraries take a seed only below this value. */
-const SEED_RANGE = 2 ** 31
 
 export async function openContainerEngine({ folder: path, node, log }: ContainerOptions): Promise<Engine> {
   const folder = new SharedFolder(path)
@@ -192,22 +186,6 @@ class ContainerTrainer implements Trainer<ModelFiles> {
       (old === undefined ? undefined : await open(old))
     return file ? [await storeState(file, stateFolder)] : []
   }
-}
-
-function getSettings({ container }: Job): TrainerSettings {
-  return requireField(readTrainerSettings(container?.settings), 'training.trainer')
-}
-
-function describeJob(job: Job) {
-  const { round, rounds, epochs, seed } = requireField(job.container, 'training.trainer')
-  const { config, training } = getSettings(job)
-  const settings = training && { learningRate: job.learningRate, epochs, ...training }
-  return { kind: job.kind, round, rounds, seed: seed % SEED_RANGE, config, ...settings }
-}
-
-function getStartTimeout(job: Job): number {
-  const deadline = job.container?.deadlineSeconds ?? Infinity
-  return 1000 * Math.min(getSettings(job).startTimeoutSeconds, MAX_SHARE_OF_DEADLINE * deadline)
 }
 
 /** The rounding error that error feedback carries from the last accepted update. */
