@@ -100,11 +100,16 @@ const ContainerTrainer = z
       .describe(
         "Seconds that the trainer may take to ask for a waiting task, for example while it loads, before its node fails the round. At most 80% of the round's deadline applies.",
       ),
+    taskTimeoutSeconds: seconds(1, 2_000_000)
+      .optional()
+      .describe(
+        "Seconds that the trainer may work without sending progress or a result. Then its node fails the round, and its pod is replaced. Default: 1.5 times the round's deadline, or 10 times if late updates count.",
+      ),
     resources: ResourceRequirements.prefault({
       requests: { cpu: '250m', memory: '256Mi' },
       limits: { memory: '2Gi' },
     }).describe(
-      "Resources of the trainer's container, such as a GPU. template.resources applies to Tributary's container.",
+      "Resources of the trainer's container, such as a GPU. Setting it replaces the whole default, a request of 250m CPU and 256Mi and a limit of 2Gi, so keep a memory limit. template.resources applies to Tributary's container.",
     ),
     supplementalGroups: z
       .array(z.int().min(1).max(2147483647))

@@ -389,6 +389,25 @@ describe('a trainer that does not ask for its task', () => {
     expect(await catchFailure(harness.train({ container }))).toMatchObject({ reason: 'TrainerUnresponsive' })
   })
 
+  it.each([
+    ['a share of the deadline', '{"version":1}', 0.9],
+    ['its own timeout', '{"version":1,"taskTimeoutSeconds":1,"countsLateUpdates":true}', 600],
+  ])(
+    'counts as hung in its own task after %s, also once that task is assigned again',
+    async (_name, settings, deadlineSeconds) => {
+      const container = { settings, round: 1, rounds: 1, epochs: 1, seed: 0, deadlineSeconds }
+      const taken = take()
+      for (let attempt = 1; attempt <= 2; attempt++) {
+        const { reason, message } = await catchFailure(harness.train({ container }))
+        expect([reason, message]).toEqual([
+          'TrainerHung',
+          expect.stringContaining('neither progress nor a result'),
+        ])
+      }
+      await taken
+    },
+  )
+
   it('counts as hung if it still has an earlier task, until it asks again', async () => {
     const cancel = new AbortController()
     const canceled = catchFailure(harness.train({}, cancel.signal))

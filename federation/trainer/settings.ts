@@ -29,6 +29,9 @@ export const TrainerSettings = z.looseObject({
   /** Patterns of the tensors that are averaged exactly, without codec or server optimizer. */
   runningState: z.array(z.string()).default(DEFAULT_RUNNING_STATE),
   startTimeoutSeconds: z.int().min(1).default(DEFAULT_START_TIMEOUT_SECONDS),
+  /** If absent, it follows from the deadline and from `countsLateUpdates`. */
+  taskTimeoutSeconds: z.int().min(1).optional(),
+  countsLateUpdates: z.boolean().default(false),
   /** The strategy weighs updates by their optimizer steps, so the trainer must report them. */
   needsSteps: z.boolean().default(false),
   /** Absent if the campaign has no spec.training. The trainer then gets no learning rate and no epochs either. */

@@ -24,7 +24,7 @@ export const FAILURE_REASONS = {
   TrainerUnresponsive:
     'A container trainer did not ask for its task within `startTimeoutSeconds`: it is still loading, keeps crashing or does not use the protocol.',
   TrainerHung:
-    'A container trainer has not returned from the task of an earlier round. The operator replaces its pod.',
+    'A container trainer has sent nothing for `taskTimeoutSeconds`, or has not returned from the task of an earlier round. The operator replaces its pod.',
   TrainerKilled:
     'Training or evaluation crashed the pod twice, usually because it ran out of memory, and this pod will not retry it. The message says what to change.',
   InternalError: 'An unexpected error. The message contains the known details.',

@@ -21,7 +21,7 @@ export function listDeclaredMetrics(spec: FederatedRoundSpec): string[] {
 export function buildTrainerSettings(spec: FederatedRoundSpec): TrainerSettingsInput | undefined {
   const container = getContainerTrainer(spec)
   if (!container) return undefined
-  const { config = {}, metrics, runningState, startTimeoutSeconds } = container
+  const { config = {}, metrics, runningState, startTimeoutSeconds, taskTimeoutSeconds } = container
   const { training, aggregation } = spec
   return {
     version: 1,
@@ -29,6 +29,8 @@ export function buildTrainerSettings(spec: FederatedRoundSpec): TrainerSettingsI
     metrics: metrics.map(({ name, reportAs = name, ...others }) => ({ name, as: reportAs, ...others })),
     runningState,
     startTimeoutSeconds,
+    ...(taskTimeoutSeconds !== undefined && { taskTimeoutSeconds }),
+    countsLateUpdates: spec.lateUpdates !== 'Drop' || aggregation.strategy.type === 'FedBuff',
     needsSteps: aggregation.strategy.type === 'FedNova',
     ...(training && {
       training: {

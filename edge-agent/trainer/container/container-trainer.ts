@@ -28,7 +28,7 @@ import { readUpdate } from './read-update.ts'
 import { SharedFolder } from './shared-folder.ts'
 import { type Offer, TaskBroker } from './task-broker.ts'
 import { hashInputs, nameOutputs, TaskFiles } from './task-files.ts'
-import { describeJob, getSettings, getStartTimeout, type Job } from './task-settings.ts'
+import { describeJob, getSettings, getTimeouts, type Job } from './task-settings.ts'
 import { serveTasks } from './task-server.ts'
 
 export interface ContainerOptions {
@@ -149,10 +149,7 @@ class ContainerTrainer implements Trainer<ModelFiles> {
       names,
     })
     try {
-      return await broker.run(
-        { key: hashInputs(fields), startTimeoutMs: getStartTimeout(job), describe, ...handlers },
-        signal,
-      )
+      return await broker.run({ key: hashInputs(fields), ...getTimeouts(job), describe, ...handlers }, signal)
     } catch (error) {
       if (error instanceof TrainingFailure && ['TrainerUnresponsive', 'TrainerHung'].includes(error.reason))
         this.#absences.set(signal, error)

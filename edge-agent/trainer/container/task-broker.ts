@@ -16,7 +16,10 @@ const MARKER = /^tributary-([0-9a-f]+)-([0-9])\.taken$/
 export interface Offer<Result> {
   /** Hexadecimal digits that identify the task's inputs. */
   readonly key: string
+  /** The time for the trainer to take the task. */
   readonly startTimeoutMs: number
+  /** The time from then, or from its last progress, to its result. */
+  readonly taskTimeoutMs: number
   /** Returns the task for an ID. */
   readonly describe: (id: string) => object
   /** Validates a result. `notes` are for the trainer. */
@@ -37,6 +40,8 @@ interface Taken {
 interface OpenTask {
   readonly offer: Offer<unknown>
   readonly outcome: PromiseWithResolvers<unknown>
+  /** Fires once the trainer has been silent for too long. */
+  readonly watchdog: NodeJS.Timeout
   /** Set once the task has a result or has failed. A repeated result gets the same reply. */
   reply?: Promise<Reply>
 }
@@ -75,7 +80,8 @@ export class TaskBroker {
   /** Resolves with the accepted result. Rejects with a TrainingFailure, or on abort. */
   async run<Result>(offer: Offer<Result>, signal: AbortSignal): Promise<Result> {
     signal.throwIfAborted()
-    const task: OpenTask = { offer, outcome: Promise.withResolvers() }
+    const watchdog = setTimeout(() => this.#failIfHung(task), offer.taskTimeoutMs)
+    const task: OpenTask = { offer, outcome: Promise.withResolvers(), watchdog }
     this.#open = task
     this.#hasOffered = true
     this.#offered.resolve(undefined)
@@ -85,6 +91,7 @@ export class TaskBroker {
       return (await raceAbort(task.outcome.promise, signal)) as Result
     } finally {
       clearTimeout(timer)
+      clearTimeout(watchdog)
       this.#open = undefined
       // The next job must not delete files that are still being read.
       await task.reply
@@ -126,6 +133,7 @@ export class TaskBroker {
 
   report(id: string, body: string): Reply {
     const task = this.#findOpen(id)
+    task?.watchdog.refresh()
     task?.offer.onProgress?.(body)
     return { status: task || (id === this.takenId && !this.#hasOffered) ? 204 : 410 }
   }
@@ -134,7 +142,8 @@ export class TaskBroker {
     return id === this.takenId && this.#open?.offer.key === this.#taken?.key ? this.#open : undefined
   }
 
-  async #handOut({ offer }: OpenTask, restarts: number): Promise<object> {
+  async #handOut({ offer, watchdog }: OpenTask, restarts: number): Promise<object> {
+    watchdog.refresh()
     const taken = { key: offer.key, restarts }
     await this.#setTaken(taken)
     return offer.describe(toId(taken))
@@ -171,6 +180,13 @@ export class TaskBroker {
           `the trainer did not ask for its task within ${waited}: if it loads slowly, raise trainer.container.startTimeoutSeconds and the deadline`,
         )
     this.#fail(task, failure)
+  }
+
+  /** A retried round assigns the same task again, so no later task would reveal the hang. */
+  #failIfHung(task: OpenTask): void {
+    if (task.reply || this.#taken?.key !== task.offer.key) return
+    const message = `the trainer has sent neither progress nor a result for ${Math.round(task.offer.taskTimeoutMs / 1000)} s: if it is only slow, raise completion.deadlineSeconds or trainer.container.taskTimeoutSeconds`
+    this.#fail(task, new TrainingFailure('TrainerHung', message))
   }
 
   #fail(task: OpenTask, failure: TrainingFailure): void {

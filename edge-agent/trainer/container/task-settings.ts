@@ -8,6 +8,10 @@ export type Job = TrainJob<ModelFiles> | EvaluateJob<ModelFiles>
 
 /** The trainer's failure must reach the hub before the deadline, or the status could not show it. */
 const MAX_SHARE_OF_DEADLINE = 0.8
+/** A task that is a little late still counts in the second attempt, and a hung pod is replaced before the third. */
+const DEADLINES = 1.5
+const DEADLINES_WITH_LATE_UPDATES = 10
+const MAX_TIMER_MS = 2 ** 31 - 1
 /** Most libraries take a seed only below this value. */
 const SEED_RANGE = 2 ** 31
 
@@ -22,7 +26,12 @@ export function describeJob(job: Job) {
   return { kind: job.kind, round, rounds, seed: seed % SEED_RANGE, config, ...settings }
 }
 
-export function getStartTimeout(job: Job): number {
+export function getTimeouts(job: Job): { startTimeoutMs: number; taskTimeoutMs: number } {
   const deadline = job.container?.deadlineSeconds ?? Infinity
-  return 1000 * Math.min(getSettings(job).startTimeoutSeconds, MAX_SHARE_OF_DEADLINE * deadline)
+  const { startTimeoutSeconds, taskTimeoutSeconds, countsLateUpdates } = getSettings(job)
+  const byDefault = deadline * (countsLateUpdates ? DEADLINES_WITH_LATE_UPDATES : DEADLINES)
+  return {
+    startTimeoutMs: 1000 * Math.min(startTimeoutSeconds, MAX_SHARE_OF_DEADLINE * deadline),
+    taskTimeoutMs: Math.min(1000 * (taskTimeoutSeconds ?? byDefault), MAX_TIMER_MS),
+  }
 }

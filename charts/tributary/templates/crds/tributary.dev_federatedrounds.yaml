@@ -489,8 +489,13 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 86400
+                        taskTimeoutSeconds:
+                          description: "Seconds that the trainer may work without sending progress or a result. Then its node fails the round, and its pod is replaced. Default: 1.5 times the round's deadline, or 10 times if late updates count."
+                          type: integer
+                          minimum: 1
+                          maximum: 2000000
                         resources:
-                          description: Resources of the trainer's container, such as a GPU. template.resources applies to Tributary's container.
+                          description: Resources of the trainer's container, such as a GPU. Setting it replaces the whole default, a request of 250m CPU and 256Mi and a limit of 2Gi, so keep a memory limit. template.resources applies to Tributary's container.
                           default:
                             requests:
                               cpu: 250m
