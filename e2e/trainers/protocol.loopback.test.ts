@@ -160,12 +160,13 @@ describe('a task', () => {
     expect(updates[1]).not.toBe(updates[0])
   })
 
-  it('is preceded by an evaluation if the strategy needs the initial loss', async () => {
+  it('is followed by an evaluation of the same parameters if the strategy needs the initial loss', async () => {
     const trained = harness.train({ measureInitialLoss: true })
+    const training = await take()
+    await finish(training)
     const evaluation = await take()
-    expect(evaluation.kind).toBe('evaluate')
+    expect(evaluation).toMatchObject({ kind: 'evaluate', parameters: training.parameters })
     await call(`/v1/tasks/${evaluation.id}/result`, { samples: 3, metrics: { loss: 2 } })
-    await finish(await take())
     expect(await trained).toMatchObject({ initialLoss: 2, loss: 0.5 })
   })
 
@@ -361,6 +362,19 @@ describe('restarts', () => {
     await take()
     take().catch(() => undefined)
     expect(await failure).toMatchObject({ reason: 'TrainerCrashed' })
+  })
+
+  it('skip the evaluation before round 1 if the trainer is already training', async () => {
+    const interrupted = catchFailure(harness.train())
+    const task = await take()
+    await harness.interrupt()
+    await interrupted
+    await harness.listen()
+    expect((await catchFailure(harness.evaluate({ round: 1 }))).message).toContain('already training')
+    const trained = harness.train()
+    let reply = await finish(task)
+    while (reply.status === 503) reply = await finish(task)
+    expect([reply.status, (await trained).samples]).toEqual([200, 8])
   })
 
   it('make the trainer repeat its result until Tributary knows whether the task is still wanted', async () => {

@@ -75,7 +75,6 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
   ): Promise<TrainJobResult> {
-    const initialLoss = job.measureInitialLoss ? { initialLoss: await this.#measureLoss(job, signal) } : {}
     await using model = await GlobalModel.open(job.graphs, job.parameters)
     const accept = async (id: string, body: string) => {
       const result = await this.#readTrained(job, model, id, parseResult(body))
@@ -83,6 +82,7 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     }
     const handlers = { accept, onProgress: throttleProgress(onProgress) }
     const { update, notes, local, ...figures } = await this.#run(job, model, handlers, signal)
+    const initialLoss = job.measureInitialLoss ? { initialLoss: await this.#measureLoss(job, signal) } : {}
     this.#lastTraining = { samples: figures.samples, notes }
     const written = await writeUpdate({ update, state: await readResidual(job) }, model.descriptor, job)
     return { ...figures, ...initialLoss, ...written, state: [...written.state, ...local] }
@@ -120,7 +120,10 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     await Promise.resolve()
   }
 
-  /** An evaluation gives the initial loss, so that a trainer needs no code for the strategy. */
+  /**
+   * An evaluation gives the initial loss, so that a trainer needs no code for the strategy. It follows the training,
+   * which a restart of this process could otherwise not resume.
+   */
   async #measureLoss(job: TrainJob<ModelFiles>, signal: AbortSignal): Promise<number> {
     const { loss } = (await this.evaluate({ ...job, kind: 'evaluate' }, signal)).metrics
     if (loss !== undefined) return loss
@@ -140,6 +143,13 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     const inputs = await this.#files.prepare(model, sources, broker.takenId)
     const { names, ordered } = model.descriptor
     const { rounds, ...fields } = { ...describeJob(job), node, ...inputs }
+    // Round 1 starts with an evaluation. After a restart, it must not displace the training that followed it.
+    if (
+      job.kind === 'evaluate' &&
+      job.round !== undefined &&
+      broker.takenId?.startsWith(hashInputs({ ...fields, kind: 'train' }))
+    )
+      throw new TrainingFailure('InternalError', 'the trainer is already training')
     const describe = (id: string) => ({
       id,
       ...fields,
