@@ -190,6 +190,11 @@ describe('a result', () => {
       [],
     ],
     ['both tied names', [...TRAINED, floats('head', [2, 2, 3, 5], [2, 2], 'BF16')], []],
+    [
+      'a frozen tensor that was rounded and widened again',
+      [...TRAINED, floats('body', [0.10009765625, 0.2001953125])],
+      [],
+    ],
     ['a frozen tensor that is only rounded', [...TRAINED, floats('body', [0.1, 0.2], [2], 'BF16')], []],
     [
       'a changed counter',

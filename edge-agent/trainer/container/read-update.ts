@@ -120,7 +120,10 @@ async function isSameSlice(
   if (dtype === original.dtype && Buffer.compare(bytes, originalBytes) === 0) return true
   if (!isFloatDtype(dtype) || !isFloatDtype(original.dtype)) return false
   const expected = readFloats(original.dtype, originalBytes, new Float32Array(count))
-  const rounded = readFloats(dtype, writeFloats(dtype, expected), new Float32Array(count))
   const values = readFloats(dtype, bytes, new Float32Array(count))
-  return values.every((value, i) => value === rounded[i] || Object.is(value, rounded[i]))
+  // NumPy has no bfloat16, so the type in the result may be wider than the trainer's.
+  return (['F32', 'F16', 'BF16'] as const).some((held) => {
+    const rounded = readFloats(held, writeFloats(held, expected), new Float32Array(count))
+    return values.every((value, i) => value === rounded[i] || Object.is(value, rounded[i]))
+  })
 }
