@@ -252,6 +252,13 @@ describe('a result', () => {
     expect(message).not.toContain(SECRET)
   })
 
+  it('tells the trainer which metrics of its training are not used', async () => {
+    const trained = harness.train()
+    const { body } = await finish(await take(), TRAINED, { samples: 1, metrics: { loss: 1, train_acc: 0.5 } })
+    expect(JSON.parse(body)).toEqual({ notes: [expect.stringMatching(/stay on the node: "train_acc"$/)] })
+    await trained
+  })
+
   it('tells the trainer itself which of its tensors are unknown', async () => {
     const failure = catchFailure(harness.train())
     expect((await finish(await take(), [...TRAINED, floats(SECRET, [1])])).body).toContain(SECRET)

@@ -94,6 +94,26 @@ export function findTrainerLoss(
   )
 }
 
+/** For the trainer's own log: names the metrics of a training result that are not used. */
+export function describeUnusedInTraining(
+  { metrics }: MetricsReport,
+  trainer: Pick<TrainerSettings, 'metrics'>,
+): string[] {
+  const used = trainer.metrics.find(({ name, as }) => as === 'loss' && Object.hasOwn(metrics ?? {}, name))
+  const names = Object.keys(metrics ?? {}).filter((name) => name !== used?.name)
+  if (names.length === 0) return []
+  return [
+    `of a train task's metrics, only the one that is declared with reportAs: loss is used; these stay on the node: ${quoteNames(names)}`,
+  ]
+}
+
+function quoteNames(names: readonly string[]): string {
+  const quoted = names
+    .slice(0, MAX_QUOTED_NAMES)
+    .map((name) => JSON.stringify(name.slice(0, MAX_QUOTED_LENGTH)))
+  return [...quoted, ...(names.length > quoted.length ? ['...'] : [])].join(', ')
+}
+
 /** The declared metrics that the result has, in the order of their declaration. */
 function listReported(
   { metrics }: MetricsReport,
@@ -168,11 +188,7 @@ function describeUnknown(
   return groups.flatMap(([reported, known, what]) => {
     const names = Object.keys(reported ?? {}).filter((name) => !known.some((each) => each === name))
     if (names.length === 0) return []
-    const quoted = names
-      .slice(0, MAX_QUOTED_NAMES)
-      .map((name) => JSON.stringify(name.slice(0, MAX_QUOTED_LENGTH)))
-    const more = names.length > quoted.length ? ', ...' : ''
-    return [{ note: `${what} stay on the node: ${names.length}`, names: quoted.join(', ') + more }]
+    return [{ note: `${what} stay on the node: ${names.length}`, names: quoteNames(names) }]
   })
 }
 

@@ -4,7 +4,11 @@ import { open, readFile } from 'node:fs/promises'
 
 import type { Logger } from 'pino'
 
-import { findTrainerLoss, toTrainerEvaluation } from '#federation/trainer/metrics.ts'
+import {
+  describeUnusedInTraining,
+  findTrainerLoss,
+  toTrainerEvaluation,
+} from '#federation/trainer/metrics.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import type {
@@ -77,8 +81,9 @@ class ContainerTrainer implements Trainer<ModelFiles> {
   ): Promise<TrainJobResult> {
     await using model = await GlobalModel.open(job.graphs, job.parameters)
     const accept = async (id: string, body: string) => {
-      const result = await this.#readTrained(job, model, id, parseResult(body))
-      return { result, notes: result.notes }
+      const report = parseResult(body)
+      const result = await this.#readTrained(job, model, id, report)
+      return { result, notes: [...result.notes, ...describeUnusedInTraining(report, getSettings(job))] }
     }
     const handlers = { accept, onProgress: throttleProgress(onProgress) }
     const { update, notes, local, ...figures } = await this.#run(job, model, handlers, signal)
