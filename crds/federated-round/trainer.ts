@@ -7,6 +7,7 @@ import {
   DEFAULT_START_TIMEOUT_SECONDS,
   MAX_DECLARED_METRICS,
   MAX_METRIC_NAME_LENGTH,
+  MAX_REPORTED_NAME_LENGTH,
   METRIC_NAME,
 } from '#federation/trainer/settings.ts'
 import { ResourceRequirements } from '../common/kubernetes.ts'
@@ -29,7 +30,13 @@ export const declaresMetric = (name: string, condition = 'true'): string =>
 
 const TrainerMetric = z
   .object({
-    name: AnyMetricName.describe('Name that the trainer reports, such as eval_acc.'),
+    name: z
+      .string()
+      .min(1)
+      .max(MAX_REPORTED_NAME_LENGTH)
+      .describe(
+        'Name that the trainer reports, such as eval_acc. One with spaces or brackets needs reportAs.',
+      ),
     reportAs: AnyMetricName.optional().describe(
       "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. Default: name.",
     ),
@@ -48,6 +55,11 @@ const TrainerMetric = z
   })
   .meta(
     validations(
+      rule(
+        `has(self.reportAs) || (size(self.name) <= ${MAX_METRIC_NAME_LENGTH} && self.name.matches(r'${METRIC_NAME.source}'))`,
+        `cannot be shown as it is: set reportAs to a letter, then at most ${MAX_METRIC_NAME_LENGTH - 1} letters, digits, _, ., /, @ and -`,
+        { fieldPath: '.name', value: 'self.name' },
+      ),
       rule(
         `!has(self.better) || !${isShown('self', `in ${celList(METRIC_NAMES)}`)}`,
         "Tributary's own metrics already have a direction: remove better",

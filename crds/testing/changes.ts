@@ -47,7 +47,7 @@ const reordering = (list: string, statistics: object): Change & { says: string }
 })
 
 const METRICS = [
-  { name: 'eval_acc', reportAs: 'accuracy', scale: 0.01 },
+  { name: 'top-1 (%)', reportAs: 'accuracy', scale: 0.01 },
   { name: 'mAP@0.5', better: 'Higher', scale: 100 },
 ]
 

@@ -89,6 +89,11 @@ export const trainers: InvalidManifest[] = [
     says: ['spec.until.metric', '"bleu"', 'must be one of loss, accuracy'],
   },
   {
+    name: 'a metric with brackets and no reportAs',
+    manifest: containerRound({}, { metrics: [{ name: 'metrics/mAP50(B)' }] }),
+    says: ['spec.trainer.container.metrics[0].name', '"metrics/mAP50(B)"', 'set reportAs'],
+  },
+  {
     name: 'BestRound without a metric to rank by',
     manifest: containerRound({ publish: 'BestRound' }, { metrics: [{ name: 'accuracy' }] }),
     says: ['spec.publish', 'BestRound needs a metric'],

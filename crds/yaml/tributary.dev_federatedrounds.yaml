@@ -456,13 +456,9 @@ spec:
                             properties:
                               name:
                                 type: string
-                                maxLength: 63
-                                x-kubernetes-validations:
-                                  - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_./@-]*$')
-                                    message: "must be a metric name: a letter, then letters, digits, _, ., /, @ and -"
-                                    messageExpression: "'\"' + self + '\": must be a metric name: a letter, then letters, digits, _, ., /, @ and
-                                      -'"
-                                description: Name that the trainer reports, such as eval_acc.
+                                minLength: 1
+                                maxLength: 128
+                                description: Name that the trainer reports, such as eval_acc. One with spaces or brackets needs reportAs.
                               reportAs:
                                 description: "Name in the status, in until.metric and in published versions: one of Tributary's, such as
                                   accuracy, or your own. Several entries may share it, such as train_loss and
@@ -489,6 +485,12 @@ spec:
                             required:
                               - name
                             x-kubernetes-validations:
+                              - rule: has(self.reportAs) || (size(self.name) <= 63 && self.name.matches(r'^[A-Za-z][A-Za-z0-9_./@-]*$'))
+                                message: "cannot be shown as it is: set reportAs to a letter, then at most 62 letters, digits, _, ., /, @ and
+                                  -"
+                                messageExpression: "'\"' + self.name + '\": cannot be shown as it is: set reportAs to a letter, then at most
+                                  62 letters, digits, _, ., /, @ and -'"
+                                fieldPath: .name
                               - rule: "!has(self.better) || !((has(self.reportAs) && self.reportAs in ['loss', 'accuracy',
                                   'meanAbsoluteError', 'meanSquaredError', 'balancedAccuracy', 'macroF1',
                                   'auc', 'averagePrecision', 'meanIoU', 'dice', 'rootMeanSquaredError', 'r2'])

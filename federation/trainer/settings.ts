@@ -3,6 +3,7 @@ import { z } from 'zod'
 
 export const METRIC_NAME = /^[A-Za-z][A-Za-z0-9_./@-]*$/
 export const MAX_METRIC_NAME_LENGTH = 63
+export const MAX_REPORTED_NAME_LENGTH = 128
 export const MAX_DECLARED_METRICS = 32
 export const DEFAULT_RUNNING_STATE = ['*.running_mean', '*.running_var']
 export const DEFAULT_START_TIMEOUT_SECONDS = 300
@@ -12,7 +13,7 @@ const MetricName = z.string().max(MAX_METRIC_NAME_LENGTH).regex(METRIC_NAME)
 /** Several entries may have the same `as`, such as train_loss and eval_loss. The first one in a result counts. */
 export const DeclaredMetric = z.object({
   /** The name that the trainer reports. */
-  name: MetricName,
+  name: z.string().min(1).max(MAX_REPORTED_NAME_LENGTH),
   /** The name that leaves the node. */
   as: MetricName,
   scale: z.number().default(1),
