@@ -100,6 +100,7 @@ describe('the training pod', () => {
       name: 'data',
       hostPath: { path: '/srv/digits/x.bin', type: 'File' },
     })
+    expect(spec?.initContainers?.[1]?.volumeMounts?.[1]?.recursiveReadOnly).toBe('IfPossible')
     expect(spec?.containers[0]?.env).toContainEqual({ name: 'TRIBUTARY_TRAINER', value: '/trainer' })
     expect(spec?.initContainers?.[1]).toMatchObject({
       ...{ image: IMAGE, restartPolicy: 'Always', terminationMessagePolicy: 'File' },

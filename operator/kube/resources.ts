@@ -76,7 +76,9 @@ export interface Container {
   securityContext?: SecurityContext | undefined
   terminationMessagePolicy?: 'File' | 'FallbackToLogsOnError' | undefined
   ports?: { name: string; containerPort: number; hostPort?: number | undefined }[] | undefined
-  volumeMounts?: { name: string; mountPath: string; readOnly?: boolean | undefined }[] | undefined
+  volumeMounts?:
+    | { name: string; mountPath: string; readOnly?: boolean | undefined; recursiveReadOnly?: 'IfPossible' }[]
+    | undefined
 }
 
 export interface ProjectedSource {

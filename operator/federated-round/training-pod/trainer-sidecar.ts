@@ -66,7 +66,8 @@ function buildSidecar(trainer: ContainerTrainer, dataset: DatasetLocation): Cont
     securityContext: containerSecurity,
     volumeMounts: [
       SHARED_MOUNT,
-      { name: DATA_VOLUME, mountPath: dataPath, readOnly: true },
+      // readOnly alone leaves a disk that is mounted below the directory writable.
+      { name: DATA_VOLUME, mountPath: dataPath, readOnly: true, recursiveReadOnly: 'IfPossible' },
       ...SCRATCH.map(({ name, mountPath }) => ({ name, mountPath })),
     ],
   }
