@@ -48,7 +48,9 @@ export const PERFORMANCE: Page = {
     },
     round: {
       text:
-        'Two nodes, a 10 MB model and almost no training. Flower runs without TLS or persistence. **The CPU ' +
+        'Two nodes, a 10 MB model and almost no training. With 45 MB, a Python trainer adds noise to the model and ' +
+        'answers an evaluation, while Flower’s clients only return the model. ' +
+        'Flower runs without TLS or persistence. **The CPU ' +
         'figure favors Tributary:** it includes Flower’s first round but not Tributary’s. Elapsed time ' +
         'excludes both.',
     },

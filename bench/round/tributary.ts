@@ -1,7 +1,6 @@
 /*
  * Tributary's side of the empty-round benchmark: a hub and two bundled training pods over TLS; this file acts as the
- * operator. Unlike Flower's clients, the pods cannot skip training: they take one step on eight samples and evaluate
- * two.
+ * operator.
  */
 import type { ChildProcess } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
@@ -22,35 +21,34 @@ import { agentToken, operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan } from '#hub/testing/scenario.ts'
 
-import { denseModel } from '../models.ts'
 import { cpuSeconds, killTree, readMemoryUsage, type Memory, startProcess } from '../processes.ts'
 import type { RoundTimes } from './flower.ts'
 import type { HubSettings } from './hub.ts'
+import { BUILTIN, type Workload } from './workloads.ts'
 
 const HUB = new URL('hub.ts', import.meta.url).pathname
 const NODES = ['a', 'b']
 const START_MS = 120_000
 const ROUND_MS = 120_000
-/** 8 inputs, 2 outputs, 2,494,462 parameters: 10 MB. */
-const LAYERS = [8, 1100, 2250, 2]
-const ROWS = 10
 
 type Running = ChildProcess & { output: () => string }
 type Clients = ReturnType<typeof createClients>
 
 export class Tributary {
   readonly #dir: string
+  readonly #workload: Workload
   readonly #processes: Running[] = []
   #endpoint: Endpoint = { port: 0, authority: '' }
   #clients: Clients | undefined
 
-  private constructor(folder: string) {
+  private constructor(folder: string, workload: Workload) {
+    this.#workload = workload
     this.#dir = folder
   }
 
   /** Starts a hub and two pods in the empty directory `folder`, and returns once the pods are waiting for round 1. */
-  static async begin(folder: string): Promise<Tributary> {
-    const tributary = new Tributary(folder)
+  static async begin(folder: string, workload = BUILTIN): Promise<Tributary> {
+    const tributary = new Tributary(folder, workload)
     try {
       await tributary.#startHub()
       await tributary.#admit()
@@ -113,8 +111,8 @@ export class Tributary {
 
   async #startHub(): Promise<void> {
     const certificate = await testCertificate()
-    const modelFile = join(this.#dir, 'model.onnx')
-    writeFileSync(modelFile, denseModel(LAYERS, 1))
+    const modelFile = join(this.#dir, 'model')
+    writeFileSync(modelFile, this.#workload.createModel())
     const signingKey = generateKeyPairSync('ed25519')
       .privateKey.export({ type: 'pkcs8', format: 'pem' })
       .toString()
@@ -129,17 +127,15 @@ export class Tributary {
   #startPod(program: string, node: string): void {
     const folder = join(this.#dir, `pod-${node}`)
     mkdirSync(folder)
-    const path = join(folder, 'rows.csv')
-    const row = Array.from({ length: 10 }, (_, column) => column / 10).join(',')
-    const header = 'a,b,c,d,e,f,g,h,first,second'
-    writeFileSync(path, [header, ...Array<string>(ROWS).fill(row)].join('\n'))
+    const { env, trainer } = this.#workload.preparePod(folder)
+    if (trainer) this.#processes.push(trainer)
     this.#startEdge(program, 'train', {
       token: podToken(node),
       flags: ['--data-folder', folder, '--work-folder', join(folder, 'work')],
       env: {
         TRIBUTARY_CAMPAIGN: CAMPAIGN,
         TRIBUTARY_NODE_NAME: node,
-        TRIBUTARY_DATASET: JSON.stringify({ path, labelColumns: ['first', 'second'] }),
+        ...env,
       },
     })
   }
@@ -171,7 +167,10 @@ export class Tributary {
       ...{ attempt: 1, participants: NODES, minimumUpdates: 2, deadlineSeconds: 600 },
       ...{ rounds: 1000, population: 2 },
     }
-    const plan = campaignPlan({ round: round === undefined ? undefined : { round, ...shared } })
+    const plan = campaignPlan({
+      ...this.#workload.plan,
+      round: round === undefined ? undefined : { round, ...shared },
+    })
     await call(control.applyCampaign.bind(control), plan, operatorToken)
   }
 
