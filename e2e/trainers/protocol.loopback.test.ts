@@ -416,13 +416,22 @@ describe('a trainer that does not ask for its task', () => {
   })
 
   it.each([
-    ['a share of the deadline', '{"version":1}', 0.9],
+    ['a share of the deadline', '{"version":1}', 0.1],
     ['its own timeout', '{"version":1,"taskTimeoutSeconds":1,"countsLateUpdates":true}', 600],
   ])(
     'counts as hung in its own task after %s, also once that task is assigned again',
     async (_name, settings, deadlineSeconds) => {
       const container = { settings, round: 1, rounds: 1, epochs: 1, seed: 0, deadlineSeconds }
-      const taken = take()
+      const cancel = new AbortController()
+      const canceled = catchFailure(
+        harness.train(
+          { container: { ...container, deadlineSeconds: 600, settings: '{"version":1}' } },
+          cancel.signal,
+        ),
+      )
+      await take()
+      cancel.abort()
+      await canceled
       for (let attempt = 1; attempt <= 2; attempt++) {
         const { reason, message } = await catchFailure(harness.train({ container }))
         expect([reason, message]).toEqual([
@@ -430,7 +439,6 @@ describe('a trainer that does not ask for its task', () => {
           expect.stringContaining('neither progress nor a result'),
         ])
       }
-      await taken
     },
   )
 
