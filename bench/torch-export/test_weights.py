@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 import safetensors.torch
 import torch
+import tributary_fl
 from cases import Convolutional, Tied
 from torch import nn
 from tributary_fl import ModelMismatch
@@ -40,6 +41,14 @@ def test_saves_tied_transposed_bfloat16(as_state_dict: bool, file: Path) -> None
     assert {name: each.dtype for name, each in stored.items()} == dict.fromkeys(names[:3], torch.bfloat16)
     load(loaded, file)
     assert_same(loaded, model)
+
+
+def test_plain_save_finds_the_ties_of_a_state_dict(file: Path) -> None:
+    tensors = Tied().bfloat16().state_dict()
+    tributary_fl.save(tensors, file)
+    assert read_metadata(file)["tied"] == {"head.weight": "embed.weight"}
+    tributary_fl.save([each.numpy() for each in Tied().state_dict().values()], file)
+    assert read_metadata(file)["tied"] == {"3": "0"}
 
 
 def test_views_of_one_storage_and_empty_tensors_are_not_tied(file: Path) -> None:

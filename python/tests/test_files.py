@@ -41,14 +41,29 @@ def test_does_not_copy_a_contiguous_array() -> None:
 
 
 def test_records_order_and_roles(tmp_path: Path) -> None:
-    save({"z": GRID, "a": GRID, "m": GRID}, tmp_path / "model", tied={"a": "z"}, frozen=["z"], buffers=["m"])
+    tensors = {name: GRID.copy() for name in "zam"}
+    save(tensors, tmp_path / "model", tied={"a": "z"}, frozen=["z"], buffers=["m"])
     expected = {"version": 1, "names": ["z", "a", "m"], "tied": {"a": "z"}, "frozen": ["z"], "buffers": ["m"]}
     assert describe(tmp_path / "model") == expected
     assert sorted(load_file(tmp_path / "model")) == ["m", "z"]
 
 
+def test_ties_only_arrays_that_are_the_same_memory(tmp_path: Path) -> None:
+    square = GRID[:, :2]
+    others = {"copy": square.copy(), "transposed": square.T, "row": square[0], "e": GRID[:0], "f": GRID[:0]}
+    save({"embed": square, "head": square.view(), **others}, tmp_path / "model", frozen=["head"])
+    described = describe(tmp_path / "model")
+    assert (described["tied"], described["frozen"]) == ({"head": "embed"}, ["embed"])
+    assert set(load_file(tmp_path / "model")) == {"embed", *others}
+
+
+def test_a_given_tie_never_points_to_a_detected_one(tmp_path: Path) -> None:
+    save([GRID, GRID, GRID.copy()], tmp_path / "model", tied={"2": "1"})
+    assert describe(tmp_path / "model")["tied"] == {"1": "0", "2": "0"}
+
+
 def test_numbers_a_list(tmp_path: Path) -> None:
-    save([GRID] * 11, tmp_path / "model")
+    save([GRID.copy() for _ in range(11)], tmp_path / "model")
     assert describe(tmp_path / "model") == {"version": 1, "names": [str(i) for i in range(11)]}
 
 

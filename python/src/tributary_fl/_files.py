@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from safetensors.numpy import load_file, save_file
+
+from ._process import log
 
 if TYPE_CHECKING:
     from numpy.typing import NDArray
@@ -30,7 +32,7 @@ def save(
 
     `tensors` holds arrays or PyTorch tensors, by name or as a list. A list gets the names "0", "1" and so on, as in
     Flower. `frozen` tensors never change, and `buffers` are averaged exactly. `tied` maps a name to the name of the
-    tensor whose values it shares. Bfloat16 is stored as float32.
+    tensor whose values it shares; tensors that are the same memory are tied without it. Bfloat16 is stored as float32.
     """
     named = dict(tensors) if isinstance(tensors, Mapping) else {str(i): one for i, one in enumerate(tensors)}
     aliases = dict(tied or {})
@@ -44,9 +46,34 @@ def save(
     for alias, target in aliases.items():
         if target in aliases or not np.array_equal(to_array(alias, named[alias]), to_array(target, named[target])):
             raise ValueError(f"tied maps {alias!r} to {target!r}, which must have the same values and not be tied")
+    aliases = _add_shared(named, aliases)
+    marks["tied"] = aliases
+    for field in ("frozen", "buffers"):
+        marks[field] = list(dict.fromkeys(aliases.get(name, name) for name in marks[field]))
     description = {"version": 1, "names": list(named), **{field: value for field, value in marks.items() if value}}
     stored = {name: tensor for name, tensor in named.items() if name not in aliases}
     write_tensors(stored, Path(path), {METADATA_KEY: json.dumps(description)})
+
+
+def _add_shared(named: Mapping[str, Any], tied: Mapping[str, str]) -> dict[str, str]:
+    """Stored separately, the copies of a shared tensor would drift apart, and no longer load into the model."""
+    first: dict[Hashable, str] = {}
+    shared = {}
+    for name, tensor in named.items():
+        stored = name if name in tied else first.setdefault(_locate(tensor) or name, name)
+        if stored != name:
+            shared[name] = stored
+            log(f"{name!r} is tied to {stored!r}, because they are the same memory: pass a copy to train them apart")
+    return {**{alias: shared.get(target, target) for alias, target in tied.items()}, **shared}
+
+
+def _locate(tensor: Any) -> Hashable:
+    """Equal for tied tensors, even after state_dict() or numpy(), which make new objects. None if it has no memory."""
+    if hasattr(tensor, "data_ptr") and tensor.numel():
+        return (tensor.device, tensor.data_ptr(), tensor.dtype, tensor.shape, tensor.stride())
+    if isinstance(tensor, np.ndarray) and tensor.size:
+        return (tensor.ctypes.data, tensor.dtype, tensor.shape, tensor.strides)
+    return None
 
 
 def to_array(name: str, tensor: Any) -> NDArray[Any]:
