@@ -69,6 +69,13 @@ def test_a_script_that_ignores_the_kind(tributary: Tributary, run: Run, option: 
     assert ("evaluate reply are dropped" if evaluated else "gets no evaluate tasks") in log
 
 
+@pytest.mark.parametrize("peek", ["flare.receive()", "flare.is_running() and flare.receive()"])
+def test_a_script_may_receive_before_its_loop(tributary: Tributary, run: Run, peek: str) -> None:
+    tributary.offer("train", "train")
+    run(peek + ALWAYS_TRAINS)
+    assert tributary.results == [{"samples": 1, "metrics": {"accuracy": 50}}] * 2
+
+
 def test_a_chain_of_conditions_takes_one_branch_for_each_task(tributary: Tributary, run: Run) -> None:
     tributary.offer("evaluate", "train", "evaluate")
     run("""

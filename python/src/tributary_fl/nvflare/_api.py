@@ -27,6 +27,7 @@ class Held:
     # These show that the script's loop has come round without a reply. It would spin on this task forever.
     kind_asked: bool = False
     looped: bool = False
+    repeated: bool = False
 
     @property
     def declined(self) -> bool:
@@ -64,7 +65,11 @@ class ClientAPI(APISpec):
         if timeout is not None:
             log_once("receive() waits for the next task, whatever its timeout")
         if self._held and self._held.looped:
-            self._abandon(self._held)
+            # The first repeat gets the cached model, as in NVFlare: a script may receive once before its loop.
+            if self._held.repeated:
+                self._abandon(self._held)
+            else:
+                self._held.looped, self._held.repeated = False, True
         held = self._hold()
         if held.model is None:
             held.model = make_model(held.task, self._exchange)
