@@ -78,6 +78,14 @@ def test_logs_the_answer(tributary: Tributary, capsys: Capture, answer: Any, tak
         task.fail()
 
 
+def test_logs_each_note_once(tributary: Tributary, capsys: Capture) -> None:
+    for number, notes in enumerate((["first"], ["first", "second"])):
+        task = take(tributary, round=number + 1)
+        tributary.answers = [(200, {"notes": notes})]
+        task.done(MODEL, samples=1)
+    assert capsys.readouterr().err == "tributary: first\ntributary: second\n"
+
+
 def test_sends_little_progress_and_nothing_after_410(tributary: Tributary, monkeypatch: pytest.MonkeyPatch) -> None:
     task = take(tributary)
     monkeypatch.setattr(time, "monotonic", lambda: 1.0)

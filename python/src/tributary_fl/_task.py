@@ -13,7 +13,7 @@ from urllib.parse import quote
 
 from ._connection import Connection
 from ._files import read_tensors, replacing, write_tensors
-from ._process import log
+from ._process import log, log_once
 from ._report import to_count, to_json, to_metrics
 
 if TYPE_CHECKING:
@@ -163,7 +163,7 @@ class Task:
         body = answer if isinstance(answer, dict) else {"message": answer}
         if status == 200:
             for note in body.get("notes", []):
-                log(f"{self}: {note}")
+                log_once(str(note))
         elif status == GONE:
             self._end()
         else:
