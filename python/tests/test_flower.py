@@ -130,7 +130,7 @@ def test_an_error_fails_only_its_task(
 
 def test_takes_other_record_and_action_names(tributary: Tributary, run: Run, capsys: Capture) -> None:
     def train(message: Message, _context: Context) -> Message:
-        metrics = MetricRecord({"n": 6, "num-steps": message.content["settings"]["server-round"], "loss": 0.5})
+        metrics = MetricRecord({"n": 5.8, "num-steps": message.content["settings"]["server-round"], "loss": 0.5})
         content = RecordDict({"trained": message.content["model"], "m": metrics, "extra": ConfigRecord()})
         return Message(content, reply_to=message)
 

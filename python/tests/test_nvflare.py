@@ -76,6 +76,16 @@ def test_a_script_may_receive_before_its_loop(tributary: Tributary, run: Run, pe
     assert tributary.results == [{"samples": 1, "metrics": {"accuracy": 50}}] * 2
 
 
+def test_rounds_a_fractional_weight(tributary: Tributary, run: Run) -> None:
+    tributary.offer("train", "train")
+    log = run("""
+        for steps in (12.75, 0.25, None):
+            flare.send(flare.FLModel(params=flare.receive().params, meta={"NUM_STEPS_CURRENT_ROUND": steps}))
+    """)
+    assert tributary.results == [{"samples": count, "steps": count, "metrics": {}} for count in (13, 1)]
+    assert log.count("NUM_STEPS_CURRENT_ROUND is not a whole number") == 1
+
+
 def test_a_chain_of_conditions_takes_one_branch_for_each_task(tributary: Tributary, run: Run) -> None:
     tributary.offer("evaluate", "train", "evaluate")
     run("""

@@ -32,6 +32,15 @@ def to_count(field: str, value: Any) -> int:
     return int(count)
 
 
+def round_weight(field: str, value: Any) -> Any:
+    """The frameworks accept any number as a weight, and the protocol only a count. A positive one stays positive."""
+    number = to_json(value)
+    if not isinstance(number, float) or number < 0 or number.is_integer():
+        return value
+    log_once(f"{field} is not a whole number, so it is rounded, to at least 1")
+    return max(1, round(number))
+
+
 def to_metrics(metrics: Mapping[str, Any]) -> dict[str, Any]:
     converted = {}
     for name, given in metrics.items():

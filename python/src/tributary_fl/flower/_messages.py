@@ -10,6 +10,7 @@ from flwr.common import Code, EvaluateIns, FitIns, ndarrays_to_parameters, param
 from flwr.compat.common import recorddict_compat as compat
 
 from .._process import log_once
+from .._report import round_weight
 from .._task import Task, is_numbered, require_order
 
 STEPS_KEY = "num-steps"
@@ -41,7 +42,7 @@ def read_reply(task: Task, content: RecordDict, options: Namespace) -> Reply:
             f"the reply has no metric {options.weight_key!r}, only {sorted(metrics)}: "
             "add it, or name the count of samples with --weight-key"
         )
-    samples = metrics.pop(options.weight_key)
+    samples = round_weight(options.weight_key, metrics.pop(options.weight_key))
     key = _find_arrays(content, options.arrays_key) if task.kind == "train" else None
     for name in (*content.array_records, *content.config_records):
         if name != key:

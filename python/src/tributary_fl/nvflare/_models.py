@@ -10,6 +10,7 @@ from nvflare.app_common.abstract.fl_model import FLModel, MetaKey, ParamsType
 
 from .._files import to_array
 from .._process import log_once
+from .._report import round_weight
 from .._task import Task
 
 SAMPLES_KEY = "samples"
@@ -33,9 +34,9 @@ def make_model(task: Task, exchange: str) -> FLModel:
 def send_model(task: Task, model: FLModel, logged: Mapping[str, Any]) -> None:
     meta = model.meta or {}
     metrics = {**logged, **(model.metrics or {})}
-    steps = meta.get(MetaKey.NUM_STEPS_CURRENT_ROUND)
+    steps = round_weight(MetaKey.NUM_STEPS_CURRENT_ROUND, meta.get(MetaKey.NUM_STEPS_CURRENT_ROUND))
     # NVFlare's FedAvg weighs by steps, and equally without them.
-    samples = meta.get(SAMPLES_KEY, steps or 1)
+    samples = round_weight(SAMPLES_KEY, meta.get(SAMPLES_KEY, steps or 1))
     if SAMPLES_KEY not in meta:
         weight = "its steps" if steps else "1"
         log_once(f"the {task.kind} reply has no meta[{SAMPLES_KEY!r}], so its samples and weight are {weight}")
