@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import os
 import socketserver
@@ -107,3 +108,10 @@ def tributary(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Tribu
         server.listen()
         yield server
         server.close()
+
+
+@pytest.fixture
+def no_automatic_collection() -> Iterator[None]:
+    gc.disable()
+    yield
+    gc.enable()

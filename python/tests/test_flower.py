@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import sys
 import types
+import weakref
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeAlias
@@ -169,6 +170,23 @@ def test_runs_a_numpy_client_only_on_an_ordered_file(tributary: Tributary, run: 
     run(ClientApp(lambda context: Client().to_client()))
     assert tributary.output() == {"w": [2, 4], "b": [10, 20], "count": 7}
     assert tributary.results == [DONE, {"samples": 0, "metrics": {}}, {"error": "ModelMismatch"}]
+
+
+@pytest.mark.usefixtures("no_automatic_collection")
+def test_frees_the_client_of_each_task(tributary: Tributary, run: Run) -> None:
+    alive: weakref.WeakSet[Client] = weakref.WeakSet()
+    counts = []
+
+    def make_client(context: Context) -> Any:
+        client = Client()
+        client.hooks = [client.fit]
+        alive.add(client)
+        counts.append(len(alive))
+        return client.to_client()
+
+    tributary.offer("train", "train")
+    run(ClientApp(make_client))
+    assert counts == [1, 1]
 
 
 @pytest.mark.parametrize(

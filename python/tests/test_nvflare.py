@@ -86,6 +86,20 @@ def test_rounds_a_fractional_weight(tributary: Tributary, run: Run) -> None:
     assert log.count("NUM_STEPS_CURRENT_ROUND is not a whole number") == 1
 
 
+@pytest.mark.usefixtures("no_automatic_collection")
+def test_frees_the_garbage_of_each_task(tributary: Tributary, run: Run) -> None:
+    tributary.offer("train")
+    log = run("""
+        import argparse, weakref
+        model, cycle = flare.receive(), argparse.Namespace()
+        cycle.own, reference = cycle, weakref.ref(cycle)
+        del cycle
+        flare.send(model)
+        print("left:", reference())
+    """)
+    assert "left: None" in log
+
+
 def test_a_chain_of_conditions_takes_one_branch_for_each_task(tributary: Tributary, run: Run) -> None:
     tributary.offer("evaluate", "train", "evaluate")
     run("""

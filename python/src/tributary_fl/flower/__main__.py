@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import argparse
+import gc
 from pathlib import Path
 
 from .. import tasks
@@ -35,6 +36,8 @@ def main() -> None:
     for task in pending:
         with task:
             node.run(task)
+        # A client with a reference cycle keeps its model and data, and Python's collector does not count bytes.
+        gc.collect()
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -175,3 +176,5 @@ class ClientAPI(APISpec):
     def _release(self) -> None:
         self._held = None
         self.finished += 1
+        # Earlier rounds' models may be in reference cycles, and Python's collector does not count bytes.
+        gc.collect()
