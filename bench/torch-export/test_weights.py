@@ -124,6 +124,14 @@ def test_parameters_pass_through_a_task_as_float32() -> None:
         set_parameters(other, arrays)
 
 
+def test_a_float8_buffer_passes_through_a_task_as_float32() -> None:
+    model, other = nn.Module(), nn.Module()
+    model.register_buffer("scale", torch.tensor([1.5]).to(torch.float8_e4m3fn))
+    other.register_buffer("scale", torch.zeros(1).to(torch.float8_e4m3fn))
+    set_parameters(other, get_parameters(model, ["scale"]))
+    assert get_parameters(other, ["scale"])["scale"].tolist() == [1.5]
+
+
 def test_names_pytorch_if_it_is_missing() -> None:
     code = "import sys; sys.modules['torch'] = None; import tributary_fl.torch"
     result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, timeout=60)

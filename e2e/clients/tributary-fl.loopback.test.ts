@@ -60,3 +60,14 @@ it.each([
 
   expect(new Set(harness.log.match(/(?<=network: ).*\n/g))).toEqual(new Set([`${harness.folder}/socket\n`]))
 })
+
+it.each(['task.parameters()', '{"w": task.parameters()["w"]}'])(
+  'takes %s of a model with an 8-bit float constant',
+  async (result) => {
+    const scale = { name: 'scale', dtype: 'F8_E4M3', shape: [1], data: Uint8Array.of(0x3c) } as const
+    await using harness = await TrainerHarness.start([floats('w', [1, 2]), scale])
+    const code = `import tributary_fl\nfor task in tributary_fl.tasks(): task.done(${result}, samples=3)`
+    harness.spawn(python, ['-c', code], { cwd: PROGRAMS, env: { PYTHONPATH: SOURCE, ...BYTECODE } })
+    expect(await harness.train()).toMatchObject({ samples: 3, tensors: { w: [1, 2] } })
+  },
+)

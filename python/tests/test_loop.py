@@ -1,6 +1,8 @@
 from __future__ import annotations
 
+import json
 import signal
+import sys
 import time
 from typing import Any, TypeAlias
 
@@ -37,6 +39,24 @@ def test_reads_a_task(tributary: Tributary) -> None:
     assert list(task.parameters()) == ["w", "b", "count"]
     assert task.parameters()["w"].flags.writeable
     assert current_task() is task
+
+
+def test_reads_float8_only_with_ml_dtypes(
+    tributary: Tributary, monkeypatch: pytest.MonkeyPatch, capsys: Capture
+) -> None:
+    types = {"a": "F8_E4M3", "b": "F8_E5M2", "c": "F8_E8M0"}
+    entries = {name: {"dtype": types[name], "shape": [1], "data_offsets": [i, i + 1]} for i, name in enumerate(types)}
+    header = json.dumps(entries).encode()
+    (tributary.folder / "global").write_bytes(len(header).to_bytes(8, "little") + header + b"\x3c\xc0\x81")
+    task = take(tributary, names=list(types))
+    task.done(task.parameters(), samples=1)
+    assert tributary.output() == {"a": [1.5], "b": [-2], "c": [4]}
+
+    monkeypatch.setitem(sys.modules, "ml_dtypes", None)
+    with take(tributary, names=list(types)) as task:
+        task.parameters()
+    assert tributary.results[1] == {"error": "ModelMismatch"}
+    assert "'a' has the type F8_E4M3, which NumPy lacks: pip install" in capsys.readouterr().err
 
 
 def test_repeats_calls_until_tributary_answers(tributary: Tributary, monkeypatch: pytest.MonkeyPatch) -> None:

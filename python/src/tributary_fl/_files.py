@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import json
 import os
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
@@ -10,7 +11,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
-from safetensors.numpy import load_file, save_file
+from safetensors import safe_open
+from safetensors.numpy import save_file
 
 from ._process import log
 
@@ -18,6 +20,12 @@ if TYPE_CHECKING:
     from numpy.typing import NDArray
 
 METADATA_KEY = "tributary.tensors"
+# NumPy lacks these types. The values are their names in ml_dtypes.
+FLOAT8 = {"F8_E4M3": "float8_e4m3fn", "F8_E5M2": "float8_e5m2", "F8_E8M0": "float8_e8m0fnu"}
+
+
+class ModelMismatch(ValueError):
+    """The campaign's tensors do not fit the trainer's model."""
 
 
 def save(
@@ -84,7 +92,7 @@ def to_array(name: str, tensor: Any) -> NDArray[Any]:
             tensor = tensor.float()
         tensor = tensor.numpy()
     array: NDArray[Any] = np.asarray(tensor)
-    if array.dtype.name == "bfloat16":
+    if array.dtype.name.startswith(("bfloat16", "float8")):
         array = array.astype(np.float32)
     if array.dtype.kind not in "fiub" or array.dtype.itemsize > 8:
         raise TypeError(f"tensor {name!r} has the type {array.dtype}: use floats, integers or booleans")
@@ -93,8 +101,30 @@ def to_array(name: str, tensor: Any) -> NDArray[Any]:
 
 
 def read_tensors(path: Path, names: Sequence[str]) -> dict[str, NDArray[Any]]:
-    stored = load_file(str(path))
-    return {name: stored[name] for name in names}
+    with path.open("rb") as file:
+        size = int.from_bytes(file.read(8), "little")
+        header = json.loads(file.read(size))
+        tensors = {}
+        with safe_open(str(path), "np") as stored:
+            for name in names:
+                entry = header[name]
+                if entry["dtype"] in FLOAT8:
+                    start, end = entry["data_offsets"]
+                    file.seek(8 + size + start)
+                    tensors[name] = _widen(name, entry["dtype"], file.read(end - start)).reshape(entry["shape"])
+                else:
+                    tensors[name] = stored.get_tensor(name)
+    return tensors
+
+
+def _widen(name: str, dtype: str, data: bytes) -> NDArray[Any]:
+    """Float32 has every 8-bit value, and unlike the types of ml_dtypes, Flower and PyTorch take it."""
+    try:
+        narrow = getattr(importlib.import_module("ml_dtypes"), FLOAT8[dtype])
+    except (ImportError, AttributeError):
+        problem = f"tensor {name!r} has the type {dtype}, which NumPy lacks"
+        raise ModelMismatch(f"{problem}: pip install 'ml_dtypes>=0.5'") from None
+    return np.frombuffer(data, narrow).astype(np.float32)
 
 
 def write_tensors(tensors: Mapping[str, Any], path: Path, metadata: dict[str, str] | None = None) -> None:

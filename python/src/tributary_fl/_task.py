@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Literal, get_args
 from urllib.parse import quote
 
 from ._connection import Connection
-from ._files import read_tensors, replacing, write_tensors
+from ._files import ModelMismatch, read_tensors, replacing, write_tensors
 from ._process import log, log_once
 from ._report import to_count, to_json, to_metrics
 
@@ -23,10 +23,6 @@ ErrorCode = Literal["OutOfMemory", "DataUnreadable", "ModelMismatch", "Failed"]
 PROGRESS_INTERVAL_SECONDS = 0.5
 PROGRESS_TIMEOUT_SECONDS = 5.0
 GONE = 410
-
-
-class ModelMismatch(ValueError):
-    """The campaign's tensors do not fit the trainer's model."""
 
 
 class Task:

@@ -13,7 +13,7 @@ import safetensors.torch
 import torch
 from torch import nn
 
-from .._task import ModelMismatch
+from .._files import ModelMismatch
 from ._state import METADATA_KEY, State, list_names, require
 
 
@@ -68,7 +68,7 @@ def set_parameters(model: nn.Module, parameters: Mapping[str, np.ndarray]) -> No
 
 
 def get_parameters(model: nn.Module, names: Iterable[str]) -> dict[str, np.ndarray]:
-    """Returns copies of the tensors in `task.names`, for `task.done`. Bfloat16 becomes float32."""
+    """Returns copies of the tensors in `task.names`, for `task.done`. Bfloat16 and float8 become float32."""
     tensors, wanted = State(model).tensors, list(names)
     unknown = [name for name in wanted if name not in tensors]
     if unknown:
@@ -77,7 +77,8 @@ def get_parameters(model: nn.Module, names: Iterable[str]) -> dict[str, np.ndarr
 
 
 def to_array(tensor: torch.Tensor) -> np.ndarray:
-    dtype = torch.float32 if tensor.dtype == torch.bfloat16 else tensor.dtype
+    is_float8 = tensor.is_floating_point() and tensor.element_size() == 1
+    dtype = torch.float32 if tensor.dtype == torch.bfloat16 or is_float8 else tensor.dtype
     array: np.ndarray = tensor.detach().to("cpu", dtype, copy=True).contiguous().numpy()
     return array
 
