@@ -19,7 +19,7 @@ import numpy as np
 import pytest
 from safetensors.numpy import load_file, save_file
 
-from tributary_fl import _loop, _process
+from tributary_fl import _health, _loop, _process
 from tributary_fl._frameworks import NO_TELEMETRY
 
 os.environ.update(NO_TELEMETRY)
@@ -101,6 +101,7 @@ def tributary(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Tribu
         monkeypatch.setenv("TRIBUTARY_TRAINER", folder)
         monkeypatch.setenv("TRIBUTARY_DATA", str(tmp_path / "data"))
         monkeypatch.setattr(_loop, "_current", None)
+        monkeypatch.setattr(_health, "_failures", None)
         monkeypatch.chdir(tmp_path)
         monkeypatch.syspath_prepend(tmp_path)
         _process.log_once.cache_clear()

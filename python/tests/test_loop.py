@@ -163,6 +163,31 @@ def test_with_fails_only_the_task(
 
 
 @pytest.mark.parametrize(
+    ("outcomes", "ending"),
+    [
+        ("cuda", "a CUDA error"),
+        ("done error error", "2 tasks in a row"),
+        ("done error skip error", "2 tasks in a row"),
+        ("done error done error", END),
+        ("done late late", END),
+        ("skip error error error", END),
+    ],
+)
+def test_exits_after_reporting_only_if_broken(tributary: Tributary, outcomes: str, ending: str) -> None:
+    planned = outcomes.split()
+    tributary.offer(*["evaluate"] * len(planned))
+    with pytest.raises(RuntimeError if ending == END else SystemExit, match=ending):
+        for index, task in enumerate(tasks()):
+            outcome = planned[index]
+            tributary.answers = [(410, None)] if outcome == "late" else []
+            with task:
+                if outcome not in ("done", "skip"):
+                    raise RuntimeError("CUDA error: device-side assert triggered" if outcome == "cuda" else "no luck")
+                task.done(samples=int(outcome == "done"))
+    assert len(tributary.results) == len(planned)
+
+
+@pytest.mark.parametrize(
     ("body", "codes"), [("raise MemoryError", ["OutOfMemory"]), ("break", ["Failed"]), ("raise KeyboardInterrupt", [])]
 )
 def test_reports_the_open_task_when_the_program_ends(tributary: Tributary, body: str, codes: list[str]) -> None:

@@ -13,6 +13,7 @@ from urllib.parse import quote
 
 from ._connection import Connection
 from ._files import ModelMismatch, read_tensors, replacing, write_tensors
+from ._health import exit_if_broken, record_failure, record_success
 from ._process import log, log_once
 from ._report import to_count, to_json, to_metrics
 
@@ -26,7 +27,10 @@ GONE = 410
 
 
 class Task:
-    """End it with `done` or `fail`. Inside `with task:`, an exception is logged and fails only this task."""
+    """End it with `done` or `fail`. Inside `with task:`, an exception is logged and fails only this task.
+
+    The process then exits if it seems broken: after a CUDA error, or the second failure in a row since a success.
+    """
 
     def __init__(self, connection: Connection, fields: Mapping[str, Any]) -> None:
         self.kind: Literal["train", "evaluate"] = fields["kind"]
@@ -107,6 +111,9 @@ class Task:
             self._write(parameters, state)
         elif parameters is not None or state is not None:
             raise ValueError("an evaluate task takes no parameters and no state: check task.kind")
+        # A skipped evaluation says nothing about the process.
+        if result["samples"]:
+            record_success()
         return self._send(result)
 
     def fail(self, code: ErrorCode = "Failed") -> None:
@@ -126,6 +133,10 @@ class Task:
         traceback.print_exception(type(error), error, trace)
         if self.open:
             self.fail(classify(error))
+            # A task that was already over may have failed only because its files are gone.
+            if not self._over:
+                record_failure()
+        exit_if_broken(error)
         return True
 
     def _file(self, field: str) -> Path:
