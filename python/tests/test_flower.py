@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import os
 import sys
 import types
 import weakref
@@ -84,6 +85,12 @@ def test_training_overrides_pyproject_but_not_config(tributary: Tributary, run: 
     run_config, sent = see_configs(tributary, run, learningRate=0.5, epochs=3, batchSize=8, config=given)
     assert [run_config["learning-rate"], sent["lr"], sent["local-epochs"], sent["batch-size"]] == [0.5, 0.5, 2, 8]
     assert "local-epochs of trainer.container.config takes the place of training.epochs" in capsys.readouterr().err
+
+
+def test_leaves_a_read_only_directory(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os, "access", lambda *_: False)
+    run(make_app())
+    assert Path.cwd() != tmp_path and Path("pyproject.toml").read_text() == PYPROJECT
 
 
 def by_position(message: Message, _context: Context) -> Message:

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from .. import tasks
 from .._frameworks import add_version_flag, prepare_framework
+from .._workdir import enter_writable_directory
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -31,6 +32,7 @@ def main() -> None:
     from ._config import read_defaults
     from ._node import Node
 
+    enter_writable_directory()
     app, module_file = load_app(options.app)
     node = Node(app, read_defaults(options.pyproject, module_file), options)
     for task in pending:

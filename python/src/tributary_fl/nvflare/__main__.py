@@ -5,6 +5,7 @@ from pathlib import Path
 
 from .. import tasks
 from .._frameworks import add_version_flag, prepare_framework
+from .._workdir import enter_writable_directory
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -36,7 +37,7 @@ def main() -> None:
     pending = tasks()
     prepare_framework("nvflare", options.allow_untested_version)
     from ._api import ClientAPI
-    from ._script import enter_writable_directory, mentions_evaluation, run_forever
+    from ._script import mentions_evaluation, run_forever
 
     script = options.script.absolute()
     evaluate = "always" if options.evaluate == "auto" and mentions_evaluation(script) else options.evaluate

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import ast
-import atexit
 import os
 import runpy
-import shutil
 import sys
-import tempfile
 import traceback
 from pathlib import Path
 
@@ -23,19 +20,6 @@ def mentions_evaluation(script: Path) -> bool:
     """The first task is an evaluation, so this must be known before the script has asked for a task's kind."""
     nodes = ast.walk(ast.parse(script.read_bytes(), str(script)))
     return any(getattr(node, "attr", getattr(node, "id", "")) in ("is_evaluate", "get_task_name") for node in nodes)
-
-
-def enter_writable_directory() -> None:
-    """Scripts save checkpoints in their working directory, which is read-only in a pod. Its files are linked."""
-    original = Path.cwd()
-    if os.access(original, os.W_OK):
-        return
-    scratch = Path(tempfile.mkdtemp(prefix="tributary-nvflare-"))
-    atexit.register(shutil.rmtree, scratch, ignore_errors=True)
-    for entry in original.iterdir():
-        (scratch / entry.name).symlink_to(entry)
-    os.chdir(scratch)
-    log(f"{original} is read-only, so the script runs in {scratch}, with links to its files")
 
 
 def run_forever(script: Path, arguments: list[str], api: ClientAPI) -> None:
