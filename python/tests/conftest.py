@@ -104,7 +104,7 @@ def tributary(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Tribu
         monkeypatch.setattr(_health, "_failures", None)
         monkeypatch.chdir(tmp_path)
         monkeypatch.syspath_prepend(tmp_path)
-        _process.log_once.cache_clear()
+        _process.already_logged.clear()
         server = Tributary(Path(folder))
         server.listen()
         yield server

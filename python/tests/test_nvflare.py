@@ -1,15 +1,20 @@
 from __future__ import annotations
 
 import os
+import subprocess
 import sys
 from collections.abc import Callable
 from pathlib import Path
 from textwrap import dedent
+from types import SimpleNamespace
 from typing import TypeAlias
 
 import pytest
-from conftest import END, Tributary
+from conftest import END, SOURCE, Tributary
+from nvflare.client import api
 
+from tributary_fl import _loop
+from tributary_fl.nvflare import _rerun
 from tributary_fl.nvflare.__main__ import main
 
 Capture: TypeAlias = pytest.CaptureFixture[str]
@@ -24,11 +29,21 @@ while flare.is_running():
 
 @pytest.fixture
 def run(tributary: Tributary, monkeypatch: pytest.MonkeyPatch, capsys: Capture) -> Run:
+    # A loop stands in for the exit and the exec, which would import NVFlare again for each run.
+    at_exit: list[Callable[[], None]] = []
+    monkeypatch.setattr(_rerun, "atexit", SimpleNamespace(register=at_exit.append))
+    monkeypatch.setattr(os, "execve", lambda _file, _arguments, environment: os.environ.update(environment))
+
     def run_script(body: str, *options: str) -> str:
         Path("client.py").write_text(f"import nvflare.client as flare\nflare.init()\n{dedent(body)}")
-        monkeypatch.setattr(sys, "argv", ["nvflare", *options, "client.py", "--evaluate", "own"])
         with pytest.raises(SystemExit, match="client.py ended before it received a task"):
-            main()
+            while True:
+                monkeypatch.setattr(sys, "argv", ["nvflare", *options, "client.py", "--evaluate", "own"])
+                monkeypatch.setattr(_loop, "_current", None)
+                api.context_dict.clear()
+                api.default_context = None
+                main()
+                at_exit.pop()()
         captured = capsys.readouterr()
         return captured.out + captured.err
 
@@ -153,6 +168,27 @@ def test_an_error_fails_only_its_task(tributary: Tributary, run: Run, statement:
     assert logged in log
 
 
+def test_each_run_has_a_new_interpreter_and_keeps_an_unreceived_task(tributary: Tributary) -> None:
+    tributary.offer("train", "train")
+    script = """
+        import atexit, multiprocessing, nvflare.client as flare
+        multiprocessing.set_start_method("spawn")
+        atexit.register(print, "cleaned up")
+        flare.init()
+        flare.send(flare.receive())
+        unclosed = open("runs", "a")
+        unclosed.write("x")
+        flare.is_running()
+    """
+    Path("client.py").write_text(dedent(script))
+    command = [sys.executable, "-m", "tributary_fl.nvflare", "client.py"]
+    environment = {**os.environ, "PYTHONPATH": str(SOURCE)}
+    ended = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120)
+    assert tributary.results == [TRAINED, TRAINED], ended.stderr
+    assert (ended.stdout, Path("runs").read_text()) == ("cleaned up\n" * 3, "xx")
+    assert ended.stderr.count("see --exchange") == 1
+
+
 def test_does_not_repeat_a_script_that_takes_no_task(tributary: Tributary, run: Run) -> None:
     assert run("print('started')") == "started\n"
     assert tributary.requests == []
@@ -164,6 +200,11 @@ def test_leaves_a_read_only_directory(
     # Tests may run as root, whom no mode stops.
     monkeypatch.setattr(os, "access", lambda *_: False)
     Path("settings").write_text("kept")
-    run("from pathlib import Path; Path('checkpoint').write_text(Path('settings').read_text())")
-    assert Path("checkpoint").read_text() == "kept"
+    tributary.offer("train")
+    run("""
+        with open("settings") as settings, open("checkpoint", "a") as checkpoint:
+            checkpoint.write(settings.read())
+        flare.send(flare.receive())
+    """)
+    assert Path("checkpoint").read_text() == "kept" * 2
     assert not (tmp_path / "checkpoint").exists()

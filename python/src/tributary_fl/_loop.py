@@ -5,8 +5,9 @@ from __future__ import annotations
 import atexit
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
+from typing import Any
 
 from ._connection import Connection
 from ._process import log
@@ -21,13 +22,24 @@ def tasks() -> Iterator[Task]:
 
     A task that is left without `done` or `fail` is failed when the next one is asked for, or when Python exits.
     """
+    return _poll(_connect())
+
+
+def resume(fields: Mapping[str, Any]) -> Task:
+    """Takes over a task that this process received before an exec. Asking for it again would count as a crash."""
+    global _current
+    _current = os.getpid(), Task(_connect(), fields)
+    return _current[1]
+
+
+def _connect() -> Connection:
     folder = os.environ.get("TRIBUTARY_TRAINER")
     if not folder:
         raise RuntimeError(
             "TRIBUTARY_TRAINER is not set. Tributary starts this program: name it in "
             "spec.trainer.container.command of a FederatedRound, and try it with `tributary run --allow-trainer`"
         )
-    return _poll(Connection(Path(folder).absolute()))
+    return Connection(Path(folder).absolute())
 
 
 def current_task() -> Task:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-import functools
 import io
 import os
 import signal
 import sys
+
+MAX_REMEMBERED = 1024
+already_logged: set[str] = set()
 
 
 def log(message: str) -> None:
@@ -14,9 +16,11 @@ def log(message: str) -> None:
     print(f"tributary: {message}", file=sys.stderr, flush=True)
 
 
-@functools.lru_cache(maxsize=1024)
 def log_once(message: str) -> None:
-    log(message)
+    if message not in already_logged:
+        log(message)
+    if len(already_logged) < MAX_REMEMBERED:
+        already_logged.add(message)
 
 
 def prepare_process() -> None:

@@ -15,8 +15,13 @@ from ._process import log
 MAX_ENTRIES = 10_000
 
 
-def enter_writable_directory() -> None:
+def enter_writable_directory(earlier: str | None = None) -> None:
+    """`earlier` is the working directory that this process chose before an exec."""
     original = Path.cwd()
+    if earlier is not None:
+        if Path(earlier) != original:
+            _enter(Path(earlier))
+        return
     if os.access(original, os.W_OK):
         return
     names = _list(original, MAX_ENTRIES)
@@ -24,12 +29,16 @@ def enter_writable_directory() -> None:
         log(f"{original} stays read-only, because it is unreadable or has over {MAX_ENTRIES} entries: write to $HOME")
         return
     scratch = Path(tempfile.mkdtemp(prefix="tributary-"))
-    atexit.register(shutil.rmtree, scratch, ignore_errors=True)
+    _enter(scratch)
     linked = _mirror(original, names, scratch)
-    os.chdir(scratch)
     log(f"{original} is read-only, so the working directory is {scratch}, with its folders and links to its files")
     if linked:
         log(f"{len(linked)} large or unreadable folders stay read-only, such as {linked[0]}")
+
+
+def _enter(scratch: Path) -> None:
+    atexit.register(shutil.rmtree, scratch, ignore_errors=True)
+    os.chdir(scratch)
 
 
 def _mirror(original: Path, names: list[str], scratch: Path) -> list[Path]:

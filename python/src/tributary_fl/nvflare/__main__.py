@@ -1,11 +1,13 @@
 from __future__ import annotations
 
 import argparse
+from itertools import chain
 from pathlib import Path
 
 from .. import tasks
 from .._frameworks import add_version_flag, prepare_framework
-from .._workdir import enter_writable_directory
+from .._loop import resume
+from ._rerun import Rerun
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -34,15 +36,19 @@ def parse_arguments() -> argparse.Namespace:
 
 def main() -> None:
     options = parse_arguments()
+    script = options.script.absolute()
     pending = tasks()
+    rerun = Rerun()
+    if rerun.carried.get("task"):
+        pending = chain([resume(rerun.carried["task"])], pending)
     prepare_framework("nvflare", options.allow_untested_version)
     from ._api import ClientAPI
-    from ._script import mentions_evaluation, run_forever
+    from ._script import mentions_evaluation, run_script
 
-    script = options.script.absolute()
     evaluate = "always" if options.evaluate == "auto" and mentions_evaluation(script) else options.evaluate
-    enter_writable_directory()
-    run_forever(script, options.arguments, ClientAPI(pending, options.exchange, evaluate))
+    api = ClientAPI(pending, options.exchange, rerun.carried.get("evaluate", evaluate))
+    run_script(script, options.arguments, api)
+    rerun.request(**api.carry_over())
 
 
 if __name__ == "__main__":

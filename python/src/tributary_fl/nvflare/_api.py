@@ -141,7 +141,10 @@ class ClientAPI(APISpec):
             self._release()
         elif held and (held.model is not None or held.declined):
             self._abandon(held)
-        self._latest = self._held.task if self._held else None
+
+    def carry_over(self) -> dict[str, Any]:
+        """What the script's next run needs."""
+        return {"task": self._held.task._fields if self._held else None, "evaluate": self._evaluate}
 
     def _expect_evaluation(self) -> None:
         if self._evaluate == "auto":

@@ -1,15 +1,13 @@
-"""Runs the script as `python SCRIPT` would, and again whenever it ends after a task."""
+"""Runs the script as `python SCRIPT` would."""
 
 from __future__ import annotations
 
 import ast
-import os
 import runpy
 import sys
 import traceback
 from pathlib import Path
 
-from nvflare.client import api as flare
 from nvflare.client.api_context import APIContext
 
 from .._process import log
@@ -22,20 +20,14 @@ def mentions_evaluation(script: Path) -> bool:
     return any(getattr(node, "attr", getattr(node, "id", "")) in ("is_evaluate", "get_task_name") for node in nodes)
 
 
-def run_forever(script: Path, arguments: list[str], api: ClientAPI) -> None:
+def run_script(script: Path, arguments: list[str], api: ClientAPI) -> None:
     # NVFlare has no public way to supply another implementation.
     APIContext._create_client_api = lambda _context, _type: api
     sys.path.insert(0, str(script.parent))
-    directory = Path.cwd()
-    while True:
-        os.chdir(directory)
-        sys.argv = [str(script), *arguments]
-        flare.context_dict.clear()
-        flare.default_context = None
-        before = api.finished
-        api.script_ended(_run(script))
-        if api.finished == before:
-            raise SystemExit(f"tributary: {script.name} ended before it received a task")
+    sys.argv = [str(script), *arguments]
+    api.script_ended(_run(script))
+    if not api.finished:
+        raise SystemExit(f"tributary: {script.name} ended before it received a task")
 
 
 def _run(script: Path) -> BaseException | None:
