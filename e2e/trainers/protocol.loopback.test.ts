@@ -118,6 +118,25 @@ describe('a task', () => {
     })
   })
 
+  it('keeps every value of a tensor that is read in several slices', async () => {
+    const values = Array.from({ length: 600_001 }, (_, index) => index)
+    await harness[Symbol.asyncDispose]()
+    harness = await TrainerHarness.start([floats('first', [1]), floats('large', values, undefined, 'F64')])
+    const trained = harness.trainOnly()
+    const task = await take()
+    const [large] = decodeSafetensors(await readFile(locate(task.parameters))).tensors
+    expect(Buffer.compare(large?.data ?? Buffer.of(), toBytes(Float64Array.from(values)))).toBe(0)
+    await finish(task, [
+      floats('first', [3]),
+      floats(
+        'large',
+        values.map((value) => 2 * value),
+      ),
+    ])
+    await trained
+    expect(Buffer.compare(await harness.readUpdate(), toBytes(Float32Array.from([2, ...values])))).toBe(0)
+  })
+
   it('has the settings of spec.training and the config', async () => {
     const training = { batchSize: 4, optimizer: { type: 'Adam', beta1: 0.8 }, loss: { type: 'Huber' } }
     harness.settings = { training, config: { depth: '3' } }

@@ -66,6 +66,8 @@ class ContainerTrainer implements Trainer<ModelFiles> {
   readonly #files: TaskFiles
   /** An assignment may have several tasks. If the trainer did not come for one, the others do not wait again. */
   readonly #absences = new WeakMap<AbortSignal, TrainingFailure>()
+  /** Reused, because allocating it in each round makes V8 run full garbage collections. */
+  #update = new Float32Array(0)
   /** Reported with the next evaluation. */
   #lastTraining: { readonly samples: number; readonly notes: readonly string[] } = { samples: 0, notes: [] }
 
@@ -185,7 +187,9 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     const { output, outputState } = nameOutputs(id)
     await using file = await this.#parts.folder.open(output, 'output')
     if (!file) throw new InvalidResultError("there is no file at the task's output")
-    const trained = await readUpdate(model, file)
+    const { parameterCount } = model.descriptor
+    if (this.#update.length !== parameterCount) this.#update = new Float32Array(parameterCount)
+    const trained = await readUpdate(model, file, this.#update)
     const local = await this.#storeState(job, outputState)
     return { ...trained, local, samples, steps: Math.max(1, steps), loss: loss ?? 0 }
   }

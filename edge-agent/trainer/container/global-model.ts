@@ -16,7 +16,7 @@ export interface FileTensor extends StoredTensor {
 }
 
 /** Elements per read. */
-export const SLICE = 1024 * 1024
+export const SLICE = 256 * 1024
 
 export class GlobalModel implements AsyncDisposable {
   readonly descriptor: TensorDescriptor

@@ -23,11 +23,16 @@ export interface TrainedUpdate {
   readonly notes: string[]
 }
 
-export async function readUpdate(model: GlobalModel, file: FileHandle): Promise<TrainedUpdate> {
+/** @param update has one value for each parameter, and is overwritten */
+export async function readUpdate(
+  model: GlobalModel,
+  file: FileHandle,
+  update: Float32Array,
+): Promise<TrainedUpdate> {
   try {
     const tensors = (await readHeader(file)).tensors.map((tensor) => ({ ...tensor, file }))
     const { found, ignored } = matchTensors(model.descriptor, tensors)
-    const update = await subtract(model, found)
+    await subtract(model, found, update)
     const notes = await checkConstants(model, found)
     if (ignored.length > 0)
       notes.push(`ignored ${ignored.length} integer or boolean tensors of the trainer that the model lacks`)
@@ -40,9 +45,8 @@ export async function readUpdate(model: GlobalModel, file: FileHandle): Promise<
 
 type Found = ReadonlyMap<string, readonly FileTensor[]>
 
-async function subtract(model: GlobalModel, found: Found): Promise<Float32Array> {
+async function subtract(model: GlobalModel, found: Found, update: Float32Array): Promise<void> {
   const { parameters, parameterCount } = model.descriptor
-  const update = new Float32Array(parameterCount)
   const buffer = new Float32Array(Math.min(SLICE, parameterCount))
   for (const { name, offset } of parameters) {
     const [trained, ...copies] = found.get(name) as [FileTensor, ...FileTensor[]]
@@ -66,7 +70,6 @@ async function subtract(model: GlobalModel, found: Found): Promise<Float32Array>
       )
     }
   }
-  return update
 }
 
 /** Returns false unless all differences are finite. */
