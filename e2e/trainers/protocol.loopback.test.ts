@@ -278,6 +278,23 @@ describe('a result', () => {
     await trained
   })
 
+  it('tells the trainer of unknown fields, and of a model that it did not change', async () => {
+    const trained = harness.train()
+    const { body } = await finish(await take(), STORED, { samples: 1, loss: 1 })
+    const notes = [
+      'unknown fields are dropped: loss; metrics belong in "metrics"',
+      'the trainer returned the model unchanged',
+    ]
+    expect(JSON.parse(body)).toEqual({ notes })
+    await trained
+  })
+
+  it('tells the trainer where its JSON is broken', async () => {
+    const failure = catchFailure(harness.train())
+    expect((await finish(await take(), TRAINED, '{"samples":.5}')).body).toContain("Unexpected token '.'")
+    await failure
+  })
+
   it('tells the trainer itself which of its tensors are unknown', async () => {
     const failure = catchFailure(harness.train())
     expect((await finish(await take(), [...TRAINED, floats(SECRET, [1])])).body).toContain(SECRET)

@@ -85,7 +85,10 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     const accept = async (id: string, body: string) => {
       const report = parseResult(body)
       const result = await this.#readTrained(job, model, id, report)
-      return { result, notes: [...result.notes, ...describeUnusedInTraining(report, getSettings(job))] }
+      return {
+        result,
+        notes: [...report.notes, ...result.notes, ...describeUnusedInTraining(report, getSettings(job))],
+      }
     }
     const handlers = { accept, onProgress: throttleProgress(onProgress) }
     const { update, notes, local, ...figures } = await this.#run(job, model, handlers, signal)
@@ -100,7 +103,7 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     const accept = async (_id: string, body: string) => {
       const report = await Promise.resolve(body).then(parseResult)
       const { trainerNotes, ...result } = toTrainerEvaluation(report, getSettings(job), job.evaluation)
-      return { result: { ...result, samples: report.samples }, notes: trainerNotes }
+      return { result: { ...result, samples: report.samples }, notes: [...report.notes, ...trainerNotes] }
     }
     const { notes, ...result } = await this.#run(job, model, { accept }, signal)
     const samples = this.#lastTraining.samples + result.samples

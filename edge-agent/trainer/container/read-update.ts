@@ -34,6 +34,7 @@ export async function readUpdate(
     const { found, ignored } = matchTensors(model.descriptor, tensors)
     await subtract(model, found, update)
     const notes = await checkConstants(model, found)
+    if (update.every((value) => value === 0)) notes.push('the trainer returned the model unchanged')
     if (ignored.length > 0)
       notes.push(`ignored ${ignored.length} integer or boolean tensors of the trainer that the model lacks`)
     return { update, notes }
