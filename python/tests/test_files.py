@@ -108,3 +108,9 @@ def test_another_version_needs_the_flag(monkeypatch: pytest.MonkeyPatch, capsys:
         prepare_framework("flwr", allow_untested=False)
     prepare_framework("flwr", allow_untested=True)
     assert "tested only with 0.1" in capsys.readouterr().err
+
+
+def test_refuses_a_model(tmp_path: Path) -> None:
+    model: Any = type("Module", (), {"state_dict": dict})()
+    with pytest.raises(TypeError, match="pass its state_dict"):
+        save(model, tmp_path / "model.safetensors")

@@ -206,3 +206,10 @@ def test_logs_at_once_and_ends_on_sigterm_as_pid_1(tributary: Tributary) -> None
             assert process.wait(timeout=120) == signal.SIGTERM
         finally:
             process.kill()
+
+
+def test_refuses_a_state_that_is_not_bytes(tributary: Tributary) -> None:
+    task = take(tributary)
+    state: Any = {"a": 1}
+    with pytest.raises(TypeError, match="state is a dict: pass bytes"):
+        task.done(task.parameters(), samples=1, state=state)

@@ -42,6 +42,8 @@ def save(
     Flower. `frozen` tensors never change, and `buffers` are averaged exactly. `tied` maps a name to the name of the
     tensor whose values it shares; tensors that are the same memory are tied without it. Bfloat16 is stored as float32.
     """
+    if hasattr(tensors, "state_dict"):
+        raise TypeError("tensors is a model: pass its state_dict(), or use tributary_fl.torch.save")
     named = dict(tensors) if isinstance(tensors, Mapping) else {str(i): one for i, one in enumerate(tensors)}
     aliases = dict(tied or {})
     if not named:

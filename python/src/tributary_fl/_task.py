@@ -154,6 +154,8 @@ class Task:
     def _write(self, parameters: Mapping[str, Any] | Sequence[Any] | None, state: bytes | None) -> None:
         if parameters is None:
             raise ValueError("a train task needs the trained parameters: task.done(parameters, samples=...)")
+        if state is not None and not isinstance(state, (bytes, bytearray, memoryview)):
+            raise TypeError(f"state is a {type(state).__name__}: pass bytes, such as json.dumps(state).encode()")
         if not isinstance(parameters, Mapping):
             require_order(self)
             if len(parameters) != len(self.names):
