@@ -54,6 +54,14 @@ export const RELIABILITY: Page = {
         'throughout. A response is wrong if the node’s version went backward or the same version changed its ' +
         'prediction.',
     },
+    trainers: {
+      text:
+        'A Python [trainer](../guides/trainers.md) runs in containers on four nodes, in zones, with `Int8`. ' +
+        'Trainers, Tributary’s containers and the hub are killed during training, upload and evaluation. Each ' +
+        'update marks its own cell of a tensor with a counter from its local state, which exposes losses and ' +
+        'duplicates. Five campaigns of two rounds then have one failure each: on one node, or on all for the ' +
+        'image, which is missing and has the pull policy `Never`.',
+    },
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
     upgrade: { text: 'A campaign runs while Helm upgrades the cluster from 0.1.0 to the current release.' },
     'older-agents': { text: 'The current operator and hub roll out and pin versions on 0.1.0 agents.' },
