@@ -96,6 +96,18 @@ it('reports failures from the two newest rounds, even after a restart in round 1
   }
 })
 
+it('relays both failures of a node that failed in training and in evaluation', async () => {
+  const zone = await createCampaign('zone', 1)
+  await zone.current!.addFailure({
+    ...{ participant: 'a', attempt: 1, during: 'training', reason: 'TrainerFailed', message: '' },
+    evaluation: { reason: 'TrainingDiverged', message: '' },
+  })
+  expect(listNodeMessages(zone).map(([, { kind }]) => kind?.value)).toMatchObject([
+    { attempt: 1, failure: { reason: 'TrainerFailed' } },
+    { attempt: undefined, failure: { reason: 'TrainingDiverged' } },
+  ])
+})
+
 describe('givenUp in the zone report', () => {
   const update = { digest: base.digest, size: 16, samples: 3, steps: 2, loss: 0.5, acceptedMs: 9_000 }
   const short = { attempt: 1, closedMs: 9_000, reason: 'QuorumOutOfReach' }

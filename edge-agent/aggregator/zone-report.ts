@@ -86,7 +86,7 @@ function listNodeResults(round: Round): KeyedMessage[] {
       return [`${number}/${node}/evaluation`, message] as KeyedMessage
     },
   )
-  const failures = [...round.failures.values()].map(({ participant: node, reason, message, ...failure }) => {
+  const failures = round.listFailures().map(({ participant: node, reason, message, ...failure }) => {
     const attempt = failure.during === 'training' ? failure.attempt : undefined
     const value = { node, failure: { round: number, reason, message }, attempt }
     const payload: AggregatorMessage = { kind: { $case: 'failure', value } }

@@ -4,12 +4,23 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'
 import { isLastRound } from '#federation/coordinator/plan/plan.ts'
+import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
+
+/** A container trainer that gave one of these answers is free. Without its node, the round may look like the best. */
+const ANSWERED_FAILURES = new Set(['TrainerFailed', 'TrainerResultInvalid', 'TrainingDiverged'])
 
 export function selectEvaluators(campaign: Campaign, round: Round): string[] {
   const failed = round.failedInTraining()
-  return listCandidates(campaign, round).filter(
-    (node) => !failed.has(node) && campaign.getPod(node) !== undefined,
+  const candidates = listCandidates(campaign, round).filter((node) => !failed.has(node))
+  const nodes = usesTrainer(campaign.plan) ? adaptToTrainers(round, candidates) : candidates
+  return nodes.filter((node) => campaign.getPod(node) !== undefined)
+}
+
+function adaptToTrainers(round: Round, candidates: readonly string[]): string[] {
+  const answered = round.attempt.participants.filter((node) =>
+    ANSWERED_FAILURES.has(round.getFailure(node)?.reason ?? ''),
   )
+  return [...candidates, ...answered].sort()
 }
 
 function listCandidates(campaign: Campaign, { number, attempt, commit }: Round): readonly string[] {

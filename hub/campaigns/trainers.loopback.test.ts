@@ -299,6 +299,46 @@ describe('results', () => {
   })
 })
 
+describe('evaluators', () => {
+  const failure = (reason: string) => ({ round: 1, reason, message: '' })
+
+  it.each([
+    { reason: 'TrainerFailed', loss: 50.5 },
+    { reason: 'TrainerResultInvalid', loss: 50.5 },
+    { reason: 'TrainingDiverged', loss: 50.5 },
+    { reason: 'TrainerHung', loss: 1 },
+  ])('gives the loss $loss if the harder node fails its training with $reason', async ({ reason, loss }) => {
+    await scenario.applyCampaign(plan(1))
+    const [a, b] = [connect('a'), connect('b')]
+    await b.waitFor('train')
+    b.send({ kind: { $case: 'failure', value: failure(reason) } })
+    await upload('a', await a.waitFor('train'))
+    await respond(a)
+    if (loss > 1) await respond(b, { metrics: { loss: 100 } })
+    const { current, participants } = await waitUntilDone(1)
+    expect([current?.metrics, participants[1]?.failureReason]).toEqual([{ loss }, reason])
+  })
+
+  it("asks a zone's failed node, and keeps its training failure if the evaluation fails too", async () => {
+    await scenario.applyCampaign(plan(1, { tiers: [tierNode('east', ['a', 'b'])] }))
+    const controller = new TestEdgeController(scenario, 'east')
+    const report = (node: string, reason: string, attempt?: number) =>
+      controller.send({ kind: { $case: 'failure', value: { node, failure: failure(reason), attempt } } })
+    await controller.waitFor(({ basis }) => basis !== undefined)
+    report('b', 'TrainerFailed', 1)
+    await controller.deliver([{ node: 'a', samples: 1, values: [4, 0, 0, 0] }])
+    await controller.waitFor(({ merged }) => merged?.evaluators.join() === 'a,b')
+    // A new stream repeats the training failure, which does not answer the evaluation.
+    report('b', 'TrainerFailed', 1)
+    report('a', 'TrainerFailed')
+    await controller.waitFor(({ merged }) => merged?.evaluators.join() === 'b')
+    report('b', 'TrainingDiverged')
+    expect((await waitUntilDone(1)).current?.noMetrics).toContain('2 nodes failed to evaluate')
+    await scenario.restart()
+    expect((await waitForFailure('b'))?.failureReason).toBe('TrainerFailed')
+  })
+})
+
 describe('merging', () => {
   const NODES = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
   const LAYOUT = updateLayout([{ shape: [4], trainable: true }], [])

@@ -237,6 +237,13 @@ export class Round {
     return this.evaluations.has(participant) && !this.result?.evaluators.length
   }
 
+  /** A node that failed in both training and evaluation has two entries, in that order. */
+  listFailures(): FailureRecord[] {
+    return [...this.failures.values()].flatMap(({ evaluation, ...failure }) =>
+      evaluation ? [failure, { ...failure, ...evaluation, during: 'evaluation' as const }] : [failure],
+    )
+  }
+
   failedInTraining(): Set<string> {
     const failed = [...this.failures.keys()].filter((name) => this.getFailure(name)?.during === 'training')
     return new Set(failed)
@@ -254,7 +261,8 @@ export class Round {
   }
 
   #hasAnswered(participant: string): boolean {
-    return this.evaluations.has(participant) || this.failures.get(participant)?.during === 'evaluation'
+    const failure = this.failures.get(participant)
+    return this.evaluations.has(participant) || failure?.during === 'evaluation' || !!failure?.evaluation
   }
 
   isShort(): boolean {

@@ -15,8 +15,9 @@ import { validateEvaluation } from './validate-evaluation.ts'
 import { saveConflict, recordZoneDrop } from '../updates/accept-update.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
+import type { FailureRecord } from '../store/records.ts'
 import type { EvaluationRecord } from '../store/results.ts'
-import { getTrainer } from '../planned-trainer.ts'
+import { getTrainer, usesTrainer } from '../planned-trainer.ts'
 import { findTrainingRound } from '../placement.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
@@ -127,11 +128,13 @@ export async function recordSummary(campaign: Campaign, node: string, summary: D
   campaign.changedFor(node)
 }
 
-/** @param failure includes `attempt` if the report might be delivered again during a later attempt */
+/** Includes `attempt` if the report might be delivered again during a later attempt. */
+type ReportedFailure = ParticipantFailure & Pick<MemberFailure, 'attempt'>
+
 export async function recordFailure(
   campaign: Campaign,
   node: string,
-  failure: ParticipantFailure & Pick<MemberFailure, 'attempt'>,
+  failure: ReportedFailure,
 ): Promise<void> {
   await campaign.lockedFor(node, async () => {
     const stale = findTrainingRound(campaign, node)
@@ -141,14 +144,26 @@ export async function recordFailure(
     if (round !== stale && round.closed) return
     if ((failure.attempt ?? Number.POSITIVE_INFINITY) < round.attempt.attempt) return
     const during = round !== stale && round.result ? 'evaluation' : 'training'
-    if (round.getFailure(node)?.during === during) return
-    await round.addFailure({
-      participant: node,
-      attempt: round.attempt.attempt,
-      during,
-      reason: failure.reason.slice(0, MAX_REASON_LENGTH),
-      message: failure.message.slice(0, MAX_MESSAGE_LENGTH),
-    })
+    await saveFailure(campaign, round, { ...failure, node, during })
   })
   campaign.changedFor(node)
+}
+
+async function saveFailure(
+  { plan }: Campaign,
+  round: Round,
+  failure: ReportedFailure & Pick<FailureRecord, 'during'> & { readonly node: string },
+): Promise<void> {
+  const { node, during } = failure
+  const known = round.getFailure(node)
+  if (known?.during === during) return
+  const cause = {
+    reason: failure.reason.slice(0, MAX_REASON_LENGTH),
+    message: failure.message.slice(0, MAX_MESSAGE_LENGTH),
+  }
+  if (known?.during !== 'training' || !usesTrainer(plan))
+    return round.addFailure({ participant: node, attempt: round.attempt.attempt, during, ...cause })
+  // The training failure stays the one that is shown. A report with an attempt is an edge controller's repeat of it.
+  if (failure.attempt === undefined && round.awaitsEvaluation(node))
+    await round.addFailure({ ...known, evaluation: cause })
 }

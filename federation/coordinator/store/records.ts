@@ -201,6 +201,8 @@ export const FailureRecord = z.object({
   during: z.enum(['training', 'evaluation']),
   reason: z.string(),
   message: z.string(),
+  /** A container trainer that failed in training is still asked to evaluate, and may fail again. */
+  evaluation: z.object({ reason: z.string(), message: z.string() }).optional(),
 })
 export type FailureRecord = z.infer<typeof FailureRecord>
 

@@ -4,10 +4,11 @@ import type { Round } from '#federation/coordinator/campaign/round.ts'
 const MAX_QUOTED_LENGTH = 512
 
 export function explainMissingMetrics(
-  round: Pick<Round, 'result' | 'failures' | 'evaluations' | 'missingEvaluations'>,
+  round: Pick<Round, 'result' | 'listFailures' | 'evaluations' | 'missingEvaluations'>,
   hasTrainer = false,
 ): string {
-  const failed = [...round.failures.values()]
+  const failed = round
+    .listFailures()
     .filter(({ during, participant }) => during === 'evaluation' && !round.evaluations.has(participant))
     .sort((a, b) => (a.participant < b.participant ? -1 : 1))
   const [first] = failed
