@@ -8,18 +8,24 @@ const MAX_DROPPING_NODES = 5
 /** Returns no lines if nothing was skipped or noted. */
 export function formatDataStatus(data: FederatedRoundStatus['data']): string[] {
   if (!data) return []
-  const { nodes, samples, skipped = {}, notes = [], dropping = [], droppingNodes = 0 } = data
+  const { nodes, samples, skipped = {}, dropping = [], droppingNodes = 0 } = data
   const counts = formatCounts(skipped)
   const unnamed = droppingNodes - Math.min(dropping.length, MAX_DROPPING_NODES)
   const lines = [
     ...(counts ? [`skipped: ${counts}`] : []),
     ...dropping.slice(0, MAX_DROPPING_NODES).map(({ node, message }) => `warning: ${node}: ${message}`),
     ...(unnamed > 0 ? [`warning: ${unnamed} more nodes drop data`] : []),
-    ...notes.map(({ node, count, message }) => `note: ${node}${formatOthers(count - 1)}: ${message}`),
+    ...formatNodeNotes(data),
   ]
   if (lines.length === 0) return []
   const title = `\nData, ${samples} samples on ${nodes} ${nodes === 1 ? 'node' : 'nodes'}:`
   return [title, ...lines.map((line) => `  ${escapeControlChars(line)}`)]
+}
+
+export function formatNodeNotes(data: FederatedRoundStatus['data']): string[] {
+  return (data?.notes ?? []).map(
+    ({ node, count, message }) => `note: ${node}${formatOthers(count - 1)}: ${message}`,
+  )
 }
 
 function formatOthers(count: number): string {

@@ -13,7 +13,6 @@ import { validateCandidates } from '#simulation/candidates.ts'
 import { formatFailure } from '../output/failure.ts'
 import { validateOutDir } from '../output/files.ts'
 import { ProgressPrinter } from '../output/progress.ts'
-import { formatResults } from '../output/results.ts'
 import { formatTable } from '../output/table.ts'
 import { getServingAgents } from './agent-results.ts'
 import { formatClusterCommands, formatMemoryNote, CLUSTER_DIFFERENCES } from './notes.ts'
@@ -29,6 +28,7 @@ import {
   formatCannotStart,
   formatTrainerFailures,
 } from './trainer-failures.ts'
+import { formatLocalResults } from './trainer-results.ts'
 import { prepareTrainers, validateTrainers } from './trainers.ts'
 
 export interface RunOptions {
@@ -91,7 +91,7 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
     )
   for (const line of await readDataReports(devices)) print(line)
   for (const round of campaign.caches.campaigns.values())
-    for (const line of formatResults(round)) printAsOnDevice(line)
+    for (const line of formatLocalResults(round)) printAsOnDevice(line)
   if (out !== undefined) print(`\nSaved to ${out}: ${(await saveResults(campaign, root, out)).join(', ')}`)
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, history.renderPlot()))
   if (outcome !== 'completed') printAsOnDevice(await explainFailure(campaign, outcome, machine.clock.now()))
