@@ -34,7 +34,7 @@ export function formatResults(campaign: Campaign, test?: EvaluationStatus): stri
     ...formatMetrics(campaign, test),
     ...(evaluation ? formatClasses(evaluation, 'class') : []),
     ...(test ? formatClasses(test, 'class, test set') : []),
-    ...formatFacts(status),
+    ...formatFacts(campaign),
     ...formatWarnings(status, test),
   ]
   if (body.length === 0) return []
@@ -103,11 +103,23 @@ function formatMetrics({ spec, status = {} }: Campaign, test: EvaluationStatus |
   ]).split('\n')
 }
 
-function formatFacts({ evaluation, best, history }: FederatedRoundStatus): string[] {
-  const { round, anomalyThreshold } = evaluation ?? {}
-  const trainingLoss = history?.find((summary) => summary.round === round)?.trainingLoss
+function formatTrainingLoss(
+  spec: Campaign['spec'],
+  { evaluation, history = [] }: FederatedRoundStatus,
+): string[] {
+  const loss = history.find(({ round }) => round === evaluation?.round)?.trainingLoss
+  if (loss === undefined) return []
+  // A note about the missing loss follows, which would read as a contradiction.
+  const isOnlyLoss = getContainerTrainer(spec) && evaluation?.metrics['loss'] === undefined
+  const source = isOnlyLoss ? ' (from the train task; the evaluate task gave no loss)' : ''
+  return [`training loss ${formatNumber(loss)}${source}`]
+}
+
+function formatFacts({ spec, status = {} }: Campaign): string[] {
+  const { evaluation, best } = status
+  const { anomalyThreshold } = evaluation ?? {}
   const facts = [
-    ...(trainingLoss === undefined ? [] : [`training loss ${formatNumber(trainingLoss)}`]),
+    ...formatTrainingLoss(spec, status),
     ...(best
       ? [`best round ${best.round} (${best.metricName} ${formatNumber(best.metrics[best.metricName])})`]
       : []),

@@ -91,7 +91,7 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
     )
   for (const line of await readDataReports(devices)) print(line)
   for (const round of campaign.caches.campaigns.values())
-    for (const line of formatLocalResults(round)) printAsOnDevice(line)
+    for (const line of formatLocalResults(round, campaign.listTrainers())) printAsOnDevice(line)
   if (out !== undefined) print(`\nSaved to ${out}: ${(await saveResults(campaign, root, out)).join(', ')}`)
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, history.renderPlot()))
   if (outcome !== 'completed') printAsOnDevice(await explainFailure(campaign, outcome, machine.clock.now()))

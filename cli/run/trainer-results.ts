@@ -1,20 +1,33 @@
 // Adds to a container campaign's results what `tributary run` has no other place for.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
+import type { TrainerRecord } from '#local/pods/trainers.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { formatNodeNotes } from '../output/data-status.ts'
 import { formatResults } from '../output/results.ts'
 
 type Campaign = Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>
 
-export function formatLocalResults(campaign: Campaign): string[] {
+export function formatLocalResults(campaign: Campaign, records: readonly TrainerRecord[]): string[] {
   const results = formatResults(campaign)
   // The built-in engine's notes are read from its logs.
   if (!getContainerTrainer(campaign.spec)) return results
-  const added = formatNodeNotes(campaign.status?.data)
+  const added = [...formatNodeNotes(campaign.status?.data), ...formatLogHint(campaign, records)]
   if (added.length === 0) return results
   return [
     ...(results.length > 0 ? results : [`\nResults of ${campaign.metadata.name}:`]),
     ...added.map((line) => `  ${escapeControlChars(line)}`),
   ]
+}
+
+/** Only the log names the metrics that were dropped, or the error of an evaluate task. */
+function formatLogHint({ metadata, status }: Campaign, records: readonly TrainerRecord[]): string[] {
+  if (!status?.conditions?.some(({ reason }) => reason === 'NoEvaluations')) return []
+  const [first, ...others] = records
+    .filter(({ campaignUid }) => campaignUid === metadata.uid)
+    .map(({ log }) => log)
+    .sort()
+  if (first === undefined) return []
+  const more = others.length > 0 ? ` and ${others.length} more` : ''
+  return [`For the cause, such as metrics with other names, see the trainer's log: ${first}${more}`]
 }
