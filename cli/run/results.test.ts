@@ -1,4 +1,4 @@
-import { mkdir, mkdtempDisposable, readdir, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, readdir, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { validateOutDir } from '../output/files.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
 import { printLocalBaselines } from './local-only-baselines.ts'
 import { MetricHistory } from './metric-history.ts'
-import { copyModels } from './results.ts'
+import { copyModels, keepEarlierKeys } from './results.ts'
 import { readTestSets } from './test-results.ts'
 
 it('rejects an --out that is a file or below a file, and creates nothing', async () => {
@@ -57,4 +57,19 @@ it('plots every round, although a status keeps only the last ones', () => {
     history.add({ metadata: { name: 'long' }, status: status as never })
   }
   expect(/<polyline points="([^"]*)"/.exec(history.renderPlot())?.[1]?.split(' ')).toHaveLength(1 + 12)
+})
+
+it("keeps the key of an earlier run's model until that model is replaced", async () => {
+  await using dir = await mkdtempDisposable(join(tmpdir(), 'results-'))
+  const at = (file: string): string => join(dir.path, file)
+  for (const file of ['m.onnx', 'm.manifest.json']) await writeFile(at(file), '')
+  for (const key of ['first', 'second']) {
+    await writeFile(at('signing-key.pem'), key)
+    expect(await keepEarlierKeys(dir.path, [])).toEqual([
+      `${at('m.onnx')} is from an earlier run; verify it with ${at('m.signing-key.pem')}`,
+    ])
+    expect(await readFile(at('m.signing-key.pem'), 'utf8')).toBe('first')
+  }
+  expect(await keepEarlierKeys(dir.path, ['m.onnx', 'm.manifest.json'])).toEqual([])
+  expect(await readdir(dir.path)).not.toContain('m.signing-key.pem')
 })

@@ -1,7 +1,7 @@
 // Saves a local run's published models, their signed manifests, the public signing key and all Kubernetes objects.
 import { createReadStream, existsSync } from 'node:fs'
-import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
 import { stringify } from 'yaml'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { MODELS_DIR } from '#local/agent-pod.ts'
@@ -13,15 +13,27 @@ import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/c
 import { toJson } from '../output/files.ts'
 import type { LocalCampaign } from './local-campaign.ts'
 
+const KEY_FILE = 'signing-key.pem'
+const MANIFEST_SUFFIX = '.manifest.json'
 const TYPES: readonly ResourceType<KubeObject>[] = [
   ...[federatedRounds, edgeModels, deviceProfiles],
   ...[nodes, pods, events],
 ]
 
-/** Returns the names of the saved files. `root` is the campaign's state directory. */
-export async function saveResults(campaign: LocalCampaign, root: string, out: string): Promise<string[]> {
-  const saved = ['objects.yaml', 'signing-key.pem']
-  await withFileErrors(out, 'write', async () => {
+export interface SaveOptions {
+  /** The campaign's state directory. */
+  readonly root: string
+  readonly out: string
+  readonly isCompleted: boolean
+}
+
+/** Returns the lines that tell the user what `out` now contains. */
+export async function saveResults(
+  campaign: LocalCampaign,
+  { root, out, isCompleted }: SaveOptions,
+): Promise<string[]> {
+  const saved = ['objects.yaml', KEY_FILE]
+  return await withFileErrors(out, 'write', async () => {
     await mkdir(out, { recursive: true })
     const listed = await Promise.all(TYPES.map((type) => campaign.client.listAll(type)))
     await writeFile(
@@ -31,17 +43,47 @@ export async function saveResults(campaign: LocalCampaign, root: string, out: st
         .map((object) => stringify(object))
         .join('---\n'),
     )
-    await writeFile(join(out, 'signing-key.pem'), campaign.signingPublicKey)
     const [agent] = campaign.agents.keys()
-    if (agent !== undefined)
+    // Otherwise an agent may still have the untrained model, which must not replace an earlier run's result.
+    if (agent !== undefined && isCompleted)
       await copyModels(join(getDiskDir(join(root, 'devices'), agent), MODELS_DIR, 'models'), out, saved)
     await copyUnservedModels(campaign, join(root, 'hub'), out, saved)
+    const earlier = await keepEarlierKeys(out, saved)
+    await writeFile(join(out, KEY_FILE), campaign.signingPublicKey)
     for (const { metadata, status } of await campaign.client.listAll(federatedRounds)) {
       await writeFile(join(out, `${metadata.name}.status.json`), toJson(status))
       saved.push(`${metadata.name}.status.json`)
     }
+    const unsaved = campaign.caches.models
+      .list()
+      .filter(({ metadata }) => !isCompleted && !saved.includes(`${metadata.name}${MANIFEST_SUFFIX}`))
+      .map(
+        ({ metadata }) =>
+          `No model was saved for EdgeModel ${metadata.name}: no trained version was published.`,
+      )
+    return [`\nSaved to ${out}: ${saved.join(', ')}`, ...unsaved, ...earlier]
   })
-  return saved
+}
+
+/**
+ * Each run has its own signing key. Copies the previous one beside each model in `out` that this run has not replaced,
+ * and returns a line about that model.
+ */
+export async function keepEarlierKeys(out: string, saved: readonly string[]): Promise<string[]> {
+  const files = await readdir(out)
+  const lines: string[] = []
+  for (const manifest of files.filter((file) => file.endsWith(MANIFEST_SUFFIX))) {
+    const name = basename(manifest, MANIFEST_SUFFIX)
+    const key = join(out, `${name}.${KEY_FILE}`)
+    const model = [`${name}.onnx`, `${name}.safetensors`].find((file) => files.includes(file))
+    if (saved.includes(manifest)) await rm(key, { force: true })
+    else if (model !== undefined) {
+      if (!existsSync(key) && files.includes(KEY_FILE)) await cp(join(out, KEY_FILE), key)
+      const hint = existsSync(key) ? `; verify it with ${key}` : ''
+      lines.push(`${join(out, model)} is from an earlier run${hint}`)
+    }
+  }
+  return lines
 }
 
 /** A container trainer's model often has no `serving`, so that only the hub has its versions. */

@@ -98,8 +98,10 @@ describe('tributary run', () => {
       completion: { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 },
     })
     rmSync(join(folder, 'campaign/data/b/rows.csv'))
-    const { ended } = start()
+    const { ended } = start('--out=kept')
     expect(await ended, run?.errors).toBe(1)
+    expect(run?.output).toContain('\nNo model was saved for EdgeModel forecast: ')
+    expect(readdirSync(join(folder, 'kept'))).not.toContain('forecast.onnx')
     expect(run?.output).toContain('QuorumNotReached')
     expect(run?.output).toContain('\nwarning: b: DatasetUnreadable: data set /srv/tributary/rows.csv: ')
     expect(run?.output.trimEnd().split('\n').at(-1)).toMatch(
