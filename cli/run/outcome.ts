@@ -91,7 +91,7 @@ function isUnusable({ spec, status }: EdgeModelResource): boolean {
 }
 
 /** Lists the versions that the campaigns published, 0 for none. Rolled-back versions are omitted. */
-function listPublished(
+export function listPublished(
   { metadata, status }: EdgeModelResource,
   campaigns: readonly FederatedRoundResource[],
 ): number[] {
@@ -111,4 +111,4 @@ function isServing(model: EdgeModelResource, campaigns: readonly FederatedRoundR
   )
 }
 
-const parseVersion = (text = 'v0'): number => Number(text.slice(1))
+export const parseVersion = (text = 'v0'): number => Number(text.slice(1))

@@ -9,9 +9,15 @@ import { findPublishedFiles } from '#local/published-model.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { events, nodes, pods } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
-import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import {
+  deviceProfiles,
+  edgeModels,
+  federatedRounds,
+  type EdgeModelResource,
+} from '#operator/runtime/custom-resources.ts'
 import { toJson } from '../output/files.ts'
 import type { LocalCampaign } from './local-campaign.ts'
+import { listPublished, parseVersion } from './outcome.ts'
 
 const KEY_FILE = 'signing-key.pem'
 const MANIFEST_SUFFIX = '.manifest.json'
@@ -86,6 +92,11 @@ export async function keepEarlierKeys(out: string, saved: readonly string[]): Pr
   return lines
 }
 
+/** A campaign's status may show its version before the EdgeModel's does. Rolled-back versions do not count. */
+export function getLatestVersion({ campaigns }: LocalCampaign['caches'], model: EdgeModelResource): number {
+  return Math.max(parseVersion(model.status?.latestVersion), ...listPublished(model, campaigns.list()))
+}
+
 /** A container trainer's model often has no `serving`, so that only the hub has its versions. */
 async function copyUnservedModels(
   { caches }: LocalCampaign,
@@ -93,9 +104,9 @@ async function copyUnservedModels(
   out: string,
   saved: string[],
 ): Promise<void> {
-  for (const { metadata, status } of caches.models.values()) {
-    const { name, uid = '' } = metadata
-    const version = Number(status?.latestVersion?.slice(1) ?? 0)
+  for (const edgeModel of caches.models.values()) {
+    const { name, uid = '' } = edgeModel.metadata
+    const version = getLatestVersion(caches, edgeModel)
     // Version 1 is the user's own file.
     if (version < 2 || saved.includes(`${name}.manifest.json`)) continue
     const { model, format, manifest } = await findPublishedFiles(hub, uid, version)

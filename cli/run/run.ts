@@ -1,6 +1,7 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { getErrorMessage } from '#lib/errors.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { qualifiedName } from '#federation/model-name.ts'
@@ -20,7 +21,7 @@ import { readDataReports } from './data-reports.ts'
 import { startLocalCampaign, type LocalCampaign, type LocalRuntime } from './local-campaign.ts'
 import { MetricHistory } from './metric-history.ts'
 import { waitForOutcome, type Outcome } from './outcome.ts'
-import { saveResults } from './results.ts'
+import { getLatestVersion, saveResults } from './results.ts'
 import { printTestResults, readTestSets, type TestSets } from './test-results.ts'
 import {
   cannotStart,
@@ -128,8 +129,9 @@ function printTrainerFailures(campaign: LocalCampaign, print: RunContext['print'
 async function followCampaigns(
   campaign: LocalCampaign,
   history: MetricHistory,
-  { folder, signal, print, runtime }: RunContext,
+  context: RunContext,
 ): Promise<Outcome> {
+  const { folder, signal, print, runtime } = context
   const { caches } = campaign
   print('')
   const progress = new ProgressPrinter(
@@ -152,11 +154,24 @@ async function followCampaigns(
     })
   } catch (error) {
     printTrainerFailures(campaign, print)
-    print('\nInterrupted. Nothing was saved; a local run always starts over.')
+    print(await saveInterrupted(campaign, context))
     throw error
   } finally {
     unsubscribe()
   }
+}
+
+async function saveInterrupted(campaign: LocalCampaign, { root, out }: RunContext): Promise<string> {
+  const hasVersion = campaign.caches.models
+    .list()
+    .some((model) => getLatestVersion(campaign.caches, model) > 1)
+  if (out === undefined || !hasVersion)
+    return '\nInterrupted. Nothing was saved; a local run always starts over.'
+  // After a signal, nothing else would print the error.
+  const lines = await saveResults(campaign, { root, out, isCompleted: false }).catch((error: unknown) => [
+    getErrorMessage(error),
+  ])
+  return ['\nInterrupted; a local run always starts over.', ...lines].join('\n')
 }
 
 function formatIntro({ data, nodes, ignored, warnings }: CampaignFolder): string {

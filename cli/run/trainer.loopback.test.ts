@@ -1,5 +1,5 @@
 // Runs campaigns with a container trainer through `tributary run`: operator, hub, pods, agents and the user's command.
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -88,6 +88,17 @@ describe('tributary run with a container trainer', () => {
     expect(failed.output).toMatch(
       /The trainer on a exited \d times, last with code 3\. End of out\/logs\/mean_a\.log:\n {2}no module 42\n/,
     )
+  })
+
+  it('saves the version of a finished campaign if another is interrupted', async () => {
+    writeTrainerCampaign(join(folder, 'job'), { container: { config: { mode: 'hang' } } })
+    const hanging = readFileSync(join(folder, 'job/manifests/FederatedRound.json'), 'utf8')
+    writeFileSync(join(folder, 'job/manifests/hang.json'), hanging.replace('"name":"mean"', '"name":"hang"'))
+    const stopped = start({ round: { rounds: 1 } })
+    await expect.poll(() => stopped.output, PATIENCE).toMatch(/\nmean\s+Completed/)
+    stopped.kill('SIGINT')
+    expect(await stopped.ended).toBe(130)
+    expect(readSavedMean()).toBe(2)
   })
 
   it('ends the trainers and their children if it is killed', async () => {
