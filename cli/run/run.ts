@@ -29,6 +29,7 @@ import {
   formatCannotStart,
   formatTrainerFailures,
 } from './trainer-failures.ts'
+import { TrainerIncidents } from './trainer-incidents.ts'
 import { formatLocalResults } from './trainer-results.ts'
 import { prepareTrainers, validateTrainers } from './trainers.ts'
 
@@ -65,7 +66,7 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
   const trainers = await prepareTrainers(folder, { out, print, environment: machine.userEnvironment })
   const campaign = await startLocalCampaign(folder, options.root, machine, trainers)
   try {
-    return await monitorCampaign(campaign, { ...options, folder, tests })
+    return await monitorCampaign(campaign, { ...options, folder, tests, incidents: new TrainerIncidents() })
   } finally {
     await campaign.stop()
   }
@@ -74,6 +75,7 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
 interface RunContext extends Omit<RunOptions, 'folder'> {
   readonly folder: CampaignFolder
   readonly tests: TestSets
+  readonly incidents: TrainerIncidents
 }
 
 async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Promise<boolean> {
@@ -97,7 +99,7 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
     print((await saveResults(campaign, { root, out, isCompleted: outcome === 'completed' })).join('\n'))
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, history.renderPlot()))
   if (outcome !== 'completed') printAsOnDevice(await explainFailure(campaign, outcome, machine.clock.now()))
-  printTrainerFailures(campaign, print)
+  printTrainerFailures(campaign, options)
   if (outcome !== 'completed') return false
   if (folder.models.length > 0) print(`\n${formatTable(campaign.caches.models.list(), machine.clock.now())}`)
   const allServeLatest = await printTestResults(campaign, { ...options, entry: machine.entry })
@@ -120,9 +122,11 @@ async function explainFailure(
   return text.replaceAll(/; see kubectl logs [\w. -]+/g, '')
 }
 
-function printTrainerFailures(campaign: LocalCampaign, print: RunContext['print']): void {
+function printTrainerFailures(campaign: LocalCampaign, { incidents, print }: RunContext): void {
+  const records = campaign.listTrainers()
   for (const round of campaign.caches.campaigns.values())
-    for (const line of formatTrainerFailures(round, campaign.listTrainers())) print(line)
+    for (const line of [...incidents.format(round, records), ...formatTrainerFailures(round, records)])
+      print(line)
 }
 
 /** Prints the campaigns' progress until they end, and records their metrics in `history`. */
@@ -139,7 +143,10 @@ async function followCampaigns(
     folder.rounds.map(({ metadata }) => metadata.name),
   )
   const showCrashLoops = createCrashLoopReporter(print)
-  const unsubscribe = caches.campaigns.subscribe(({ object }) => history.add(object))
+  const unsubscribe = caches.campaigns.subscribe(({ object }) => {
+    history.add(object)
+    context.incidents.add(object)
+  })
   try {
     return await waitForOutcome(caches, {
       signal,
@@ -153,7 +160,7 @@ async function followCampaigns(
       },
     })
   } catch (error) {
-    printTrainerFailures(campaign, print)
+    printTrainerFailures(campaign, context)
     print(await saveInterrupted(campaign, context))
     throw error
   } finally {

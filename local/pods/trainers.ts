@@ -23,6 +23,8 @@ export interface TrainerRecord {
   readonly log: string
   /** Only the exits that were not requested. */
   readonly exits: TrainerExit[]
+  /** How many pods followed the first. */
+  replacements?: number
 }
 
 interface TrainerExit {
@@ -100,7 +102,10 @@ export class LocalTrainers {
     const { name = '', uid = '' } = metadata.ownerReferences?.[0] ?? {}
     const key = `${uid}/${node}`
     const known = this.#records.get(key)
-    if (known) return known
+    if (known) {
+      known.replacements = (known.replacements ?? 0) + 1
+      return known
+    }
     const prefix = metadata.namespace === 'default' ? '' : `${metadata.namespace ?? ''}_`
     const log = join(this.#options.logDir, `${prefix}${name}_${node}.log`)
     writeFileSync(log, '', { mode: 0o600 })
