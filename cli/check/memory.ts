@@ -7,6 +7,7 @@ import { flattenUnion } from '#crds/common/unions.ts'
 import type { Fields } from '#crds/validation/schema.ts'
 import { isSafetensors } from '#lib/safetensors/header.ts'
 import { type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
+import { NO_GRAPH } from '#local/folder/trainers.ts'
 import { checkMemory, getPlanningLimit } from '#operator/federated-round/memory.ts'
 import { buildTrainingConfig } from '#operator/federated-round/plan.ts'
 import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
@@ -26,9 +27,6 @@ import {
   type TrainingConfigurationInput,
 } from '#training/index.ts'
 import type { Model } from '#training/onnx/read.ts'
-
-const NO_GRAPH =
-  'the model is a safetensors file, which has no graph for the built-in engine; set spec.trainer, or use an ONNX file'
 
 export interface LocalModel {
   readonly manifest: Manifest<EdgeModelSpec>

@@ -31,7 +31,7 @@ import {
 } from './trainer-failures.ts'
 import { TrainerIncidents } from './trainer-incidents.ts'
 import { formatLocalResults } from './trainer-results.ts'
-import { prepareTrainers, validateTrainers } from './trainers.ts'
+import { findMissingTrainers, prepareTrainers, validateTrainers } from './trainers.ts'
 
 export interface RunOptions {
   readonly folder: string
@@ -56,6 +56,8 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
     ...validateNotSuspended(round),
     ...validateCandidates(folder, round),
   ])
+  // It comes first because it causes the built-in engine's complaints about the data set.
+  errors.unshift(...(await findMissingTrainers(folder)))
   errors.push(...validateTrainers(folder, options.allowTrainer ?? false))
   if (errors.length > 0) throw new InvalidFolderError(errors)
   if (out !== undefined) await validateOutDir(out)

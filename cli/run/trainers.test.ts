@@ -6,6 +6,7 @@ import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { prepareSimulation } from '#simulation/prepare.ts'
 import { planInspection } from '../data/plan.ts'
 import { writeTrainerCampaign } from '../testing/trainer-folder.ts'
+import { runFolder } from './run.ts'
 import { validateTrainers } from './trainers.ts'
 
 let folder: string
@@ -26,4 +27,10 @@ it('is the command to which simulate and data inspect refer', async () => {
   writeTrainerCampaign(folder)
   await expect(prepareSimulation(folder)).rejects.toThrow(/cannot be simulated.*run --allow-trainer/)
   await expect(planInspection(folder)).rejects.toThrow(/is not inspected.*run --allow-trainer/)
+})
+
+it('says first that a safetensors model needs spec.trainer', async () => {
+  const training = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD', learningRate: 0.1 } }
+  writeTrainerCampaign(folder, { round: { trainer: undefined, training } })
+  await expect(runFolder({ folder } as never)).rejects.toThrow(/^FederatedRound "mean": .*set spec\.trainer/)
 })

@@ -4,11 +4,14 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
+import { isSafetensors } from '#lib/safetensors/header.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
-import { findClosedDatasets, formatCommand, hasTrainer } from '#local/folder/trainers.ts'
+import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import { findClosedDatasets, formatCommand, hasTrainer, NO_GRAPH } from '#local/folder/trainers.ts'
 import { chooseThreads, withTrainerDefaults } from '#local/pods/trainer-command.ts'
 import type { LocalTrainersOptions } from '#local/pods/trainers.ts'
 import { getCandidates } from '#simulation/candidates.ts'
+import { loadSourceBytes } from '#simulation/model-bytes.ts'
 
 export function validateTrainers({ path, rounds, profiles }: CampaignFolder, isAllowed: boolean): string[] {
   return rounds.filter(hasTrainer).flatMap((round) => {
@@ -24,6 +27,19 @@ export function validateTrainers({ path, rounds, profiles }: CampaignFolder, isA
       )
     return errors.map((error) => `FederatedRound ${JSON.stringify(round.metadata.name)}: ${error}`)
   })
+}
+
+/** Returns an error for each campaign that gives a safetensors model to the built-in engine. */
+export async function findMissingTrainers(folder: CampaignFolder): Promise<string[]> {
+  const errors: string[] = []
+  for (const round of folder.rounds.filter((each) => !hasTrainer(each))) {
+    const model = findCampaignModel(folder, round)
+    // The hub downloads a model that is not here, and reports a wrong digest.
+    const bytes = model && (await loadSourceBytes(folder, model).catch(() => undefined))
+    if (bytes && isSafetensors(bytes))
+      errors.push(`FederatedRound ${JSON.stringify(round.metadata.name)}: ${NO_GRAPH}`)
+  }
+  return errors
 }
 
 export interface TrainerSetup {

@@ -5,6 +5,9 @@ import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { Manifest } from './campaign-folder.ts'
 import { escapeControlChars } from './escape.ts'
 
+export const NO_GRAPH =
+  'the model is a safetensors file, which has no graph for the built-in engine; set spec.trainer, or use an ONNX file'
+
 export const hasTrainer = ({ spec }: Manifest<FederatedRoundSpec>): boolean =>
   getContainerTrainer(spec) !== undefined
 
