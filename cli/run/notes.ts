@@ -1,5 +1,6 @@
+import { basename, join } from 'node:path'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
-import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { DATA_DIR, type CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { hasTrainer } from '#local/folder/trainers.ts'
 
 export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
@@ -15,6 +16,14 @@ export function formatMemoryNote(nodes: number, withData: number): string[] {
   return [
     `Estimated memory use: ${gibibytes.toFixed(1)} GiB. \`tributary simulate\` trains hundreds of devices in one process.`,
   ]
+}
+
+export function formatMissingData(folder: string, device: string, hostPaths: readonly string[]): string {
+  const names = hostPaths.map((path) => basename(path))
+  // Files that share a name need their directories.
+  const parts = new Set(names).size === names.length ? names : hostPaths
+  const files = parts.map((part) => join(folder, DATA_DIR, device, part))
+  return `${device} has no file for ${hostPaths.join(', ')}; create ${files.join(', ')}`
 }
 
 export function formatClusterCommands({

@@ -16,7 +16,7 @@ import { validateOutDir } from '../output/files.ts'
 import { ProgressPrinter } from '../output/progress.ts'
 import { formatTable } from '../output/table.ts'
 import { getServingAgents } from './agent-results.ts'
-import { formatClusterCommands, formatMemoryNote, CLUSTER_DIFFERENCES } from './notes.ts'
+import { formatClusterCommands, formatMemoryNote, formatMissingData, CLUSTER_DIFFERENCES } from './notes.ts'
 import { readDataReports } from './data-reports.ts'
 import { startLocalCampaign, type LocalCampaign, type LocalRuntime } from './local-campaign.ts'
 import { MetricHistory } from './metric-history.ts'
@@ -82,7 +82,7 @@ interface RunContext extends Omit<RunOptions, 'folder'> {
 
 async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Promise<boolean> {
   const { folder, root, out, plot, print, runtime: machine, serve } = options
-  for (const [device, paths] of campaign.missing) print(`${device} has no file for ${paths.join(', ')}`)
+  for (const [device, paths] of campaign.missing) print(formatMissingData(folder.path, device, paths))
   const history = new MetricHistory()
   const outcome = await followCampaigns(campaign, history, options)
   const devices = join(root, 'devices')

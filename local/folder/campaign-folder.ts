@@ -36,7 +36,7 @@ export interface CampaignFolder extends Pick<ModelFiles, 'configMaps' | 'downloa
   readonly warnings: readonly string[]
 }
 
-const DATA_DIR = 'data'
+export const DATA_DIR = 'data'
 export const SELECTOR_CONFLICT_MESSAGE =
   'cannot generate labels that match every nodeSelector in these manifests; add a Node manifest with metadata.name and metadata.labels for each device'
 
