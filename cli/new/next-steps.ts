@@ -2,7 +2,7 @@ import { formatCommand } from '#local/folder/trainers.ts'
 import { TRAINER_EXAMPLES, type Example } from './examples.ts'
 
 export function formatNextSteps(example: Example, folder: string): string {
-  if (!TRAINER_EXAMPLES.includes(example)) return `Next: tributary run ${folder}`
+  if (!TRAINER_EXAMPLES.includes(example)) return `Next: tributary run ${formatCommand([folder])}`
   const commands = [
     formatCommand(['cd', folder]),
     'python3 -m venv .venv && . .venv/bin/activate',

@@ -1,9 +1,23 @@
 import { expect, it } from 'vitest'
-import { formatMissingData } from './notes.ts'
+import { formatClusterCommands, formatMissingData } from './notes.ts'
 
 it.each([
   [['/srv/x/d.csv'], 'job/data/b/d.csv'],
   [['/x/d.csv', '/y/d.csv'], 'job/data/b/x/d.csv, job/data/b/y/d.csv'],
 ])('names the local files for %j', (paths, files) => {
   expect(formatMissingData('job', 'b', paths)).toBe(`b has no file for ${paths.join(', ')}; create ${files}`)
+})
+
+it('quotes a folder with spaces in the commands for a cluster', () => {
+  const text = formatClusterCommands({
+    ...{ path: 'my job', manifests: 'my job/manifests', downloads: new Map() },
+    models: [
+      { metadata: { namespace: 'default' }, spec: { source: { storageUri: 'configmap://m/m.onnx' } } },
+    ],
+    rounds: [{ spec: { trainer: { type: 'Container', container: {} } } }],
+  } as never)
+  expect(text).toContain("tributary check 'my job' ")
+  expect(text).toContain(
+    "configmap m '--from-file=m.onnx=my job/m.onnx'; kubectl apply -f 'my job/manifests'",
+  )
 })

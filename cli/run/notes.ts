@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import { DATA_DIR, type CampaignFolder } from '#local/folder/campaign-folder.ts'
-import { hasTrainer } from '#local/folder/trainers.ts'
+import { formatCommand, hasTrainer } from '#local/folder/trainers.ts'
 
 export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
 Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/guides/local.md).`
@@ -42,11 +42,15 @@ export function formatClusterCommands({
         `put ${path}/${key} on an HTTPS server and set spec.source of EdgeModel ${metadata.name} as shown above`,
       ]
     const namespace = metadata.namespace === 'default' ? '' : ` --namespace=${metadata.namespace ?? ''}`
-    return [`kubectl create configmap ${name}${namespace} --from-file=${key}=${path}/${key}`]
+    return [
+      `kubectl create configmap ${name}${namespace} ${formatCommand([`--from-file=${key}=${path}/${key}`])}`,
+    ]
   })
   const install = 'helm install tributary (docs/guides/install.md)'
   const trainers = rounds.some(hasTrainer)
-    ? [`push the trainer's image and allow it in the chart (tributary check ${path} prints the values)`]
+    ? [
+        `push the trainer's image and allow it in the chart (tributary check ${formatCommand([path])} prints the values)`,
+      ]
     : []
-  return `On a cluster: ${[install, ...trainers, ...files, `kubectl apply -f ${manifests}`].join('; ')}`
+  return `On a cluster: ${[install, ...trainers, ...files, `kubectl apply -f ${formatCommand([manifests])}`].join('; ')}`
 }
