@@ -14,6 +14,7 @@ afterEach(() => rmSync(cwd, { recursive: true }))
 it.each([
   [['absent'], 127, 'cannot start absent: command not found'],
   [['./absent'], 127, 'cannot start ./absent: no such file in '],
+  [['python src/t.py'], 127, 'make each argument its own item'],
   [['./plain'], 126, 'run chmod +x'],
   [['./plain/x'], 126, 'ENOTDIR'],
   [['sh', '-c', 'echo last words; kill -9 $$'], 137, 'last words'],

@@ -73,7 +73,13 @@ function logStartError(
   const missing = program.includes('/')
     ? `no such file in ${cwd}, or the interpreter in its first line is missing`
     : 'command not found; install it, or activate the virtual environment that has it'
-  const reasons: Record<string, string> = { ENOENT: missing, EACCES: 'not executable; run chmod +x on it' }
+  const unsplit = /\s/.test(program)
+    ? 'no such program; make each argument its own item of command, as in [python, train.py]'
+    : undefined
+  const reasons: Record<string, string> = {
+    ENOENT: unsplit ?? missing,
+    EACCES: 'not executable; run chmod +x on it',
+  }
   appendFileSync(log, `tributary: cannot start ${program}: ${reasons[code ?? ''] ?? message}\n`)
   return { exitCode: code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable, message: '' }
 }
