@@ -62,3 +62,11 @@ it('reports a crash loop once while the other nodes go on', () => {
   report(campaign(), records)
   expect(lines.filter((line) => line.startsWith('  '))).toEqual(['  boom'])
 })
+
+it('tells a deleted log from an empty one', () => {
+  const gone = record('a', 1, 'boom\n')
+  rmSync(gone.log)
+  expect(formatTrainerFailures(campaign(), [gone])).toEqual([
+    `\nThe trainer on a exited with code 1. Its log ${gone.log} was deleted.`,
+  ])
+})

@@ -76,11 +76,16 @@ export function formatTrainerFailures(
     if (!first) return []
     const { node, problem, log, tail } = first
     return [
-      `\nThe trainer on ${node} ${problem}. ${tail.length === 0 ? `It wrote nothing to ${log}.` : `End of ${log}:`}`,
+      `\nThe trainer on ${node} ${problem}. ${introduceLog(log, tail)}`,
       ...tail.map((line) => `  ${line}`),
       ...(others.length > 0 ? [`The same on ${others.map((other) => other.node).join(', ')}.`] : []),
     ]
   })
+}
+
+function introduceLog(log: string, tail: readonly string[]): string {
+  if (tail.length > 0) return `End of ${log}:`
+  return existsSync(log) ? `It wrote nothing to ${log}.` : `Its log ${log} was deleted.`
 }
 
 function describeProblem({ exits }: TrainerRecord, reason = ''): string | undefined {
