@@ -16,11 +16,14 @@ export function selectEvaluators(campaign: Campaign, round: Round): string[] {
   return nodes.filter((node) => campaign.getPod(node) !== undefined)
 }
 
+/** A container trainer cannot be interrupted, so one that has not answered would only delay the round. */
 function adaptToTrainers(round: Round, candidates: readonly string[]): string[] {
+  const merged = new Set(round.commit?.updates.map(({ participant }) => participant))
+  const delivered = candidates.filter((node) => merged.has(node) || round.updates.has(node))
   const answered = round.attempt.participants.filter((node) =>
     ANSWERED_FAILURES.has(round.getFailure(node)?.reason ?? ''),
   )
-  return [...candidates, ...answered].sort()
+  return [...delivered, ...answered].sort()
 }
 
 function listCandidates(campaign: Campaign, { number, attempt, commit }: Round): readonly string[] {

@@ -319,6 +319,19 @@ describe('evaluators', () => {
     expect([current?.metrics, participants[1]?.failureReason]).toEqual([{ loss }, reason])
   })
 
+  it('does not wait for a trainer that missed the deadline', async () => {
+    await scenario.applyCampaign(plan(1))
+    const [a, b] = [connect('a'), connect('b')]
+    await b.waitFor('train')
+    await upload('a', await a.waitFor('train'))
+    nowMs += 61_000
+    // A plan change makes the hub check its deadlines.
+    await scenario.applyCampaign(plan(1, { evaluationDeadlineSeconds: 21 }))
+    await respond(a)
+    await waitUntilDone(1)
+    expect(b.assignments.map(({ kind }) => kind?.$case)).not.toContain('evaluate')
+  })
+
   it("asks a zone's failed node, and keeps its training failure if the evaluation fails too", async () => {
     await scenario.applyCampaign(plan(1, { tiers: [tierNode('east', ['a', 'b'])] }))
     const controller = new TestEdgeController(scenario, 'east')
