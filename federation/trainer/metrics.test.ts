@@ -106,11 +106,21 @@ describe('metrics on the node', () => {
     )
   })
 
-  it('suggests a scale for an accuracy above 1', () => {
-    const trainer = declare({ name: 'acc', as: 'accuracy' })
-    expect(convert({ metrics: { acc: 93 } }, trainer).notes).toEqual([expect.stringContaining('scale: 0.01')])
-    expect(convert({ metrics: { acc: 1 } }, trainer).notes).toEqual([])
-  })
+  it.each(['accuracy', 'balancedAccuracy', 'macroF1', 'auc', 'averagePrecision', 'meanIoU', 'dice'])(
+    'drops %s outside of 0 to 1, and suggests a scale',
+    (as) => {
+      const trainer = declare({ name: 'score', as })
+      for (const score of [84.3, -0.1, { sum: 843, count: 10 }, { sum: 1, count: 0 }]) {
+        const { trainerNotes: _, ...forwarded } = convert({ metrics: { score } }, trainer)
+        expect(forwarded).toEqual({ metrics: {}, notes: [expect.stringContaining('scale: 0.01')] })
+      }
+      for (const score of [0, 1, 1.00001])
+        expect(convert({ metrics: { score } }, trainer)).toMatchObject({
+          metrics: { [as]: score },
+          notes: [],
+        })
+    },
+  )
 
   it('forwards nothing without samples, and does not take the mean of nothing for divergence', () => {
     expect(convert({ samples: 0, metrics: { eval_loss: null, bleu: { sum: 1, count: 2 } } })).toEqual({

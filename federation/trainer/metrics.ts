@@ -6,6 +6,7 @@ import { MAX_METRIC } from '../coordinator/updates/bounds.ts'
 import { withhold } from '../metrics/accumulator.ts'
 import type { EvaluationSettings } from '../metrics/settings.ts'
 import type { Ratio, Statistics } from '../wire/generated/tributary.ts'
+import { describeDroppedMetric } from '../wire/reports/data-report.ts'
 import { TrainingFailure } from '../wire/training-failures.ts'
 import type { DeclaredMetric, TrainerSettings } from './settings.ts'
 import { STATISTIC_NAMES, toTrainerStatistics } from './statistics.ts'
@@ -45,7 +46,17 @@ const EXPECTED = 'a finite number, or a sum with a count of at least 0'
 const MAX_QUOTED_NAMES = 20
 const MAX_QUOTED_LENGTH = 64
 /** A mean of float32 values can exceed 1 by rounding. */
-const MAX_ACCURACY = 1.0001
+const MAX_SHARE = 1.0001
+/** These are between 0 and 1. A percentage would meet any target of `until` at once. */
+const SHARES = new Set([
+  'accuracy',
+  'balancedAccuracy',
+  'macroF1',
+  'auc',
+  'averagePrecision',
+  'meanIoU',
+  'dice',
+])
 
 /** Throws TrainingFailure, whose message quotes nothing but declared names. */
 export function toTrainerEvaluation(
@@ -137,17 +148,25 @@ function readMetrics(
     const { name, as } = declared
     const reading = read(report, declared)
     if (typeof reading === 'string') {
-      notes.push(`the trainer's metric ${name} is dropped: expected ${EXPECTED}`)
+      notes.push(`${describeDroppedMetric(name)} expected ${EXPECTED}`)
+      continue
+    }
+    if (SHARES.has(as) && !isShare(reading)) {
+      notes.push(
+        `${describeDroppedMetric(name)} ${as} must be between 0 and 1; declare a percentage with scale: 0.01`,
+      )
       continue
     }
     const { mean, ratio } = reading
     if (ratio) ratios[as] = ratio
-    if (mean === undefined) continue
-    metrics[as] = mean
-    if (as === 'accuracy' && mean > MAX_ACCURACY)
-      notes.push(`accuracy is above 1: if ${name} is a percentage, declare it with scale: 0.01`)
+    if (mean !== undefined) metrics[as] = mean
   }
   return { metrics, ratios, notes }
+}
+
+function isShare({ mean = 0, ratio }: Reading): boolean {
+  const { sum, count } = ratio ?? { sum: mean, count: 1 }
+  return sum >= 0 && sum <= MAX_SHARE * count
 }
 
 /** Throws if the loss is not finite. */

@@ -13,6 +13,9 @@ const WARNING_SHARE = 0.01
 /** The start of the note about a Tail split whose held-out classes differ from the trained ones. */
 export const UNEVEN_SPLIT = 'the held-out rows have classes that are much rarer in the training rows'
 
+/** The start of the note about a container trainer's metric that stays on the node because its value is invalid. */
+export const describeDroppedMetric = (name: string): string => `the trainer's metric ${name} is dropped:`
+
 /** Capped so that fleet-wide sums remain safe integers. */
 const Count = z.int().min(0).max(1e11)
 

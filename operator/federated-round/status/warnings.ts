@@ -12,7 +12,7 @@ import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Reason } from '#crds/reasons.ts'
 import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
-import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
+import { describeDroppedMetric, UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { checkMemory } from '../memory.ts'
 import { getParticipantStates } from '../next-round.ts'
@@ -70,8 +70,9 @@ function checkEvaluated(observed: Observation, evaluation: EvaluationStatus | un
   if (!done || getTaskType(observed.campaign.spec) === 'Statistics') return undefined
   if (done.evaluations > 0 && done.noMetrics === undefined) return checkMetrics(observed, done, evaluation)
   const cause = `no node evaluated round ${done.round}: ${explainNoEvaluations(observed, done)}`
+  const dropped = listTrainerMetrics(observed).flatMap(({ name }) => findDropNote(observed, name) ?? [])
   const effects = [...listBlockedSettings(observed, done), ...listBlockedThreshold(observed, undefined)]
-  return { reason: 'NoEvaluations', message: [cause, ...effects].join('; ') }
+  return { reason: 'NoEvaluations', message: [cause, ...dropped, ...effects].join('; ') }
 }
 
 function explainNoEvaluations(observed: Observation, { noMetrics }: RoundState): string {
@@ -108,12 +109,23 @@ function checkMetrics(
   }
 }
 
-function listUnreported({ campaign }: Observation, missing: readonly string[]): string[] {
-  const names = (getContainerTrainer(campaign.spec)?.metrics ?? [])
+const listTrainerMetrics = ({ campaign }: Observation) => getContainerTrainer(campaign.spec)?.metrics ?? []
+
+/** Finds a node's note on why it did not forward a metric that its trainer reported. */
+function findDropNote({ hub }: Observation, name: string): string | undefined {
+  const notes = hub.kind === 'known' ? hub.state.data?.notes : undefined
+  return notes?.find(({ message }) => message.startsWith(describeDroppedMetric(name)))?.message
+}
+
+function listUnreported(observed: Observation, missing: readonly string[]): string[] {
+  const declared = listTrainerMetrics(observed)
     .filter(({ name, reportAs = name }) => missing.includes(reportAs))
     .map(({ name }) => name)
-  if (names.length === 0) return []
+  const dropped = declared.flatMap((name) => findDropNote(observed, name) ?? [])
+  const names = declared.filter((name) => findDropNote(observed, name) === undefined)
+  if (names.length === 0) return dropped
   return [
+    ...dropped,
     `no trainer's evaluation has ${names.join(', ')}: compare trainer.container.metrics with the dropped names in a trainer's log`,
   ]
 }

@@ -1,0 +1,34 @@
+// What the status says about the results of a container trainer.
+import { describe, expect, it } from 'vitest'
+import { FleetData, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
+import { describeDroppedMetric } from '#federation/wire/reports/data-report.ts'
+import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
+import { buildResults } from './evaluation.ts'
+import { buildWarnings } from './warnings.ts'
+
+const container = { image: 'r.io/trainer:1', metrics: [{ name: 'acc', reportAs: 'accuracy' }] }
+const withTrainer = { training: undefined, trainer: { type: 'Container', container } }
+
+function report(round: Partial<RoundState>, state: Partial<CampaignState> = {}, spec: object = withTrainer) {
+  const current = aRoundState({ round: 3, phase: Phase.DONE, evaluations: 2, metrics: { loss: 1 }, ...round })
+  const hub = aHubState({ current, ...state })
+  if (hub.kind !== 'known') throw new Error('the hub has no state')
+  const observed = anObservation({ campaign: aCampaign(spec), hub })
+  const results = buildResults(observed, hub.state)
+  return { notes: results.evaluation?.notes, warnings: buildWarnings(observed, results, false) }
+}
+
+describe('a missing metric', () => {
+  const percent = `${describeDroppedMetric('acc')} declare a percentage with scale: 0.01`
+  const data = FleetData.fromPartial({ notes: [{ message: percent, count: 2, node: 'a' }] })
+
+  it('has the cause for which the nodes dropped it', () => {
+    expect(report({}, { data }).warnings).toMatchObject([
+      { reason: 'MetricMissing', message: `round 3 has no accuracy; ${percent}` },
+    ])
+    expect(report({ metrics: {}, noMetrics: 'no value' }, { data }).warnings).toMatchObject([
+      { reason: 'NoEvaluations', message: `no node evaluated round 3: no value; ${percent}` },
+    ])
+  })
+})
