@@ -7,7 +7,7 @@ import {
   MAX_OUTLIERS,
   type EvaluationStatus,
 } from '#crds/federated-round/results.ts'
-import { getBestMetric, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { getBestMetric, getContainerTrainer, getTaskType } from '#crds/federated-round/spec-access.ts'
 import { StatisticsStatus } from '#crds/federated-round/statistics.ts'
 import type { CampaignState, EvaluationSummary, NodeValue } from '#federation/wire/generated/tributary.ts'
 import { EvaluationDetails, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -50,25 +50,39 @@ function parseStatistics(json: string | undefined): Pick<Results, 'statistics'> 
 }
 
 /** The hub reports details for the best round and for the newest finished round that has evaluations. */
-function buildEvaluation(
-  { campaign, model }: Observation,
-  state: CampaignState,
-): EvaluationStatus | undefined {
+function buildEvaluation(observed: Observation, state: CampaignState): EvaluationStatus | undefined {
+  const { campaign, model } = observed
   if (getTaskType(campaign.spec) === 'Statistics') return undefined
   const { best, current, history, publishedRound } = state
   const isBestPublished = campaign.spec.publish === 'BestRound' && best?.round === publishedRound
   const summary = isBestPublished
     ? best
     : [current, ...history].find((round) => round?.phase === Phase.DONE && round.details)
-  return summary ? toEvaluationStatus(summary, model?.classNames) : campaign.status?.evaluation
+  if (!summary) return campaign.status?.evaluation
+  return toEvaluationStatus(summary, model?.classNames, noteFewerEvaluations(observed, state))
+}
+
+/** A round can be the best only because a node with hard samples did not evaluate it. */
+function noteFewerEvaluations(observed: Observation, { current, history }: CampaignState): string[] {
+  const { spec } = observed.campaign
+  const best = findBestRound(observed)
+  const isUsed = spec.publish === 'BestRound' || spec.until?.patience !== undefined
+  if (!best || !isUsed || !getContainerTrainer(spec)) return []
+  const most = Math.max(current?.evaluations ?? 0, ...history.map(({ evaluations }) => evaluations))
+  if (best.evaluations >= most) return []
+  return [
+    `round ${best.round} has the best ${getBestMetric(spec)}, but fewer nodes evaluated it than other rounds ` +
+      `(${best.evaluations} against ${most}), so their values cover different samples`,
+  ]
 }
 
 export function toEvaluationStatus(
   { round, evaluations, metrics, details = EvaluationDetails.fromPartial({}) }: EvaluationSummary,
   classNames: readonly string[] = [],
+  campaignNotes: readonly string[] = [],
 ): EvaluationStatus {
   const { nodes, samples, withheld, baseline, anomalyThreshold } = details
-  const notes = [...details.notes, ...noteAbsentClasses(details, classNames)]
+  const notes = [...campaignNotes, ...details.notes, ...noteAbsentClasses(details, classNames)]
   return {
     ...{ round, evaluations, metrics: toStatusMetrics(metrics), nodes, samples },
     ...(Object.keys(withheld).length > 0 && { withheld: toStatusMetrics(withheld) }),

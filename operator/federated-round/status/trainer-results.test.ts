@@ -1,6 +1,10 @@
 // What the status says about the results of a container trainer.
 import { describe, expect, it } from 'vitest'
-import { FleetData, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import {
+  EvaluationDetails,
+  FleetData,
+  RoundState_Phase as Phase,
+} from '#federation/wire/generated/tributary.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { describeDroppedMetric } from '#federation/wire/reports/data-report.ts'
 import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
@@ -30,5 +34,21 @@ describe('a missing metric', () => {
     expect(report({ metrics: {}, noMetrics: 'no value' }, { data }).warnings).toMatchObject([
       { reason: 'NoEvaluations', message: `no node evaluated round 3: no value; ${percent}` },
     ])
+  })
+})
+
+describe('the best round', () => {
+  const details = EvaluationDetails.fromPartial({})
+
+  it.each([
+    { evaluations: 1, spec: withTrainer, notes: [expect.stringMatching(/^round 2 .*\(1 against 2\)/)] },
+    { evaluations: 2, spec: withTrainer, notes: undefined },
+    { evaluations: 1, spec: {}, notes: undefined },
+  ])('has a note if fewer trainers evaluated it: case %#', ({ evaluations, spec, notes }) => {
+    const best = { round: 2, evaluations, metrics: { loss: 0.5 }, details }
+    for (const publishedRound of [0, 2])
+      expect(report({ details }, { best, publishedRound }, { ...spec, publish: 'BestRound' }).notes).toEqual(
+        notes,
+      )
   })
 })
