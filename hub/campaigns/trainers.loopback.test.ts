@@ -253,14 +253,15 @@ describe('results', () => {
     expect(await waitForFailure('a')).toMatchObject({ failureReason: 'EvaluationRefused' })
   })
 
-  it('does not blame missing samples if a trainer reports no declared metric', async () => {
+  it.each([
+    { samples: 10, cause: /^1 node reported no value .* trainer.container.metrics .* trainer's log$/ },
+    { samples: 0, cause: /^1 node had a trainer that reported no evaluation: .*its log/ },
+  ])('explains an evaluation of $samples samples without metrics', async ({ samples, cause }) => {
     await scenario.applyCampaign(plan(1, {}, ['a']))
     const a = connect('a')
     await trainAll({ a })
-    await respond(a, { metrics: {} })
-    expect((await waitUntilDone(1)).current?.noMetrics).toBe(
-      '1 node reported no value for any metric in trainer.container.metrics',
-    )
+    await respond(a, { samples, metrics: {} })
+    expect((await waitUntilDone(1)).current?.noMetrics).toMatch(cause)
   })
 
   it.each([

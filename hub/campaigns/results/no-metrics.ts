@@ -2,6 +2,8 @@
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 
 const MAX_QUOTED_LENGTH = 512
+const NO_EVALUATION =
+  'had a trainer that reported no evaluation: it has no evaluate step or no samples (see its log)'
 
 export function explainMissingMetrics(
   round: Pick<Round, 'result' | 'listFailures' | 'evaluations' | 'missingEvaluations'>,
@@ -17,8 +19,11 @@ export function explainMissingMetrics(
   const silent = hasTrainer ? [...round.evaluations.values()].filter(({ samples }) => samples > 0).length : 0
   const causes = [
     [failed.length, `failed to evaluate (${example})`],
-    [silent, 'reported no value for any metric in trainer.container.metrics'],
-    [round.evaluations.size - silent, 'had no held-out samples'],
+    [
+      silent,
+      "reported no value for any metric: compare trainer.container.metrics with the dropped names in a trainer's log",
+    ],
+    [round.evaluations.size - silent, hasTrainer ? NO_EVALUATION : 'had no held-out samples'],
     [round.missingEvaluations().length, 'disconnected or missed the evaluation deadline'],
   ] as const
   const found = causes
