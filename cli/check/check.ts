@@ -9,7 +9,13 @@ import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { Fields } from '#crds/validation/schema.ts'
 import { detectFormat, isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
-import { findManifests, formatKindAndName, MANIFESTS_DIR, readAndValidate } from '#local/folder/manifests.ts'
+import {
+  DATA_DIR,
+  findManifests,
+  formatKindAndName,
+  MANIFESTS_DIR,
+  readAndValidate,
+} from '#local/folder/manifests.ts'
 import { checkAgentMemory } from '#operator/runtime/agent-memory.ts'
 import { toManifest, type Checked } from './checked.ts'
 import { checkTrainers } from './trainers.ts'
@@ -36,7 +42,8 @@ export async function checkFiles(paths: string[], { json = false }: { json?: boo
     if (!json) for (const line of [...errors, ...warnings]) process.stdout.write(`${line}\n`)
   }
   const { warnings, chartValues } = checkTrainers(objects.valid)
-  for (const line of [...warnings, ...(await checkCampaigns(objects.valid, objects.others))]) {
+  const references = result.errors.length === 0 ? await checkFolders(paths) : []
+  for (const line of [...references, ...warnings, ...(await checkCampaigns(objects.valid, objects.others))]) {
     result.warnings.push(line)
     if (!json) process.stdout.write(`${line}\n`)
   }
@@ -52,6 +59,14 @@ function formatChartValues(values: string | undefined): string {
 
 async function listFiles(path: string): Promise<readonly string[]> {
   return existsSync(path) && statSync(path).isDirectory() ? (await findManifests(path)).files : [path]
+}
+
+/** Skips files and plain directories of manifests, which may refer to objects that are already on a cluster. */
+async function checkFolders(paths: readonly string[]): Promise<string[]> {
+  const folders = paths.filter((path) => [MANIFESTS_DIR, DATA_DIR].some((dir) => existsSync(join(path, dir))))
+  if (folders.length === 0) return []
+  const { checkReferences } = await import('./references.ts')
+  return (await Promise.all(folders.map(checkReferences))).flat()
 }
 
 function listModelDirs(file: string): string[] {

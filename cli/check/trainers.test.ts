@@ -41,3 +41,12 @@ it('warns of a model that the hub would reject', async () => {
     expect.stringMatching(/hub will reject EdgeModel mean: .*pickle/),
   ])
 })
+
+it('warns of an unknown data set and a missing model file, and still exits with 0', async () => {
+  writeTrainerCampaign(folder, { round: { dataset: 'typo' } })
+  rmSync(join(folder, 'model.safetensors'))
+  expect((await check()).warnings).toEqual([
+    expect.stringContaining('none of its profiles has data set "typo"'),
+    expect.stringContaining('model file not found'),
+  ])
+})

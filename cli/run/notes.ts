@@ -1,6 +1,7 @@
 import { basename, join } from 'node:path'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
-import { DATA_DIR, type CampaignFolder } from '#local/folder/campaign-folder.ts'
+import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { DATA_DIR } from '#local/folder/manifests.ts'
 import { formatCommand, hasTrainer } from '#local/folder/trainers.ts'
 
 export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.

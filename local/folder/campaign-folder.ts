@@ -10,7 +10,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import type { Fields } from '#crds/validation/schema.ts'
 import type { ConfigMap, Node } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
-import { findManifests, readAndValidate, formatKindAndName } from './manifests.ts'
+import { DATA_DIR, findManifests, readAndValidate, formatKindAndName } from './manifests.ts'
 import { findModelFiles, type ModelFiles } from './model-files.ts'
 import { isServedBy, buildNodes } from './nodes.ts'
 import { validateReferences } from './references.ts'
@@ -36,7 +36,6 @@ export interface CampaignFolder extends Pick<ModelFiles, 'configMaps' | 'downloa
   readonly warnings: readonly string[]
 }
 
-export const DATA_DIR = 'data'
 export const SELECTOR_CONFLICT_MESSAGE =
   'cannot generate labels that match every nodeSelector in these manifests; add a Node manifest with metadata.name and metadata.labels for each device'
 

@@ -16,6 +16,7 @@ import { escapeControlChars } from './escape.ts'
 /** Configures the virtual devices of a simulation. Not a manifest. */
 export const FLEET_FILE = 'fleet.yaml'
 export const MANIFESTS_DIR = 'manifests'
+export const DATA_DIR = 'data'
 
 export interface ValidatedFile {
   readonly errors: readonly string[]

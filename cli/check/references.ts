@@ -1,0 +1,19 @@
+// Warns about the references in a campaign folder that `tributary run` would refuse.
+import { getErrorMessage } from '#lib/errors.ts'
+import { escapeControlChars } from '#local/folder/escape.ts'
+import { readFolderManifests, readModelSources } from '#local/folder/campaign-folder.ts'
+import { validateCampaignRefs } from '#local/folder/references.ts'
+
+/** The folder's manifests must be valid. */
+export async function checkReferences(folder: string): Promise<string[]> {
+  const { place, found, others } = await readFolderManifests(folder)
+  const problems = validateCampaignRefs(folder, found)
+  for (const model of found.models) {
+    try {
+      await readModelSources([model], others, [place, folder])
+    } catch (error) {
+      problems.push(getErrorMessage(error))
+    }
+  }
+  return problems.map((problem) => escapeControlChars(`${folder}: warning: ${problem}`))
+}
