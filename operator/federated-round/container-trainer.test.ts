@@ -378,6 +378,16 @@ describe("a trainer's problems", () => {
     })
   })
 
+  it('shows the hang until the new pod runs', () => {
+    const hung = running({ hub: reporting('TrainerHung') })
+    const campaign = { ...hung.campaign, status: decide(hung).status }
+    const reasonsWith = (...pods: Observation['pods']) =>
+      issues(running({ campaign, pods: [...pods, aPod('b'), aPod('c')] }))?.map(({ reason }) => reason)
+    expect(reasonsWith({ ...aPod('a'), phase: 'Failed', deleting: true })).toEqual(['TrainerHung'])
+    expect(reasonsWith()).toEqual(['TrainerHung'])
+    expect(reasonsWith(aPod('a'))).toEqual([])
+  })
+
   it('replaces a hung pod once for each attempt in which it hangs', () => {
     const hub = reporting('TrainerHung')
     expect(issues(running({ hub }))).toMatchObject([{ node: 'a', reason: 'TrainerHung' }])

@@ -116,7 +116,18 @@ function diagnoseTrainerNode(observed: Observation, name: string, facts: NodeFac
   if (blocker) return blocker
   if (state?.failureReason)
     return explainFailure(observed, pod, { reason: state.failureReason, message: state.failureMessage })
-  return pod && pod.phase !== 'Failed' ? diagnoseTrainerPod(observed, pod, facts) : diagnoseNode(facts)
+  const cause = pod && pod.phase !== 'Failed' ? diagnoseTrainerPod(observed, pod, facts) : diagnoseNode(facts)
+  return findEarlierHang(observed, name, cause) ?? cause
+}
+
+/** While a hung pod is being replaced, its exit and the new pod's start would hide the reason. */
+function findEarlierHang(
+  { campaign }: Observation,
+  name: string,
+  cause: Cause | undefined,
+): Cause | undefined {
+  if (cause?.reason !== 'PodFailed' && cause?.reason !== 'PodPending') return undefined
+  return campaign.status?.participants?.find(({ node, reason }) => node === name && reason === 'TrainerHung')
 }
 
 function diagnoseTrainerPod(observed: Observation, pod: PodView, facts: NodeFacts): Cause | undefined {
