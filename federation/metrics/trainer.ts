@@ -36,6 +36,8 @@ function describeScores(name: string): string {
   return `${name}: left out, because a trainer's statistics have no scores; compute it in the trainer and declare it`
 }
 
+export const NO_STATISTICS = 'no node sent statistics'
+
 export function explainNoTrainerStatistics(
   requested: readonly Metric[],
   withheld: Readonly<Record<string, number>>,
@@ -51,7 +53,7 @@ export function explainNoTrainerStatistics(
   )
   const names = requested.flatMap(({ name, needs }) => (needs === 'scores' ? [] : [name]))
   return [
-    ...(names.length > 0 ? [`${names.join(', ')}: no node sent statistics: ${causes.join('; ')}`] : []),
+    ...(names.length > 0 ? [`${names.join(', ')}: ${NO_STATISTICS}: ${causes.join('; ')}`] : []),
     ...requested.flatMap(({ name, needs }) => (needs === 'scores' ? [describeScores(name)] : [])),
   ]
 }
@@ -61,6 +63,8 @@ interface Reported {
   readonly metrics: object
   readonly ratios?: object | undefined
 }
+
+export const describeUnreported = (name: string): string => `${name}: no node's evaluation has it`
 
 /** Names the expected metrics that some or all trainers left out although they had samples. */
 export function explainUnreported(
@@ -75,7 +79,7 @@ export function explainUnreported(
       ({ metrics, ratios = {} }) => Object.hasOwn(metrics, name) || Object.hasOwn(ratios, name),
     )
     if (!Object.hasOwn(summary, name))
-      return [`${name}: ${length === 0 ? 'no trainer reported it' : 'undefined, because its count is 0'}`]
+      return [length === 0 ? describeUnreported(name) : `${name}: undefined, because its count is 0`]
     const isPartial = length > 0 && length < evaluated.length
     return isPartial ? [`${name}: only ${length} of ${evaluated.length} trainers reported it`] : []
   })

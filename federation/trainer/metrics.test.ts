@@ -100,6 +100,14 @@ describe('metrics on the node', () => {
     expect(findTrainerLoss({ samples: 1, metrics }, TRAINER)).toBe(loss)
   })
 
+  it('blames the learning rate for a NaN loss only in training', () => {
+    const report = { samples: 1, metrics: { eval_loss: null } }
+    expect(() => convert(report)).toThrow(/not finite: check the node's data .* empty batch$/)
+    expect(() => findTrainerLoss(report, TRAINER)).toThrow(
+      /lower the learning rate, or check the node's data/,
+    )
+  })
+
   it('rejects a training loss that is text', () => {
     expect(() => findTrainerLoss({ samples: 1, metrics: { train_loss: '0.5' } }, TRAINER)).toThrow(
       expect.objectContaining({ reason: 'TrainerResultInvalid' }) as Error,
@@ -157,7 +165,7 @@ describe('metrics on the hub', () => {
     ]
     expect(summarize(reports).details.notes).toEqual([
       'loss: only 1 of 2 trainers reported it',
-      'accuracy: no trainer reported it',
+      "accuracy: no node's evaluation has it",
       'bleu: undefined, because its count is 0',
     ])
   })

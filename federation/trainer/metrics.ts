@@ -43,6 +43,7 @@ const ReportedRatio = z.strictObject({
 })
 
 const EXPECTED = 'a finite number, or a sum with a count of at least 0'
+const CHECK_DATA = "check the node's data for samples without a loss, such as an empty batch"
 const MAX_QUOTED_NAMES = 20
 const MAX_QUOTED_LENGTH = 64
 /** A mean of float32 values can exceed 1 by rounding. */
@@ -97,7 +98,7 @@ export function findTrainerLoss(
 ): number | undefined {
   const declared = listReported(report, trainer).find(({ as }) => as === 'loss')
   if (!declared) return undefined
-  const reading = read(report, declared)
+  const reading = read(report, declared, `lower the learning rate, or ${CHECK_DATA}`)
   if (typeof reading !== 'string') return reading.mean
   throw new TrainingFailure(
     'TrainerResultInvalid',
@@ -146,7 +147,7 @@ function readMetrics(
   const notes: string[] = []
   for (const declared of listReported(report, trainer).filter(isFirst)) {
     const { name, as } = declared
-    const reading = read(report, declared)
+    const reading = read(report, declared, CHECK_DATA)
     if (typeof reading === 'string') {
       notes.push(`${describeDroppedMetric(name)} expected ${EXPECTED}`)
       continue
@@ -170,13 +171,14 @@ function isShare({ mean = 0, ratio }: Reading): boolean {
 }
 
 /** Throws if the loss is not finite. */
-function read({ metrics }: MetricsReport, { name, as, scale }: DeclaredMetric): Reading | Problem {
+function read(
+  { metrics }: MetricsReport,
+  { name, as, scale }: DeclaredMetric,
+  remedy: string,
+): Reading | Problem {
   const reading = parseValue(metrics?.[name], scale)
   if (as !== 'loss' || reading !== 'NotFinite') return reading
-  throw new TrainingFailure(
-    'TrainingDiverged',
-    `the trainer's metric ${name} is not finite: lower the learning rate`,
-  )
+  throw new TrainingFailure('TrainingDiverged', `the trainer's metric ${name} is not finite: ${remedy}`)
 }
 
 function parseValue(value: unknown, scale: number): Reading | Problem {

@@ -1,5 +1,6 @@
 // What the status says about the results of a container trainer.
 import { describe, expect, it } from 'vitest'
+import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.ts'
 import {
   EvaluationDetails,
   FleetData,
@@ -33,6 +34,21 @@ describe('a missing metric', () => {
     ])
     expect(report({ metrics: {}, noMetrics: 'no value' }, { data }).warnings).toMatchObject([
       { reason: 'NoEvaluations', message: `no node evaluated round 3: no value; ${percent}` },
+    ])
+  })
+
+  it.each([
+    {
+      note: describeUnreported('accuracy'),
+      cause: "1 node sent no statistics (the trainer's result has none)",
+    },
+    { note: `macroF1: ${NO_STATISTICS}`, cause: `macroF1: ${NO_STATISTICS}` },
+  ])('does not repeat the note "$note"', ({ note, cause }) => {
+    const details = EvaluationDetails.fromPartial({ withheld: { NotSent: 1 }, notes: [note] })
+    expect(report({ details }).warnings[0]?.message.split('; ')).toEqual([
+      'round 3 has no accuracy',
+      expect.stringContaining("no trainer's evaluation has acc"),
+      cause,
     ])
   })
 })

@@ -11,6 +11,7 @@ import {
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Reason } from '#crds/reasons.ts'
 import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings.ts'
+import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import { describeDroppedMetric, UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
@@ -96,7 +97,7 @@ function checkMetrics(
   const wanted = new Set([...(settings.metrics ?? []), ...(until ? [until.metric] : []), ...declared])
   const missing = [...wanted].filter((name) => getMetric(done, name) === undefined)
   const threshold = listBlockedThreshold(observed, evaluation)
-  const causes = listCauses(evaluation)
+  const causes = getContainerTrainer(spec) ? listTrainerCauses(evaluation, declared) : listCauses(evaluation)
   if (missing.length === 0)
     return threshold.length === 0
       ? undefined
@@ -132,13 +133,20 @@ function listUnreported(observed: Observation, missing: readonly string[]): stri
 
 const WITHHELD: Partial<Record<string, string>> = {
   TooFewSamples: 'fewer evaluated samples than survey.minSamples',
-  NotSent: "their trainer's result has none",
+  NotSent: "the trainer's result has none",
 }
 
-function listCauses(evaluation: EvaluationStatus | undefined): string[] {
+/** Leaves out what the message already says. */
+function listTrainerCauses(evaluation: EvaluationStatus | undefined, declared: readonly string[]): string[] {
+  const repeated = new Set(declared.map(describeUnreported))
+  const notes = (evaluation?.notes ?? []).filter((note) => !repeated.has(note))
+  return notes.some((note) => note.includes(NO_STATISTICS)) ? notes : listCauses({ ...evaluation, notes })
+}
+
+function listCauses(evaluation: Pick<EvaluationStatus, 'withheld' | 'notes'> | undefined): string[] {
   const { withheld = {}, notes = [] } = evaluation ?? {}
   const describe = ([reason, count]: [string, number]): string =>
-    `${count} nodes sent no statistics (${WITHHELD[reason] ?? reason})`
+    `${count} ${count === 1 ? 'node' : 'nodes'} sent no statistics (${WITHHELD[reason] ?? reason})`
   return [...Object.entries(withheld).map(describe), ...notes]
 }
 
