@@ -19,7 +19,7 @@ export function getSettings({ container }: Job): TrainerSettings {
   return requireField(readTrainerSettings(container?.settings), 'training.trainer')
 }
 
-export function describeJob(job: Job) {
+export function describeJob(job: Job): { rounds: number } & Record<string, unknown> {
   const { round, rounds, epochs, seed } = requireField(job.container, 'training.trainer')
   const { config, training } = getSettings(job)
   const settings = training && { learningRate: job.learningRate, epochs, ...training }

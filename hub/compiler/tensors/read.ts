@@ -32,7 +32,7 @@ const FOREIGN_FORMATS = [
     writer: `tf2onnx or ${SAVE_WEIGHTS}`,
   },
 ] as const
-/* eslint-enable no-control-regex */
+/* eslint-enable no-control-regex -- end of the signatures */
 
 /** Throws ModelError for well-known formats that Tributary does not read. Anything else is taken for ONNX. */
 export function detectFormat(bytes: Uint8Array): TensorDescriptor['source'] {
