@@ -118,7 +118,7 @@ describe('the handover of personal parameters', () => {
   it('fails, and leaves the state uncommitted, if half of an adapter is local', async () => {
     const { vectors } = await compile(local('w2.lora_B'), ADAPTERS)
     await expect(commit(1, vectors)).rejects.toThrow('list both w2.lora_A and w2.lora_B')
-    expect(await openState().isCommitted('update 1')).toBe(false)
+    expect(await openState().isCommitted('update 1', 1)).toBe(false)
   })
 
   it('keeps the newest rounds and the best one, and ignores repeated and superseded updates', async () => {
@@ -133,7 +133,7 @@ describe('the handover of personal parameters', () => {
     const { vectors } = await compile(local('b2'))
     await rm(path('handover'), { recursive: true })
     await commit(1, vectors)
-    expect(await openState().isCommitted('update 1')).toBe(true)
+    expect(await openState().isCommitted('update 1', 1)).toBe(true)
   })
 
   it.each([

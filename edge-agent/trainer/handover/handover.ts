@@ -72,7 +72,7 @@ export class HandoverState extends ClientState {
   override async commit(update: string, round: number, vectors: readonly StateVector[]): Promise<void> {
     await this.#commits.run(async () => {
       const vector = vectors.find(({ name }) => name === LOCAL_PARAMETERS || name === PERSONAL_MODEL)
-      if (vector && !(await this.isCommitted(update))) await this.#tryHandOver(round, vector)
+      if (vector && !(await this.isCommitted(update, round))) await this.#tryHandOver(round, vector)
       await super.commit(update, round, vectors)
     })
   }

@@ -30,7 +30,7 @@ async function vector(name: string, text: string): Promise<StateVector> {
 describe('ClientState', () => {
   it('is empty initially', async () => {
     expect(await state.vectors()).toEqual({})
-    expect(await state.isCommitted('update 1')).toBe(false)
+    expect(await state.isCommitted('update 1', 1)).toBe(false)
   })
 
   it('persists the vectors of the last accepted update across restarts', async () => {
@@ -39,7 +39,7 @@ describe('ClientState', () => {
     const pending = await vector('clientControl', 'after round 2')
     const restarted = new ClientState(state.folder, CAMPAIGN)
     expect(await restarted.vectors()).toEqual({ clientControl: join(state.folder, first.file) })
-    expect(await restarted.isCommitted('update 1')).toBe(true)
+    expect(await restarted.isCommitted('update 1', 1)).toBe(true)
     await restarted.commit('update 2', 2, [pending])
     expect(await restarted.vectors()).toEqual({ clientControl: join(state.folder, pending.file) })
     expect((await readdir(state.folder)).sort()).toEqual([pending.file, 'state.json'].sort())
@@ -70,11 +70,19 @@ describe('ClientState', () => {
     expect(await state.vectors()).toEqual({ clientControl: join(state.folder, second.file) })
   })
 
+  it('advances with an update that has the same bytes as the previous one', async () => {
+    await state.commit('same', 1, [await vector('trainer', 'after round 1')])
+    const second = await vector('trainer', 'after round 2')
+    expect(await state.isCommitted('same', 2)).toBe(false)
+    await state.commit('same', 2, [second])
+    expect(await state.vectors()).toEqual({ trainer: join(state.folder, second.file) })
+  })
+
   it('never reverts to an earlier round', async () => {
     const [first, second] = [await vector('clientControl', '1'), await vector('clientControl', '2')]
     await state.commit('update 2', 2, [second])
     await state.commit('update 1', 1, [first])
-    expect(await state.isCommitted('update 2')).toBe(true)
+    expect(await state.isCommitted('update 2', 2)).toBe(true)
     expect(await state.vectors()).toEqual({ clientControl: join(state.folder, second.file) })
   })
 

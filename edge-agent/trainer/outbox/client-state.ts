@@ -57,8 +57,10 @@ export class ClientState {
     return paths
   }
 
-  async isCommitted(update: string): Promise<boolean> {
-    return (await this.#read())?.update === update
+  /** The round counts too: updates of different rounds can have the same bytes, for example if nothing changes. */
+  async isCommitted(update: string, round: number): Promise<boolean> {
+    const record = await this.#read()
+    return record?.update === update && record.round === round
   }
 
   /** Idempotent. Does nothing if the state is already at a later round, or if the vectors have been deleted. */
@@ -68,7 +70,7 @@ export class ClientState {
 
   async #commit(update: string, round: number, vectors: readonly StateVector[]): Promise<void> {
     const before = await this.#read()
-    if (before && (before.update === update || before.round > round)) return
+    if (before && (before.round > round || (before.round === round && before.update === update))) return
     const present = new Set(await readdir(this.folder))
     if (!vectors.every(({ file }) => present.has(file))) return
     const record: StateRecord = { campaign: this.#campaign, update, round, vectors: [...vectors] }

@@ -63,7 +63,7 @@ export async function submitUpdate(
 export async function recoverLastUpdate(context: SendContext, signal: AbortSignal): Promise<void> {
   const { campaign, node, http, random, outbox, state, log } = context
   const last = await outbox.newest()
-  if (!last || last.state.length === 0 || (await state.isCommitted(last.digest))) return
+  if (!last || last.state.length === 0 || (await state.isCommitted(last.digest, last.round))) return
   const { round, digest } = last
   const options = { http, signal, random, onRetry: retryLogger(log, 'update status query') }
   const accepted = await isAccepted({ campaign, round, participant: node, digest }, options)
