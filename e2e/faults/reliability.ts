@@ -59,7 +59,7 @@ export const RELIABILITY: Page = {
         'A Python [trainer](../guides/trainers.md) runs in containers on four nodes, in zones, with `Int8`. ' +
         'Trainers, Tributary’s containers and the hub are killed during training, upload and evaluation. Each ' +
         'update marks its own cell of a tensor with a counter from its local state, which exposes losses and ' +
-        'duplicates. Five campaigns of two rounds then have one failure each: on one node, or on all for the ' +
+        'duplicates. Five short campaigns then have one failure each: on one node, or on all for the ' +
         'image, which is missing and has the pull policy `Never`.',
     },
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },

@@ -388,16 +388,29 @@ describe("a trainer's problems", () => {
     expect(reasonsWith(aPod('a'))).toEqual([])
   })
 
-  it('replaces a hung pod once for each attempt in which it hangs', () => {
-    const hub = reporting('TrainerHung')
-    expect(issues(running({ hub }))).toMatchObject([{ node: 'a', reason: 'TrainerHung' }])
+  it('leaves a hung pod and its log until the next round is planned, and replaces it once', () => {
+    expect(issues(running({ hub: reporting('TrainerHung') }))).toMatchObject([
+      { node: 'a', reason: 'TrainerHung' },
+    ])
+    expect(deleted(running({ hub: reporting('TrainerHung') }))).toEqual([])
+    const after = (round: number, phase = Phase.DONE) =>
+      reporting('TrainerHung', { round }, aRoundState({ round, phase, closedUnixMs: T0 + 9 * SECOND }))
+    const hub = after(1)
     expect(deleted(running({ hub }))).toEqual(['a'])
+    expect(deleted(running({ hub: after(1, Phase.SHORT) }))).toEqual(['a'])
     const others = [aPod('b'), aPod('c')]
     const pods = [...createPods(running({ hub, pods: others })).map(toView), ...others]
     expect(kinds(running({ hub, pods }))).toEqual(['applyCampaign'])
-    expect(
-      deleted(running({ pods, hub: reporting('TrainerHung', { round: 2 }, aRoundState({ round: 2 })) })),
-    ).toEqual(['a'])
+    expect(deleted(running({ pods, hub: after(2) }))).toEqual(['a'])
+  })
+
+  it('keeps the pod of a failed trainer when the campaign completes', () => {
+    const hub = reporting('TrainerHung', { round: 3 }, aRoundState({ round: 3, phase: Phase.DONE }))
+    const campaign = campaignWith({}, { publish: 'Never' })
+    const { status } = decide(running({ campaign, hub: reporting('TrainerHung') }))
+    const completed = running({ campaign: { ...campaign, status }, hub })
+    expect(condition(completed, 'Complete')?.status).toBe('True')
+    expect(deleted(completed)).toEqual(['b', 'c'])
   })
 })
 

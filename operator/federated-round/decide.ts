@@ -9,7 +9,7 @@ import type { Candidate } from './participants/participants.ts'
 import { getPodName } from './participants/participants.ts'
 import { findIdlePods } from './training-pod/idle-pods.ts'
 import { findRetainedPods } from './training-pod/retained-logs.ts'
-import { findTrainersToStop, getHungAttempt } from './training-pod/stopped-trainers.ts'
+import { findHungPods, findTrainersToStop, getHungAttempt } from './training-pod/stopped-trainers.ts'
 import { isHubTooOld } from './trainer-plan.ts'
 import { buildCampaignPlan, rebuildRoundPlan } from './plan.ts'
 import { needsNewRanking } from './progress.ts'
@@ -88,7 +88,7 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
         rebuildRoundPlan(observation, situation.round, getPool(observation).length),
       )
     case 'planning':
-      return planRoundActions(observation, placed, situation.plan)
+      return planRoundActions(observation, placed, situation.plan, findHungPods(observation))
     case 'publishing':
       return [
         ...deletePods(findTrainersToStop(observation)),
@@ -98,8 +98,9 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
       return [...withdrawFirstRound(observation, placed), ...deleteAllPods(observation)]
     case 'ended':
       return planShutdown(observation, situation.reason, zoneState)
-    case 'waiting':
     case 'backingOff':
+      return deletePods([...new Set([...findTrainersToStop(observation), ...findHungPods(observation)])])
+    case 'waiting':
     case 'hubUnreachable':
     case 'hubOutdated':
       return deletePods(findTrainersToStop(observation))
@@ -134,7 +135,12 @@ function applyPlanWithoutRound(observation: Observation, placed: Placement[]): A
  * Normally sends the plan first, so that running pods start training at once. If no participant has a running pod,
  * creates the pods first, because sending the plan starts the round's timer.
  */
-function planRoundActions(observation: Observation, placed: Placement[], round: RoundPlan): Action[] {
+function planRoundActions(
+  observation: Observation,
+  placed: Placement[],
+  round: RoundPlan,
+  hung: readonly PodView[] = [],
+): Action[] {
   const matching = getPoolByName(observation)
   const selected = new Set(round.participants)
   // A profile is briefly missing while it is being replaced. Its nodes must keep training during that gap.
@@ -143,7 +149,7 @@ function planRoundActions(observation: Observation, placed: Placement[], round: 
   const podNodes = observation.pods.filter((pod) => isEligible(pod.node)).map((pod) => pod.node)
   const nodes = [...new Set([...selected, ...podNodes])].sort()
   const tiers = buildZonePlans(observation, placed, round.participants)
-  const stopping = new Set(findTrainersToStop(observation))
+  const stopping = new Set([...findTrainersToStop(observation), ...hung])
   const shouldDelete = (pod: PodView): boolean =>
     stopping.has(pod) ||
     !isEligible(pod.node) ||

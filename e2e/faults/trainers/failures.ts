@@ -1,4 +1,4 @@
-// Scenarios in which a trainer fails. Each has two rounds; a trainer misbehaves only in the first.
+// Scenarios in which a trainer fails. Each has at least two rounds; a trainer misbehaves only in the first.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'
@@ -21,7 +21,7 @@ export interface Failure {
   readonly campaign: Omit<TrainerCampaign, 'spec'>
   /** What the status must say about the faulty node. */
   readonly reason: RegExp
-  /** Updates in each of the two rounds; none if the campaign cannot train. */
+  /** Updates in each round; none if the campaign cannot train. */
   readonly updates: readonly number[]
 }
 
@@ -37,8 +37,8 @@ export const FAILURES: readonly Failure[] = [
     reason: /^TrainerResultInvalid$/,
     updates: [3, 4],
   },
-  // TrainerHung is shown only until the operator has replaced the pod, so a poll can miss it.
-  { name: 'hang', campaign: misbehave('hang'), reason: /^(Late|TrainerHung)$/, updates: [3, 4] },
+  // The hang shows when the trainer does not come for round 2. The new pod trains round 3.
+  { name: 'hang', campaign: misbehave('hang'), reason: /^TrainerHung$/, updates: [3, 3, 4] },
   {
     name: 'missing data file',
     campaign: { dataFile: PARTIAL_FILE },
@@ -64,7 +64,10 @@ export interface FailureResult {
   readonly outcome: string
 }
 
-export async function runFailure(cluster: Cluster, { name, campaign }: Failure): Promise<FailureResult> {
+export async function runFailure(
+  cluster: Cluster,
+  { name, campaign, updates }: Failure,
+): Promise<FailureResult> {
   const ref = { namespace: `trainers-${name.replaceAll(' ', '-')}`, name: 'digits' }
   await deleteNamespace(cluster, ref.namespace)
   for (const node of edgeNodes(cluster).filter((each) => each !== FAULTY_NODE))
@@ -74,7 +77,7 @@ export async function runFailure(cluster: Cluster, { name, campaign }: Failure):
     // The pause keeps a round open for long enough to read the status.
     config: { ...campaign.config, pauseSeconds: '4' },
     spec: {
-      rounds: 2,
+      rounds: Math.max(2, updates.length),
       startDeadlineSeconds: 60,
       completion: { minUpdates: 3, deadlineSeconds: DEADLINE_SECONDS, maxAttempts: 1 },
       evaluation: { deadlineSeconds: EVALUATION_SECONDS },
@@ -91,7 +94,7 @@ export async function runFailure(cluster: Cluster, { name, campaign }: Failure):
     .filter(({ node }) => node === FAULTY_NODE)
   const failed = status.conditions?.find((each) => each.type === 'Failed' && each.status === 'True')
   return {
-    updates: (status.history ?? []).map(({ updates }) => updates).toReversed(),
+    updates: (status.history ?? []).map((round) => round.updates).toReversed(),
     reasons: new Map(entries.map(({ reason, message }) => [reason, message])),
     overrunSeconds: measureOverrun(seen, status, failed?.lastTransitionTime),
     outcome: [status.phase, failed?.reason].join(' ').trim(),

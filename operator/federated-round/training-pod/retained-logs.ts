@@ -1,4 +1,4 @@
-// Keeps a few pods of a failed campaign, because only a trainer's log has the details of its failure. Pure.
+// Keeps a few pods of a campaign that has ended, because only a trainer's log has the details of a failure. Pure.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { Observation } from '../types.ts'
@@ -16,9 +16,11 @@ export interface RetainedPods {
 
 /** The first pods that the final status points to. Those that have ended stay until the campaign is deleted. */
 export function findRetainedPods(observed: Observation, status: FederatedRoundStatus): RetainedPods {
-  const failed = status.conditions?.find((each) => each.type === 'Failed' && each.status === 'True')
-  if (!failed || !getContainerTrainer(observed.campaign.spec)) return { names: new Set() }
-  const until = Date.parse(failed.lastTransitionTime) + UNFINISHED_POD_MS
+  const ended = status.conditions?.find(
+    (each) => ['Failed', 'Complete'].includes(each.type) && each.status === 'True',
+  )
+  if (!ended || !getContainerTrainer(observed.campaign.spec)) return { names: new Set() }
+  const until = Date.parse(ended.lastTransitionTime) + UNFINISHED_POD_MS
   const nodes = (status.participants ?? [])
     .filter(({ message }) => message.includes('see kubectl '))
     .slice(0, MAX_RETAINED_PODS)

@@ -1,4 +1,4 @@
-// Finds the pods whose container trainer must stop now, whether or not a round is open. Pure.
+// Finds the pods whose container trainer must stop: it lost its permission, or it hangs. Pure.
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#lib/memoize.ts'
 import type { PodView } from '#operator/runtime/types.ts'
@@ -15,13 +15,14 @@ export function findTrainersToStop(observed: Observation): PodView[] {
   if (!getContainerTrainer(observed.campaign.spec)) return []
   if (findChartDenial(observed) !== undefined) return observed.pods
   const pool = getPoolByName(observed)
+  return observed.pods.filter((pod) => !pool.has(pod.node) || isOutdated(observed, pod))
+}
+
+/** Replace these only when more work is about to start. Until then, and if the campaign ends, their logs can be read. */
+export function findHungPods(observed: Observation): PodView[] {
   return observed.pods.filter((pod) => {
     const hungIn = getHungAttempt(observed, pod.node)
-    return (
-      !pool.has(pod.node) ||
-      isOutdated(observed, pod) ||
-      (hungIn !== undefined && hungIn !== pod.trainer?.replacedIn)
-    )
+    return hungIn !== undefined && hungIn !== pod.trainer?.replacedIn
   })
 }
 
