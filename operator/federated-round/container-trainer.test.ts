@@ -178,6 +178,10 @@ describe('permission', () => {
     expect(condition(observe(given), 'Ready')?.message).toContain(remedy)
   })
 
+  it.each(WITHDRAWN)('waits, also in an open round, if $name', ({ given }) => {
+    expect(decide(running(given)).status?.phase).toBe('Waiting')
+  })
+
   const HUBS: Record<string, Observation['hub']> = {
     collecting: hubWith({ current: aRoundState() }),
     'backing off': hubWith({ current: aRoundState({ phase: Phase.SHORT, closedUnixMs: T0 + 9 * SECOND }) }),

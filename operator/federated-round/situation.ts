@@ -23,7 +23,7 @@ import { describeRestored, findLostProgress } from './restore/restore.ts'
 import { findAugmentationMismatch } from './participants/data-mismatch.ts'
 import { getCampaignDataConfig } from './participants/participants.ts'
 import { findProfileError } from './participants/profile-errors.ts'
-import { findChartDenial } from './participants/trainer-access.ts'
+import { findChartDenial, findDatasetDenial } from './participants/trainer-access.ts'
 import { formatNodeFailure } from './status/node-failure.ts'
 import { listUnsupportedFields } from './task-plan.ts'
 import { isHubTooOld } from './trainer-plan.ts'
@@ -139,7 +139,7 @@ function checkModelReplaced({ hub, model, campaign }: Observation): Situation | 
 
 /** Precedes the open round, which would create pods and send plans, and the model, which an older hub may reject. */
 function checkTrainer(observed: Observation): Situation | undefined {
-  const denial = findChartDenial(observed)
+  const denial = findChartDenial(observed) ?? findDatasetDenial(observed)
   if (denial === undefined && !isHubTooOld(observed)) return undefined
   const blocked =
     denial === undefined
