@@ -382,6 +382,13 @@ describe("a trainer's problems", () => {
     })
   })
 
+  it('names a late trainer when the campaign fails', () => {
+    const hub = hubWith({ current: aRoundState({ phase: Phase.SHORT, attempt: 3, received: 0 }) })
+    expect(condition(running({ hub }), 'Failed')?.message).toContain(
+      `; a Late: sent no update before round 1 closed; ${LOGS}`,
+    )
+  })
+
   it('shows the hang until the new pod runs', () => {
     const hung = running({ hub: reporting('TrainerHung') })
     const campaign = { ...hung.campaign, status: decide(hung).status }

@@ -1,6 +1,8 @@
+import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { getParticipantStates } from '../next-round.ts'
 import { getReportedRejection } from '../training-pod/rejected-pods.ts'
 import type { Observation } from '../types.ts'
+import { listParticipantIssues } from './participant-issues.ts'
 import { diagnoseTrainer } from './trainer-issues.ts'
 
 /** Formats the first node failure, or else a trainer's problem or the pod rejection, as a message suffix. */
@@ -8,7 +10,7 @@ export function formatNodeFailure(observed: Observation): string {
   const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
   const cause = failing
     ? `${failing.node} ${failing.failureReason}: ${failing.failureMessage}`
-    : (describeTrainerProblem(observed) ?? getReportedRejection(observed))
+    : (describeTrainerProblem(observed) ?? getReportedRejection(observed) ?? describeSilentTrainer(observed))
   return cause === undefined ? '' : `; ${cause}`
 }
 
@@ -19,4 +21,10 @@ function describeTrainerProblem(observed: Observation): string | undefined {
     if (cause) return `${pod.node} ${cause.reason}: ${cause.message}`
   }
   return undefined
+}
+
+/** A trainer that hangs, or whose pod is still starting, reports nothing. */
+function describeSilentTrainer(observed: Observation): string | undefined {
+  const [issue] = getContainerTrainer(observed.campaign.spec) ? listParticipantIssues(observed) : []
+  return issue && `${issue.node} ${issue.reason}: ${issue.message}`
 }

@@ -46,7 +46,7 @@ function describeProblem(
   const logs = formatLogs(namespace, pod) + (isPrevious ? ' --previous' : '')
   switch (reason) {
     case 'TrainerNotStarted':
-      return `the trainer cannot start (${code}): check its image, command and template.imagePullSecrets; ${formatDescribe(namespace, pod)}`
+      return `the trainer cannot start (${code}): check ${code.includes('Image') ? 'its image and template.imagePullSecrets' : 'its command'}; ${formatDescribe(namespace, pod)}`
     case 'TrainerOutOfMemory':
       return `the trainer ran out of memory (${code}): create the campaign with a higher trainer.container.resources.limits.memory; ${logs}`
     case 'TrainerExited':
