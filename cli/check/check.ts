@@ -54,7 +54,7 @@ export async function checkFiles(paths: string[], { json = false }: { json?: boo
 function formatChartValues(values: string | undefined): string {
   return values === undefined
     ? ''
-    : `On a cluster, the chart must allow the trainer. Add to its values:\n\n${values}\n\n`
+    : `On a cluster, the chart must allow the trainer. Add this entry to those that \`helm get values\` shows, because Helm replaces the whole list:\n\n${values}\n\n`
 }
 
 async function listFiles(path: string): Promise<readonly string[]> {
