@@ -181,7 +181,10 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     const settings = getSettings(job)
     const { samples } = report
     const steps = report.steps ?? 0
-    if (samples === 0) throw new InvalidResultError("samples is 0 after training: check the node's data set")
+    if (samples === 0)
+      throw new InvalidResultError(
+        "samples is 0 after training: check that the data set's hostPath is right, has data and is readable by user 65532",
+      )
     if (settings.needsSteps && steps === 0)
       throw new InvalidResultError(
         'FedNova needs steps, the number of optimizer steps, in each training result',
