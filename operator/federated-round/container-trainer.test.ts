@@ -404,7 +404,7 @@ describe("a trainer's problems", () => {
       { node: 'a', reason: 'TrainerHung' },
     ])
     expect(deleted(running({ hub: reporting('TrainerHung') }))).toEqual([])
-    const after = (round: number, phase = Phase.DONE) =>
+    const after = (round: number, phase: Phase = Phase.DONE) =>
       reporting('TrainerHung', { round }, aRoundState({ round, phase, closedUnixMs: T0 + 9 * SECOND }))
     const hub = after(1)
     expect(deleted(running({ hub }))).toEqual(['a'])
