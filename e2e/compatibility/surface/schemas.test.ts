@@ -45,6 +45,12 @@ describe('findBreakingChanges', () => {
       lost: '(root): minimum was not set and is 1',
     },
     {
+      name: 'a length limit below a former enum value',
+      before: { enum: ['x', 'long'] },
+      after: { maxLength: 3 },
+      lost: '(root): maxLength was 4 and is 3',
+    },
+    {
       name: 'a changed default',
       before: { default: 1 },
       after: { default: 2 },
@@ -100,6 +106,10 @@ it.each([
   const before = object({ a: { type: 'integer' } }, { required: ['a'] })
   const after = object({ a: { type: 'integer' }, b: added }, rules(rule))
   expect(findBreakingChanges(before, after).join()).toContain(`the rule ${rule} rejects`)
+})
+
+it('accepts a length limit that all former enum values meet', () => {
+  expect(findBreakingChanges({ enum: ['x', 'long'] }, { maxLength: 4 })).toEqual([])
 })
 
 it('accepts a rule against duplicates only for a list that was a set', () => {

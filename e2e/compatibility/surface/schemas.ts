@@ -54,10 +54,17 @@ function checkAllowedValues(name: string, alsoAccepted = (values: unknown[]): un
 
 function checkLimit(name: string, isStricter: (before: number | undefined, after: number) => boolean): Check {
   return (before, after) => {
-    const [from, to] = [before[name], after[name]] as (number | undefined)[]
+    const [from, to] = [getLimit(before, name), after[name]] as (number | undefined)[]
     if (to === undefined || !isStricter(from, to)) return []
     return [`${name} was ${from ?? 'not set'} and is ${to}`]
   }
+}
+
+/** An enum limits the length of a string to that of its longest value. */
+function getLimit(schema: Schema, name: string): unknown {
+  const values = schema['enum'] as unknown[] | undefined
+  if (name !== 'maxLength' || values === undefined) return schema[name]
+  return Math.max(...values.map((value) => String(value).length))
 }
 
 function checkUnchanged(name: string): Check {
