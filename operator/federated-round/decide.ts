@@ -45,10 +45,8 @@ export function decide(rawObservation: Observation): Decision {
   const zoneState = { placed, controllersStay: retainUntil !== undefined }
   const planned = planActions(observation, situation, zoneState)
   // Even a suspended or ended campaign sends plans, for example to a hub that was downgraded.
-  const actions = [
-    ...finalizer,
-    ...planned.filter(({ kind }) => kind !== 'applyCampaign' || !isHubTooOld(observation)),
-  ]
+  const supported = planned.filter(({ kind }) => kind !== 'applyCampaign' || !isHubTooOld(observation))
+  const actions = [...finalizer, ...supported]
   // No pods are created between attempts or rounds, so keep any PodsRejected message from the status.
   const isBetweenRounds = situation.kind === 'backingOff' || situation.kind === 'publishing'
   const rejection = isBetweenRounds

@@ -103,8 +103,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: DECIDE,
-        from: '[...finalizer, ...planActions(observation, situation, zoneState)]',
-        to: '[...planActions(observation, situation, zoneState), ...finalizer]',
+        from: '[...finalizer, ...supported]',
+        to: '[...supported, ...finalizer]',
       },
     ],
   },
