@@ -333,6 +333,29 @@ describe('evaluators', () => {
     expect(b.assignments.map(({ kind }) => kind?.$case)).not.toContain('evaluate')
   })
 
+  it('keeps a trainer free to evaluate until FedBuff has merged its stale update', async () => {
+    const training = containerTraining({}, { strategy: JSON.stringify({ type: 'FedBuff', bufferSize: 2 }) })
+    const open = async (round: number) =>
+      await scenario.applyCampaign(plan(round, { training }, ['a', 'b', 'c']))
+    await open(1)
+    const [a, b, c] = [connect('a'), connect('b'), connect('c')]
+    const stale = await c.waitFor('train')
+    await upload('a', await a.waitFor('train'))
+    await upload('b', await b.waitFor('train'))
+    await Promise.all([respond(a), respond(b)])
+    await waitUntilDone(1)
+    await open(2)
+    const fresh = await a.waitFor('train', 2)
+    await upload('c', stale)
+    await upload('a', fresh)
+    await Promise.all([respond(a), respond(c)])
+    await waitUntilDone(2)
+    await open(3)
+    await c.waitFor('train', 3)
+    const trained = c.assignments.flatMap(({ kind }) => (kind?.$case === 'train' ? [kind.value.round] : []))
+    expect(new Set(trained)).toEqual(new Set([1, 3]))
+  })
+
   it("asks a zone's failed node, and keeps its training failure if the evaluation fails too", async () => {
     await scenario.applyCampaign(plan(1, { tiers: [tierNode('east', ['a', 'b'])] }))
     const controller = new TestEdgeController(scenario, 'east')

@@ -80,9 +80,18 @@ function getIdleReason(campaign: Campaign, current: Round, node: string): string
   if (current.commit) return 'RoundMerging'
   if (current.isShort()) return 'RoundShort'
   if (!current.isChosen(node)) return 'NotInThisRound'
-  if (hasContributed(campaign, current, node)) return 'UpdateAccepted'
+  if (hasContributed(campaign, current, node) || mustStayFree(campaign, current, node))
+    return 'UpdateAccepted'
   if (current.getFailure(node)) return 'FailedInThisRound'
   return 'round' in placeUpdate(campaign, current, node) ? undefined : 'NoRoomForUpdate'
+}
+
+/** A node evaluates once its update is merged. A container trainer cannot be interrupted for that, so it waits. */
+function mustStayFree({ plan, lateRule, counted }: Campaign, current: Round, node: string): boolean {
+  if (lateRule?.bufferSize === undefined || !usesTrainer(plan)) return false
+  for (let ahead = 0; ahead <= lateRule.maxStaleness; ahead++)
+    if (counted.get(current.number + ahead).has(node)) return true
+  return false
 }
 
 function assignTraining(campaign: Campaign, round: Round, start: StartRecord, node: string): Assignment {
