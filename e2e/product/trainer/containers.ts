@@ -94,7 +94,7 @@ export interface Kill extends Site {
   readonly delayMs: number
 }
 
-/** Returns the log text that triggered the kill. Throws unless the kubelet confirms that SIGKILL ended the container. */
+/** Returns the log text that triggered the kill. Throws unless the kubelet reports one restart, and no other cause. */
 export async function killAfterLog(cluster: Cluster, kill: Kill): Promise<string> {
   const victim = await findContainer(cluster, kill.container, kill)
   const trainer = kill.container === 'trainer' ? victim : await findContainer(cluster, 'trainer', kill)
@@ -103,7 +103,9 @@ export async function killAfterLog(cluster: Cluster, kill: Kill): Promise<string
   await sleep(kill.delayMs)
   await cluster.execOnNode(victim.node, ['sh', '-c', 'kill -9 "$@" || true', 'kill', ...pids])
   const { restarts, lastExitCode } = await findContainer(cluster, kill.container, kill, victim)
-  if (restarts !== victim.restarts + 1 || lastExitCode !== EXIT_CODE_OF_SIGKILL) {
+  // After many restarts, the kubelet sometimes reports a running container without its last state.
+  const hasOtherCause = lastExitCode !== undefined && lastExitCode !== EXIT_CODE_OF_SIGKILL
+  if (restarts !== victim.restarts + 1 || hasOtherCause) {
     throw new Error(
       `${victim.logFolder}: after one kill, restarts went from ${victim.restarts} to ${restarts} with exit code ${String(lastExitCode)}`,
     )
