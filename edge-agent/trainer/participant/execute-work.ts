@@ -1,12 +1,8 @@
-// Executes an assignment: downloads its blobs, trains or evaluates, and uploads the update. Blobs are cached while an
-// assignment references them. After a restart or a change of parent, a finished update is resent, not retrained.
-import { readdir, rm } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+// Executes an assignment: downloads its blobs, trains or evaluates, and uploads the update. After a restart or a change
+// of parent, a finished update is resent, not retrained.
+import { dirname, join } from 'node:path'
 
-import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import type {
-  Blob,
-  CompiledGraphs,
   EvaluateAssignment,
   LocalTraining,
   ParticipantMessage,
@@ -14,13 +10,10 @@ import type {
   SurveyAssignment,
   TrainAssignment,
 } from '#federation/wire/generated/tributary.ts'
-import { listGraphBlobs } from '#federation/wire/graphs.ts'
 
 import type { Work } from './assignments.ts'
 import { describeDataFreeError } from '#lib/redact-errors.ts'
-import { requireField, TrainingFailure } from '#federation/wire/training-failures.ts'
-import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
-import { blobFile, DownloadError } from '#federation/wire/blob-files.ts'
+import { requireField } from '#federation/wire/training-failures.ts'
 import { evaluateInitial, InitialEvaluationFile } from './initial-evaluation.ts'
 import {
   getContainerSettings,
@@ -30,13 +23,11 @@ import {
 } from './job-settings.ts'
 import type { Engine, EvaluateJob, ModelFiles, TrainJob, TrainerProgress } from '../jobs.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'
-import { reconstructParameters } from './parameter-deltas.ts'
-import { type SendContext, retryLogger, submitUpdate, recoverLastUpdate } from '../outbox/submit-update.ts'
+import { type DownloadContext, prepare, type Prepared } from './prepare-work.ts'
+import { type SendContext, submitUpdate, recoverLastUpdate } from '../outbox/submit-update.ts'
 import type { StoredUpdate, UnsettledUpdates } from '../outbox/unsettled.ts'
 
-export interface WorkContext extends SendContext, Engine {
-  readonly blobFolder: string
-  readonly verified: VerifiedFiles
+export interface WorkContext extends SendContext, DownloadContext, Engine {
   readonly unsettled: UnsettledUpdates
   /** Whether updates may have gone to an edge controller. Such updates are lost if the controller is lost. */
   readonly hasSeenController: () => boolean
@@ -44,16 +35,6 @@ export interface WorkContext extends SendContext, Engine {
   readonly reportKept: () => void
   /** Sends a best-effort message. */
   readonly notify: (message: ParticipantMessage) => void
-}
-
-/** An assignment whose blobs are all on disk, in the form that the trainer needs. */
-interface Prepared {
-  readonly round: number
-  readonly graphs: ModelFiles
-  readonly parameters: string
-  readonly parametersDigest: string
-  readonly training: LocalTraining
-  readonly serverControl: string | undefined
 }
 
 export async function executeWork(
@@ -221,69 +202,5 @@ async function getCommonJobFields(
     ...getSplitSettings(training),
     ...getContainerSettings(round, training, node),
     state: await state.vectors(),
-  }
-}
-
-/** Downloads the blobs that the assignment references and deletes all others. */
-async function prepare(
-  context: WorkContext,
-  assignment: TrainAssignment | EvaluateAssignment,
-  signal: AbortSignal,
-): Promise<Prepared> {
-  const graphs: CompiledGraphs = requireField(assignment.graphs, 'graphs')
-  const parameters = requireField(assignment.parameters, 'parameters')
-  const training = requireField(assignment.training, 'training')
-  const fetch = async (blob: Blob | undefined, field = 'delta') =>
-    await fetchBlob(context, requireField(blob, field), signal)
-  const { blobFolder, verified } = context
-  const fetched: string[] = []
-  for (const blob of Object.values(listGraphBlobs(graphs))) fetched.push(await fetch(blob))
-  const files = context.resolveFiles(graphs, (blob) => blobFile(blobFolder, blob))
-  const deltaContext = { blobFolder, verified, manifest: files.manifest, fetch }
-  const reconstructed = await reconstructParameters(parameters, assignment.deltas, deltaContext)
-  const path = reconstructed ?? (await fetch(parameters, 'parameters'))
-  const control = 'serverControl' in assignment ? assignment.serverControl : undefined
-  const serverControl = control && (await fetch(control, 'server_control'))
-  const kept = assignment.keptParameters && { digest: assignment.keptParameters, size: parameters.size }
-  await removeAllExcept(context.blobFolder, [
-    ...fetched,
-    path,
-    ...(serverControl ? [serverControl] : []),
-    ...(kept ? [blobFile(blobFolder, kept)] : []),
-  ])
-  const { round } = assignment
-  return {
-    round,
-    graphs: files,
-    parameters: path,
-    parametersDigest: parameters.digest,
-    training,
-    serverControl,
-  }
-}
-
-async function fetchBlob(context: WorkContext, blob: Blob, signal: AbortSignal): Promise<string> {
-  const { http, random, blobFolder, verified } = context
-  try {
-    return await downloadBlob(blob, blobFolder, {
-      http,
-      signal,
-      random,
-      verified,
-      maxStalledAttempts: Infinity,
-      onRetry: retryLogger(context.log, 'blob download'),
-    })
-  } catch (error) {
-    if (!(error instanceof DownloadError)) throw error
-    if (error.reason === 'DiskUnusable')
-      throw new TrainingFailure('DiskUnusable', describeDataFreeError(error.cause))
-    throw new TrainingFailure('BlobRefused', error.message)
-  }
-}
-
-async function removeAllExcept(dir: string, paths: readonly string[]): Promise<void> {
-  const kept = new Set(paths.map((path) => basename(path)))
-  for (const name of await readdir(dir)) {
-    if (!kept.has(name)) await rm(join(dir, name), { force: true })
   }
 }
