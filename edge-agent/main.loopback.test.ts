@@ -10,7 +10,7 @@ import { status } from '@grpc/grpc-js'
 import { UnsecuredJWT } from 'jose'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { blobPath, updatePath } from '#federation/wire/protocol.ts'
+import { blobPath, EXIT_REPLACE_POD, updatePath } from '#federation/wire/protocol.ts'
 import { selfSignedCertificate } from '#federation/wire/testing/certificate.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
@@ -148,6 +148,30 @@ describe('train', () => {
     expect(await readdir(join(folder, 'work'))).toEqual(['lock'])
   })
 
+  it.each(['work', 'work/blobs'])('exits if %s is deleted, and trains after the restart', async (path) => {
+    const first = await startPod()
+    await expect.poll(() => campaign.received('hello').length).toBe(1)
+    await rm(join(folder, path), { recursive: true })
+    expect(await first.exited).toBe(1)
+    await first.silent
+    expect(first.log()).toContain("in the campaign's directory was deleted on the node")
+    campaign.assignTraining()
+    await startPod()
+    await expect.poll(accepted).toBe(true)
+  })
+
+  // Only root can create the root-owned directory that a container runtime leaves behind.
+  it.runIf(process.getuid?.() === 0)(
+    'asks for a new pod if only root can write to its directory',
+    async () => {
+      await mkdir(join(folder, 'work'), { mode: 0o755 })
+      // A real change of user would depend on the permissions of the checkout.
+      const NODE_OPTIONS = '--import=data:text/javascript,process.getuid=()=>65532'
+      const pod = await startPod(undefined, { NODE_OPTIONS })
+      expect(await pod.exited).toBe(EXIT_REPLACE_POD)
+    },
+  )
+
   it("prepare-folder creates the campaign's directory and rejects an invalid owner", async () => {
     const prepare = (owner: string, ...more: string[]) => {
       const args = [PROGRAM, 'prepare-folder', '--campaigns-folder', folder, `--owner=${owner}`, ...more]
@@ -201,7 +225,7 @@ describe('train', () => {
   })
 })
 
-it('aggregate listens only on the address given by --host', async () => {
+it('aggregate listens only on the address given by --host, and ends its epoch if its directory is deleted', async () => {
   const hub = await TestHub.start()
   try {
     const environment = {
@@ -217,6 +241,8 @@ it('aggregate listens only on the address given by --host', async () => {
       await acceptsConnections('127.0.0.1', port()),
       await acceptsConnections('127.0.0.2', port()),
     ]).toEqual([true, false])
+    await rm(join(folder, 'zone'), { recursive: true })
+    expect(await controller.exited).toBe(0)
   } finally {
     hub.close()
   }

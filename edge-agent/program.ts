@@ -39,6 +39,7 @@ import {
 } from './environment.ts'
 import type { TrainOptions } from './trainer/trainer.ts'
 import { SettingsError } from './settings-error.ts'
+import { checkPrepared } from './state-dir/deleted-dir.ts'
 
 export interface Dependencies {
   /** The entry file for worker threads and child processes, each of which runs one of EDGE_ROLES. */
@@ -111,6 +112,7 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
   const { runTraining } = await import('./trainer/trainer.ts')
   const { withExclusiveDir } = await import('./state-dir/exclusive.ts')
   await mkdir(flags.workFolder, { recursive: true })
+  await checkPrepared(flags.workFolder)
   const modelUid = settings.TRIBUTARY_HANDOVER_MODEL
   const everyRound = settings.TRIBUTARY_HANDOVER_EVERY_ROUND === 'true'
   const options: TrainOptions = {

@@ -6,9 +6,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 import type { Logger } from 'pino'
 
+import { EXIT_REPLACE_POD } from '#federation/wire/protocol.ts'
 import { describeDataFreeError } from '#lib/redact-errors.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { SettingsError } from './settings-error.ts'
+import { UnpreparedDirError } from './state-dir/deleted-dir.ts'
 
 const EXIT_SETTINGS = 2
 /** 128 + SIGTERM. Nonzero, so that a training pod stopped by a reboot is restarted. */
@@ -50,8 +52,13 @@ export async function runAndExit(
     const cause: unknown = signal.aborted ? signal.reason : error
     log.fatal(cause instanceof SettingsError || cause instanceof TokenExpiredError ? cause.message : cause)
     writeTerminationMessage(cause, terminationLog)
-    process.exit(error instanceof SettingsError ? EXIT_SETTINGS : 1)
+    process.exit(getExitCode(error))
   }
+}
+
+function getExitCode(error: unknown): number {
+  if (error instanceof UnpreparedDirError) return EXIT_REPLACE_POD
+  return error instanceof SettingsError ? EXIT_SETTINGS : 1
 }
 
 function watchShutdownTriggers(shutdown: AbortController): void {

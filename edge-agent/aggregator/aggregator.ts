@@ -11,14 +11,18 @@ import { makeDirectory, removeTemporaryFiles } from '#lib/files/records.ts'
 import { checkVolumeFormat } from '#federation/coordinator/store/format.ts'
 import { formatHubAddress } from '#federation/wire/endpoint.ts'
 
+import { waitForDeletion } from '../state-dir/deleted-dir.ts'
 import { createCrashGuard } from './crash-guard.ts'
 import { Controller, type ControllerParts } from './controller.ts'
 import { readLastPort, saveLastPort } from './last-port.ts'
 import type { AggregateOptions } from './options.ts'
-import { loadOrCreateCertificate } from './certificate.ts'
+import { getCertificateDir, loadOrCreateCertificate } from './certificate.ts'
 import { PlanStore } from './plan-store.ts'
 
-/** Resolves with an exit reason when the campaign ends or another controller takes over. Rejects on abort. */
+/**
+ * Resolves with an exit reason when the campaign ends, another controller takes over, or the directory is deleted. The
+ * last case needs a new epoch instead of a restart, because only then do nodes resend the lost updates. Rejects on abort.
+ */
 export async function runAggregation(options: AggregateOptions): Promise<string> {
   const { stateFolder, log, clock, signal } = options
   await makeDirectory(stateFolder)
@@ -58,7 +62,8 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
       certificate,
       supportsTrainers: true,
     })
-    return await Promise.race([done.promise, following])
+    const deletion = waitForDeletion([getCertificateDir(stateFolder)], stopSignal)
+    return await Promise.race([done.promise, following, deletion])
   } finally {
     await journal.close()
     shutdown.abort(new Error('the edge controller is stopping'))

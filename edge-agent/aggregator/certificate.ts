@@ -11,8 +11,10 @@ import { type SelfSigned, createSelfSigned } from '#federation/wire/self-signed.
 
 const CertificateRecord = z.object({ certificate: z.string(), key: z.string() })
 
+export const getCertificateDir = (stateDir: string): string => join(stateDir, 'certificate')
+
 export async function loadOrCreateCertificate(stateDir: string, now: number): Promise<SelfSigned> {
-  const dir = join(stateDir, 'certificate')
+  const dir = getCertificateDir(stateDir)
   await mkdir(dir, { recursive: true })
   // Restrict the directory before writing the key, so that no other user on the node can read it.
   await chmod(dir, 0o700)

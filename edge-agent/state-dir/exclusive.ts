@@ -1,10 +1,10 @@
 // Gives a pod exclusive use of its state directory. After a node reconnect or a forced deletion, an old pod may still
 // hold the lock. The new pod then waits. On timeout, it exits with an error and is restarted.
-import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'
 
+import { listDirectory } from '#lib/files/records.ts'
 import { removeLargeTree } from '#lib/files/remove.ts'
 import { sleep } from '#lib/sleep.ts'
 import { DirectoryLock, LOCK_FILE } from './lock.ts'
@@ -52,7 +52,7 @@ async function acquireLock(
 }
 
 async function emptyDir(folder: string): Promise<void> {
-  for (const name of await readdir(folder)) {
+  for (const name of await listDirectory(folder)) {
     if (name !== LOCK_FILE) await removeLargeTree(join(folder, name))
   }
 }

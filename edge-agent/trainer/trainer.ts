@@ -9,6 +9,7 @@ import { Pacer } from '#federation/wire/transfer/pacer.ts'
 import { VerifiedFiles } from '#federation/wire/verified-files.ts'
 
 import { reclaimCachesOnFullDisk, removeCaches } from '../state-dir/cache-dir.ts'
+import { waitForDeletion } from '../state-dir/deleted-dir.ts'
 import { type HandoverSettings, HandoverState } from './handover/handover.ts'
 import { ClientState } from './outbox/client-state.ts'
 import type { Engine } from './jobs.ts'
@@ -46,7 +47,7 @@ const LAST_UPDATE_TIMEOUT_MS = 5_000
 /** Resolves with the reason once the campaign has finished. Rejects on abort. */
 export async function runTraining(options: TrainOptions): Promise<string> {
   const { campaign, node, log, random } = options
-  const { outbox, state, unsettled, memories, blobFolder, journal } = await openStores(options)
+  const { outbox, state, unsettled, memories, blobFolder, journal, folders } = await openStores(options)
   const { hub, now = () => performance.now() } = options
   const pacer = createPacer(options)
   const connect = (endpoint: HubEndpoint) => new HubHttp(endpoint, { pacer })
@@ -85,7 +86,8 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   let isFinished = false
   try {
     const listener = createListener({ participant, outbox, unsettled, resender, hasSeenController }, options)
-    const reason = await Promise.race([participant.finished, uplink.follow(listener, signal)])
+    const failures = [uplink.follow(listener, signal), failOnDeletion(folders, signal)]
+    const reason = await Promise.race([participant.finished, ...failures])
     if (options.handover) await handOverLastUpdate(context, participant)
     isFinished = true
     return reason
@@ -100,6 +102,11 @@ export async function runTraining(options: TrainOptions): Promise<string> {
     // The directory may stay for days, but its copies of the data need not.
     if (isFinished) await removeCaches(options.workFolder)
   }
+}
+
+/** The restarted process creates the subdirectories again. */
+async function failOnDeletion(folders: readonly string[], signal: AbortSignal): Promise<never> {
+  throw new Error(await waitForDeletion(folders, signal))
 }
 
 async function openEngine(options: TrainOptions, journal: CrashJournal): Promise<Engine> {
@@ -129,7 +136,8 @@ async function openStores({ workFolder, campaign, handover, log }: TrainOptions)
     ? new HandoverState({ ...handover, campaign, stateFolder, blobFolder, log })
     : new ClientState(stateFolder, campaign)
   await state.open()
-  const unsettled = new UnsettledUpdates(join(workFolder, 'unsettled'))
+  const unsettledFolder = join(workFolder, 'unsettled')
+  const unsettled = new UnsettledUpdates(unsettledFolder)
   await unsettled.open()
   await mkdir(blobFolder, { recursive: true })
   const memories = {
@@ -137,7 +145,8 @@ async function openStores({ workFolder, campaign, handover, log }: TrainOptions)
     acceptances: new JsonFile(workFolder, 'acceptances.json', AcceptancesRecord, log),
   }
   const journal = await CrashJournal.open(join(workFolder, 'journal'), Date.now)
-  return { outbox, state, unsettled, blobFolder, memories, journal }
+  const folders = [outbox.folder, stateFolder, unsettledFolder, blobFolder]
+  return { outbox, state, unsettled, blobFolder, memories, journal, folders }
 }
 
 interface Parts {

@@ -29,6 +29,9 @@ export const PUSHBACK_TRAILER = 'grpc-retry-pushback-ms'
 /** Error reason: a controller with a later epoch has replaced this edge controller. Do not retry. */
 export const EPOCH_FENCED = 'EpochFenced'
 
+/** A training pod's exit code if a restart cannot help but a new pod can. The value is EX_CANTCREAT of sysexits.h. */
+export const EXIT_REPLACE_POD = 73
+
 /** Largest gRPC message in bytes, both ways. */
 export const MAX_MESSAGE_BYTES = 4 * 1024 * 1024
 

@@ -171,9 +171,10 @@ function planRoundActions(
   ]
 }
 
-/** A node that rejected a pod (e.g. out of memory) will likely do so again, so retry only once a minute. */
-function isReplaceable({ phase, reason, createdAt }: PodView, now: number): boolean {
+/** A rejection by the node (e.g. out of memory) or an unusable directory may recur, so retry only once a minute. */
+function isReplaceable({ phase, reason, createdAt, needsReplacement }: PodView, now: number): boolean {
   const isFresh = now >= createdAt && now - createdAt < REJECTED_POD_RETRY_MS
+  if (needsReplacement) return !isFresh
   return phase === 'Succeeded' || (phase === 'Failed' && (reason === '' || !isFresh))
 }
 

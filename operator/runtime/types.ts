@@ -57,6 +57,8 @@ export interface PodView {
   configKey?: string
   /** Training pods only; empty without a container trainer. The trainer's problems are not in `reason`. */
   trainer?: TrainerView
+  /** Training pods only: Tributary's container keeps exiting until a new pod prepares its directory. */
+  needsReplacement?: boolean
 }
 
 export interface TrainerView {

@@ -1,6 +1,7 @@
 // Trims Kubernetes objects for the caches and converts them to the views that reconcilers read. Pure.
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
+import { EXIT_REPLACE_POD } from '#federation/wire/protocol.ts'
 import { isConditionTrue } from './conditions.ts'
 import { actualConfigKey, pickProfileFields } from '../federated-round/training-pod/profile-config.ts'
 import { isTrainer, STARTING, toTrainerView } from '../federated-round/training-pod/trainer-state.ts'
@@ -157,7 +158,13 @@ export const toTrainingPodView = memoize((pod: Pod): PodView => ({
   ...toPodView(pod),
   configKey: actualConfigKey(pod),
   trainer: toTrainerView(pod),
+  ...(pod.status?.containerStatuses?.some(requestsReplacement) && { needsReplacement: true }),
 }))
+
+function requestsReplacement({ state, lastState }: ContainerStatus): boolean {
+  const exit = state?.waiting ? lastState?.terminated : state?.terminated
+  return exit?.exitCode === EXIT_REPLACE_POD
+}
 
 /** Reads the zone and epoch from the pod's labels, which never change. */
 export function toEdgeControllerView(pod: Pod): EdgeControllerView {

@@ -1,7 +1,10 @@
 // Tests which nodes are selected for a round, and how excluded nodes are reported.
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { EXIT_REPLACE_POD } from '#federation/wire/protocol.ts'
+import type { ContainerStatus, Pod } from '#operator/kube/resources.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
+import { toTrainingPodView } from '#operator/runtime/views.ts'
 import {
   aHubState,
   aNode,
@@ -118,6 +121,20 @@ describe('pod rejected by its node', () => {
     expect(after(1, rejected).status?.participants).toContainEqual({
       ...{ node: 'a', reason: 'PodFailed', message: 'Pod was rejected: not enough memory' },
     })
+  })
+
+  const terminated = { exitCode: EXIT_REPLACE_POD }
+  const waiting = { reason: 'CrashLoopBackOff' }
+  it.each<[string, Partial<ContainerStatus>, boolean]>([
+    ['has just asked for a new pod', { state: { terminated } }, true],
+    ['is backing off after asking', { state: { waiting }, lastState: { terminated } }, true],
+    ['has recovered', { state: { running: {} }, lastState: { terminated } }, false],
+    ['crashes for another reason', { state: { waiting }, lastState: { terminated: { exitCode: 1 } } }, false],
+  ])('is likewise replaced only on request, if its container %s', (_name, container, expected) => {
+    const status = { phase: 'Running', containerStatuses: [{ name: 'train', ...container }] }
+    const { reason, needsReplacement = false } = toTrainingPodView({ metadata: { name: 'a' }, status } as Pod)
+    const replaced = [59, 60].map((seconds) => isReplaced(seconds, { reason, needsReplacement }))
+    expect(replaced).toEqual([false, expected])
   })
 
   it("is replaced immediately if the operator's clock is behind the API server's clock", () => {
