@@ -178,6 +178,11 @@ export const REASONS = {
       meaning:
         'The data is sorted by label, so the `Tail` split holds out other classes than it trains on. Use `evaluation.split: Stratified`.',
     },
+    LocalStateLost: {
+      conditions: ['LocalStateIntact'],
+      meaning:
+        "A node's [campaign directory](../guides/edge.md#campaign-directory) was deleted or damaged, so it trained without its local state: that of a container trainer, a strategy, a codec or personalization.",
+    },
     StatisticsOmitted: {
       conditions: ['StatisticsComplete'],
       meaning:

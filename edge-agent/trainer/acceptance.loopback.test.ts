@@ -1,6 +1,6 @@
 // A node's local state advances exactly when the hub accepts an update, even if the pod is killed before the response
 // arrives. The tests observe that state through evaluations and updates.
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -8,6 +8,7 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { updatePath } from '#federation/wire/protocol.ts'
+import { LOCAL_STATE_LOST } from '#federation/wire/reports/data-report.ts'
 
 import { ScriptedCampaign, rowsAsCsv } from '../testing/scripted-campaign.ts'
 import { ENTRY } from '../testing/edge-process.ts'
@@ -136,5 +137,34 @@ describe('local parameters and update acceptance', () => {
     expect(await evaluate()).toEqual(withGlobal)
     campaign.assignTraining({ round: 2 })
     expect((await waitForAccepted(2)).equals(wanted)).toBe(true)
+  })
+})
+
+describe('lost local state', () => {
+  const corruptState = async (): Promise<void> => {
+    const state = join(folder, 'work/state')
+    for (const name of await readdir(state))
+      if (name !== 'state.json') await writeFile(join(state, name), 'x')
+  }
+
+  it.each([
+    { name: 'a restart', damage: async () => Promise.resolve(), notes: [] },
+    { name: 'the loss of the directory', damage: resetNode, notes: [LOCAL_STATE_LOST] },
+    { name: 'a corrupt vector', damage: corruptState, notes: [LOCAL_STATE_LOST] },
+  ])('is reported correctly in all rounds after $name', async ({ damage, notes }) => {
+    await writeFile(join(folder, 'rows.csv'), `${rowsAsCsv(40)}\n`)
+    campaign.assignTraining()
+    startPod()
+    await waitForAccepted(1)
+    expect(await evaluate()).toMatchObject({ data: { notes: [] } })
+    await killPods()
+    await damage()
+    for (const round of [2, 3]) {
+      campaign.assignTraining({ round, hasContributed: true })
+      startPod()
+      await waitForAccepted(round)
+      expect(await evaluate()).toMatchObject({ data: { notes } })
+      await killPods()
+    }
   })
 })

@@ -8,6 +8,7 @@ import { expect, it } from 'vitest'
 import { FileIndex } from '#datasets/folders/file-index.ts'
 import { FileStore } from '#datasets/folders/file-store.ts'
 import { InitialEvaluationFile } from '#edge-agent/trainer/participant/initial-evaluation.ts'
+import { StateLossFile } from '#edge-agent/trainer/participant/state-loss.ts'
 import { ClosedRecord } from '#federation/coordinator/store/results.ts'
 import { StatisticsFiles } from '#federation/coordinator/store/statistics-files.ts'
 import { readRecord, writeRecord } from '#lib/files/records.ts'
@@ -43,6 +44,17 @@ it('treats a newer initial.json as absent', async () => {
   expect(await file.exists()).toBe(true)
   await writeFile(path, (await readFile(path, 'utf8')).replace('"formatVersion":1', '"formatVersion":2'))
   expect(await file.take(1)).toBeUndefined()
+})
+
+it('treats a newer state-loss.json as absent', async () => {
+  await using dir = await createDirectory()
+  const path = join(dir.path, 'state-loss.json')
+  const file = new StateLossFile(path, 'campaign')
+  const report = { rows: 1, samples: 1, skipped: {}, notes: [] }
+  await file.save(2)
+  expect((await file.annotate(report)).notes).toHaveLength(1)
+  await writeFile(path, (await readFile(path, 'utf8')).replace('"formatVersion":1', '"formatVersion":2'))
+  expect(await file.annotate(report)).toEqual(report)
 })
 
 it('treats a newer files.index and trained.index as absent', async () => {

@@ -24,6 +24,7 @@ import {
 import type { Engine, EvaluateJob, ModelFiles, TrainJob, TrainerProgress } from '../jobs.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'
 import { type DownloadContext, prepare, type Prepared } from './prepare-work.ts'
+import { isStateLost, type StateFacts, StateLossFile } from './state-loss.ts'
 import { type SendContext, submitUpdate, recoverLastUpdate } from '../outbox/submit-update.ts'
 import type { StoredUpdate, UnsettledUpdates } from '../outbox/unsettled.ts'
 
@@ -102,6 +103,7 @@ async function train(
     context.notify({ kind: { $case: 'progress', value: { round, ...progress } } })
   }
   const answer = await context.trainer.train(job, report, signal)
+  await recordStateLoss(context, assignment, { read: job.state, written: answer.state })
   const update: FinishedUpdate = { round, parameters: parametersDigest, key, file, ...answer }
   await context.outbox.put(update)
   context.reportKept()
@@ -110,6 +112,22 @@ async function train(
     'training finished',
   )
   return { update, path: context.outbox.path(update) }
+}
+
+function openStateLoss({ blobFolder, campaign }: WorkContext): StateLossFile {
+  return new StateLossFile(join(dirname(blobFolder), 'state-loss.json'), campaign)
+}
+
+/** Call before the outbox replaces the previous update. */
+async function recordStateLoss(
+  context: WorkContext,
+  { round, hasContributed = false }: TrainAssignment,
+  state: Pick<StateFacts, 'read' | 'written'>,
+): Promise<void> {
+  const previous = (await context.outbox.newest())?.state
+  if (!isStateLost({ hasContributed, previous, ...state })) return
+  context.log.warn({ round }, 'local state is missing or corrupt; trained without it')
+  await openStateLoss(context).save(round)
 }
 
 function openInitial({ blobFolder, campaign }: WorkContext): InitialEvaluationFile {
@@ -156,7 +174,10 @@ async function evaluate(
     ...(await getCommonJobFields(context, prepared)),
     ...getEvaluationSettings(prepared.training),
   }
-  const answer = await context.trainer.evaluate(job, signal)
+  const result = await context.trainer.evaluate(job, signal)
+  const answer = result.data
+    ? { ...result, data: await openStateLoss(context).annotate(result.data) }
+    : result
   const { parametersDigest } = prepared
   const initial = await openInitial(context)
     .take(round)

@@ -108,9 +108,14 @@ function assignTraining(campaign: Campaign, round: Round, start: StartRecord, no
     transfer: campaign.plan.training.transfer,
     deltas: round.attempt.deltas ?? campaign.rounds.get(round.number - 1)?.result?.deltas ?? [],
     bestRound: round.attempt.bestRound,
+    ...(hasEarlierUpdate(campaign, round, node) && { hasContributed: true }),
     ...getKeptParameters(campaign, start),
   }
   return { kind: { $case: 'train', value } }
+}
+
+function hasEarlierUpdate({ rounds }: Campaign, round: Round, node: string): boolean {
+  return [...rounds.values()].some(({ number, updates }) => number < round.number && updates.has(node))
 }
 
 function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord, node: string): Assignment {

@@ -452,7 +452,11 @@ export interface TrainAssignment {
     | string
     | undefined;
   /** see CampaignState.best; the node retains its personal parameters of that round */
-  bestRound?: number | undefined;
+  bestRound?:
+    | number
+    | undefined;
+  /** Set if a retained earlier round has an accepted update of this node. A node without local state has then lost it. */
+  hasContributed?: boolean | undefined;
 }
 
 export interface EvaluateAssignment {
@@ -4699,6 +4703,7 @@ function createBaseTrainAssignment(): TrainAssignment {
     transfer: "",
     keptParameters: undefined,
     bestRound: undefined,
+    hasContributed: undefined,
   };
 }
 
@@ -4736,6 +4741,9 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     }
     if (message.bestRound !== undefined) {
       writer.uint32(88).uint32(message.bestRound);
+    }
+    if (message.hasContributed !== undefined) {
+      writer.uint32(96).bool(message.hasContributed);
     }
     return writer;
   },
@@ -4841,6 +4849,14 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
             message.bestRound = reader.uint32();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.hasContributed = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4877,6 +4893,7 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     message.transfer = object.transfer ?? "";
     message.keptParameters = object.keptParameters ?? undefined;
     message.bestRound = object.bestRound ?? undefined;
+    message.hasContributed = object.hasContributed ?? undefined;
     return message;
   },
 };

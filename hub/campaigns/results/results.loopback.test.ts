@@ -209,6 +209,15 @@ describe("a round's metrics", () => {
   })
 })
 
+it('tells a node whether an earlier round has its update', async () => {
+  await plan(1)
+  expect((await pods[0]!.waitFor('train', 1)).hasContributed).toBeUndefined()
+  const result = evaluate([0, 1, 2, 3], 8)
+  await finish(1, result, result)
+  await plan(2)
+  expect((await pods[0]!.waitFor('train', 2)).hasContributed).toBe(true)
+})
+
 describe('the best round', () => {
   it('is published with its own metrics and threshold after it has left the history', async () => {
     const last = RETAINED_ROUNDS + 3

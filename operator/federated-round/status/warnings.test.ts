@@ -6,7 +6,7 @@ import {
   RoundState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
-import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
+import { LOCAL_STATE_LOST, UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
 import { decide } from '../decide.ts'
 import type { ModelView } from '../types.ts'
@@ -85,6 +85,13 @@ const WARNINGS: [reason: string, text: string, Case][] = [
     'SortedByLabel',
     '2 nodes, such as a',
     { state: { data: FleetData.fromPartial({ nodes: 3, notes: [sorted] }) } },
+  ],
+  [
+    'LocalStateLost',
+    'node b: the local state',
+    {
+      state: { data: FleetData.fromPartial({ notes: [{ message: LOCAL_STATE_LOST, count: 1, node: 'b' }] }) },
+    },
   ],
   ['CompilerWarning', 'one; two', { state: { warnings: { messages: ['one', 'two'] } } }],
 ]

@@ -13,7 +13,11 @@ import type { Reason } from '#crds/reasons.ts'
 import { findMetric, isBetter, MEAN_METRICS } from '#federation/metrics/settings.ts'
 import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
-import { describeDroppedMetric, UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
+import {
+  describeDroppedMetric,
+  LOCAL_STATE_LOST,
+  UNEVEN_SPLIT,
+} from '#federation/wire/reports/data-report.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { checkMemory } from '../memory.ts'
 import { getParticipantStates } from '../next-round.ts'
@@ -29,6 +33,7 @@ export const WARNING_TYPES = [
   'BetterThanBaseline',
   'PersonalizationServed',
   'SplitRepresentative',
+  'LocalStateIntact',
   'CompiledCleanly',
   'FitsMemory',
   'StatisticsComplete',
@@ -55,7 +60,8 @@ export function buildWarnings(
     Evaluated: checkEvaluated(observed, evaluation),
     BetterThanBaseline: isComplete && evaluation ? checkBaseline(observed, evaluation) : undefined,
     PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
-    SplitRepresentative: checkSplit(data),
+    SplitRepresentative: checkNote(data, UNEVEN_SPLIT, 'SortedByLabel'),
+    LocalStateIntact: checkNote(data, LOCAL_STATE_LOST, 'LocalStateLost'),
     CompiledCleanly: checkCompiler(observed),
     FitsMemory: checkLimits(observed, isComplete),
     StatisticsComplete:
@@ -216,11 +222,11 @@ function checkPersonalization({ campaign: { spec } }: Observation): Warning {
   }
 }
 
-function checkSplit(data: FederatedRoundStatus['data']): Warning {
-  const note = data?.notes?.find(({ message }) => message.startsWith(UNEVEN_SPLIT))
-  return (
-    note && { reason: 'SortedByLabel', message: `${note.count} nodes, such as ${note.node}: ${note.message}` }
-  )
+function checkNote(data: FederatedRoundStatus['data'], start: string, reason: Reason): Warning {
+  const note = data?.notes?.find(({ message }) => message.startsWith(start))
+  if (!note) return undefined
+  const nodes = note.count === 1 ? `node ${note.node}` : `${note.count} nodes, such as ${note.node}`
+  return { reason, message: `${nodes}: ${note.message}` }
 }
 
 function checkStatistics(statistics: FederatedRoundStatus['statistics']): Warning {
