@@ -4,7 +4,8 @@ import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { ALLOW_TRAINERS, loadTrainerImage } from '#e2e/product/trainer/campaign.ts'
 import { productUp, step } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'
-import { type Failure, type FailureResult, FAILURES, runFailure } from './failures.ts'
+import { type Deletion, type DeletionResult, DELETIONS, runDeletion } from './deleted-directory.ts'
+import { type Failure, type FailureResult, FAILURES, FAULTY_NODE, runFailure } from './failures.ts'
 import { type KillResult, runWithKills } from './kills.ts'
 
 const NONE = { goal: 0, direction: 'atMost' } as const
@@ -40,6 +41,15 @@ function toFailureRow(failure: Failure, { updates, reasons, outcome }: FailureRe
   })
 }
 
+function toDeletionRow({ name }: Deletion, { missingUpdates, warning }: DeletionResult): Row {
+  const checks = [missingUpdates === 0, warning?.startsWith(`node ${FAULTY_NODE}:`)]
+  return row({
+    name: `${name}: missing updates or missing warning`,
+    ...{ value: checks.filter((passed) => !passed).length, unit: 'checks', ...NONE },
+    note: `${missingUpdates} updates missing, ${warning === undefined ? 'no warning' : 'LocalStateLost reported'}`,
+  })
+}
+
 await runOnCluster(
   { name: 'trainers', topology },
   async (cluster, progress) => {
@@ -54,6 +64,10 @@ await runOnCluster(
     }
     const name = 'longest time that a round with a failure ran past its deadlines'
     rows.push(row({ name, value: Math.max(...overruns), goal: 5, unit: 's', direction: 'atMost' }))
+    for (const deletion of DELETIONS)
+      rows.push(
+        toDeletionRow(deletion, await step(progress, deletion.name, () => runDeletion(cluster, deletion))),
+      )
     return { rows }
   },
   (cluster, progress) => productUp(cluster, progress, ALLOW_TRAINERS),
