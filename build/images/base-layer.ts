@@ -60,7 +60,7 @@ function onnxruntimeDir(architecture: Architecture): string {
 }
 
 /** Returns the checkout's Node.js binary, or downloads the same release for another architecture. */
-async function ensureNodeBinary(architecture: Architecture): Promise<string> {
+export async function ensureNodeBinary(architecture: Architecture): Promise<string> {
   const localBinary = path.join(modulesDir, 'node', 'bin', 'node')
   const arch = toNodeArchitecture(architecture)
   if (process.platform === 'linux' && process.arch === arch) return localBinary
