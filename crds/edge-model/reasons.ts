@@ -168,7 +168,7 @@ export const MODEL_REASONS = {
   CredentialsMissing: {
     conditions: ['Published'],
     meaning:
-      'The installation has no credentials for the server: see [publishing](../guides/rollouts.md#export-to-a-registry-or-bucket). The message names the Secret to fix.',
+      'The installation has no credentials for the server: see [publishing](../guides/export.md). The message names the Secret to fix.',
   },
   PublishDenied: {
     conditions: ['Published'],
