@@ -1,6 +1,6 @@
 // Chart values for external connections: proxies, CAs, allowed model sources, export credentials, NetworkPolicies.
 import { z } from 'zod'
-import { ALL_SOURCES, SOURCE_PATTERN } from '#hub/source-policy.ts'
+import { ALL_SOURCES, SOURCE_PATTERN } from '#federation/storage/http/source-policy.ts'
 
 const httpProxy = (what: string) =>
   z

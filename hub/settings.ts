@@ -1,7 +1,7 @@
 // Parses and validates the environment variables that the chart sets for the hub.
 import { z } from 'zod'
 import { COMMON_SETTINGS, type Environment, parseEnvironment, port } from '#lib/settings.ts'
-import { ALL_SOURCES, SOURCE_PATTERN } from './source-policy.ts'
+import { ALL_SOURCES, SOURCE_PATTERN } from '#federation/storage/http/source-policy.ts'
 
 export const DEFAULT_ORPHAN_GRACE_SECONDS = 3600
 /** Node.js timers overflow just below 25 days. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { computeDigest } from '#lib/digest.ts'
-import type { Send } from '../http-client.ts'
+import type { Send } from '#federation/storage/http/client.ts'
 import { bytesContent, type ExportedVersion } from './exported-version.ts'
 import type { Bucket, Credentials } from './credentials.ts'
 import { createExporter } from './exporter.ts'

@@ -1,6 +1,6 @@
 // Exports a version to an OCI registry (oci://) or an S3 bucket (s3://). Each EdgeModel gets its own path, so users
 // cannot overwrite each other's models with the hub's credentials. Only configured servers are contacted.
-import type { Send } from '../http-client.ts'
+import type { Send } from '#federation/storage/http/client.ts'
 import { ExportError, type Exporter } from './exported-version.ts'
 import type { Credentials } from './credentials.ts'
 import { getModelFileName } from '#federation/artifact/model-format.ts'

@@ -1,7 +1,7 @@
 // A client for one repository, following the OCI Distribution Specification 1.1. It answers authentication challenges
 // with the registry's credentials, never follows redirects, and contacts only configured servers.
 import { z } from 'zod'
-import type { HttpResponse, HttpRequest, Send } from '../http-client.ts'
+import type { HttpResponse, HttpRequest, Send } from '#federation/storage/http/client.ts'
 import { type Content, ExportError } from './exported-version.ts'
 import type { Registry } from './credentials.ts'
 

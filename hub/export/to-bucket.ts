@@ -4,7 +4,7 @@
 import { AwsV4Signer } from 'aws4fetch'
 import { getModelFileName, isWeightsOnly, ModelFormat } from '#federation/artifact/model-format.ts'
 import { digestHex } from '#lib/digest.ts'
-import type { HttpResponse, Send } from '../http-client.ts'
+import type { HttpResponse, Send } from '#federation/storage/http/client.ts'
 import { type Content, type ExportedVersion, ExportError } from './exported-version.ts'
 import type { Bucket } from './credentials.ts'
 import { SIGNED_MANIFEST_FILE } from './oci-artifact.ts'

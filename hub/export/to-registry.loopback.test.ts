@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { ensureUnpackedPackage } from '#build/common/unpack-package.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
-import { createSend } from '../http-client.ts'
+import { createSend } from '#federation/storage/http/client.ts'
 import { bytesContent } from './exported-version.ts'
 import { createExporter } from './exporter.ts'
 

@@ -3,8 +3,12 @@
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
-import type { Fetch } from '../http-client.ts'
-import { ALL_SOURCES, assertSourceAllowed, SourceDeniedError } from '../source-policy.ts'
+import type { Fetch } from '#federation/storage/http/client.ts'
+import {
+  ALL_SOURCES,
+  assertSourceAllowed,
+  SourceDeniedError,
+} from '#federation/storage/http/source-policy.ts'
 
 export interface SourceRequest {
   readonly storageUri: string

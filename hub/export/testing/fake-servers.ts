@@ -3,7 +3,7 @@
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { computeDigest } from '#lib/digest.ts'
-import type { HttpResponse, HttpRequest, Send } from '../../http-client.ts'
+import type { HttpResponse, HttpRequest, Send } from '#federation/storage/http/client.ts'
 
 /** The method and path of a request, without the query. */
 type RequestLine = string

@@ -13,11 +13,11 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { TestProxy } from '#federation/wire/testing/test-proxy.ts'
-import { createFetch, createSend } from './http-client.ts'
+import { createFetch, createSend } from './client.ts'
 import { SourceDeniedError } from './source-policy.ts'
 
 const PROGRAM = `
-  const { createFetch } = await import('${new URL('http-client.ts', import.meta.url).href}')
+  const { createFetch } = await import('${new URL('client.ts', import.meta.url).href}')
   const signal = AbortSignal.timeout(60_000)
   const answer = await createFetch(process.env)(process.argv[1], { redirect: 'error', signal }).catch(String)
   process.stdout.write(typeof answer === 'string' ? answer : answer.status + ' ' + (await answer.text()))`
