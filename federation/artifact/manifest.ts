@@ -3,6 +3,7 @@ import type { KeyObject } from 'node:crypto'
 import { z } from 'zod'
 import { EnvelopeError, formatFirstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
 import { ModelFormat } from './model-format.ts'
+import { ImportEntry, VersionOrigin } from './origin.ts'
 
 export const MANIFEST_PAYLOAD_TYPE = 'application/vnd.tributary.model-version+json'
 
@@ -19,6 +20,8 @@ export const ModelVersionManifest = z.object({
   model: z.object({ digest, size: z.int().min(1) }),
   /** Absent for ONNX. */
   format: ModelFormat.optional(),
+  /** The TensorFlow Lite form, which `extractTflite` derives from the model file. Absent if there is none. */
+  tflite: z.object({ digest, size: z.int().min(1) }).optional(),
   /** Digest of the version that training started from. Absent for a user-supplied version. */
   parent: digest.optional(),
   created: z.iso.datetime(),
@@ -30,6 +33,11 @@ export const ModelVersionManifest = z.object({
   /** The campaign's UID and the round. Absent for a user-supplied version. */
   campaign: z.string().min(1).max(64).optional(),
   round: z.int().min(1).optional(),
+  /** Absent for a trained version, and in manifests of 0.2.0 and older. */
+  origin: VersionOrigin.optional(),
+  /** The model's earlier imports, so that a hub that recovers from the nodes does not repeat one. */
+  imports: z.array(ImportEntry).optional(),
+  parameterCount: count.optional(),
 })
 export type ModelVersionManifest = z.infer<typeof ModelVersionManifest>
 

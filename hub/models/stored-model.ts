@@ -36,6 +36,8 @@ export class Model {
   admissionError: { reason: string; message: string } | undefined
   /** Oldest first. */
   readonly versions: VersionRecord[] = []
+  /** The records of versions whose files were deleted, oldest first. */
+  readonly pruned: VersionRecord[] = []
   readonly agents: AgentStates
   /** Undefined until the model's background tasks are started. */
   rollout: ModelRollout | undefined
@@ -66,6 +68,7 @@ export class Model {
   readonly strandedNodes = new Set<string>()
   /** Serializes manifest renewals. */
   readonly renewals = new SerialQueue()
+  readonly imports = new SerialQueue()
   readonly deleted = new AbortController()
   #reported: ModelHistory
 
@@ -127,6 +130,12 @@ export class Model {
     return this.versions.at(-1)
   }
 
+  /** Every version that the hub has a record of, pruned or not, oldest first. */
+  get lineage(): readonly VersionRecord[] {
+    if (this.pruned.length === 0) return this.versions
+    return [...this.pruned, ...this.versions].sort((a, b) => a.version - b.version)
+  }
+
   /** The version that new campaigns start from. */
   get base(): VersionRecord | undefined {
     return this.rollout ? this.rollout.base : this.latest
@@ -181,8 +190,8 @@ export class Model {
   }
 
   referencedBlobs(): string[] {
-    const versionBlobs = this.versions.flatMap(({ digest, manifest, renewed, rounding }) => {
-      const blobs = [manifest, renewed?.manifest, rounding?.manifest, ...(rounding?.deltas ?? [])]
+    const versionBlobs = this.versions.flatMap(({ digest, manifest, tflite, renewed, rounding }) => {
+      const blobs = [manifest, tflite, renewed?.manifest, rounding?.manifest, ...(rounding?.deltas ?? [])]
       return [digest, ...blobs.flatMap((blob) => blob?.digest ?? [])]
     })
     const source = this.history.record.source?.digest ?? []
@@ -265,8 +274,14 @@ export function unknownModel(uid: string): ModelState {
 export function toModelVersion(record: VersionRecord): ModelVersion {
   const { version, digest, size, parentDigest, createdMs, campaign, round, metrics, participants, samples } =
     record
-  const from = { campaign, round, metrics, participants, samples }
-  return { version, digest, size, parentDigest, createdUnixMs: createdMs, ...from }
+  const { tflite, tfliteOmission } = record
+  const from = { campaign, round, metrics, participants, samples, tflite, tfliteOmission }
+  const { origin, warning } = record
+  const imported = origin && {
+    origin: { type: origin.type, uri: origin.uri ?? '', digest: origin.digest },
+    warning,
+  }
+  return { version, digest, size, parentDigest, createdUnixMs: createdMs, ...imported, ...from }
 }
 
 /**

@@ -24,6 +24,7 @@
 //
 // A round's phase is derived solely from which of these files exist.
 import { z } from 'zod'
+import { ImportEntry, VersionOrigin } from '#federation/artifact/origin.ts'
 import { Outlier } from './results.ts'
 
 const BlobRecord = z.object({ digest: z.string(), size: z.number() })
@@ -248,6 +249,10 @@ export const VersionRecord = z.object({
   size: z.number(),
   /** Absent for ONNX. */
   format: z.literal('safetensors').optional(),
+  /** The TensorFlow Lite form. Only versions that descend from a .tflite source have one. */
+  tflite: BlobRecord.optional(),
+  /** Why such a version has no TensorFlow Lite form. */
+  tfliteOmission: z.string().optional(),
   parentDigest: z.string(),
   createdMs: z.number(),
   campaign: z.string(),
@@ -256,6 +261,14 @@ export const VersionRecord = z.object({
   participants: z.number(),
   samples: z.number(),
   manifest: BlobRecord,
+  /** Absent for a trained version, and in records of 0.2.0 and older. */
+  origin: VersionOrigin.optional(),
+  /** The model's earlier imports, as the manifest lists them. */
+  imports: z.array(ImportEntry).optional(),
+  /** If absent, that of the admission record. */
+  parameterCount: z.number().optional(),
+  /** What an imported file lacks that a campaign would have learned. */
+  warning: z.string().optional(),
   /** Quantized deltas that lead from an older version's parameters to this version's. */
   rounding: z
     .object({

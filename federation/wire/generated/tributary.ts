@@ -896,6 +896,21 @@ export interface CollectorReport {
   softwareVersion: string;
   sensors: SensorReport[];
   actuators: ActuatorReport[];
+  /** absent: the profile offers no models to microcontrollers */
+  offers?: OffersReport | undefined;
+}
+
+export interface OffersReport {
+  models: OfferReport[];
+}
+
+export interface OfferReport {
+  /** name of the EdgeModel */
+  name: string;
+  /** the version that is announced; 0: none */
+  version: number;
+  problemReason: string;
+  problemMessage: string;
 }
 
 /** Counts are totals since the collector started; each report replaces the previous one. */
@@ -1061,6 +1076,8 @@ export interface CollectionState {
   ignored: { [key: string]: number };
   /** ActuatorReport.fail_safe, summed */
   failSafeDevices: number;
+  /** absent: no collector reports offers, or a hub of an older release */
+  offers?: OffersState | undefined;
 }
 
 export interface CollectionState_SkippedEntry {
@@ -1076,6 +1093,22 @@ export interface CollectionState_GuessedEntry {
 export interface CollectionState_IgnoredEntry {
   key: string;
   value: number;
+}
+
+/** The models that collectors offer to microcontrollers. */
+export interface OffersState {
+  /** at most 50 */
+  versions: OfferedVersion[];
+  /** at most 50; `source` is the EdgeModel */
+  problems: CollectorProblem[];
+  /** collectors that announce all their models */
+  complete: number;
+}
+
+export interface OfferedVersion {
+  model: string;
+  version: number;
+  nodes: number;
 }
 
 export interface CollectorProblem {
@@ -1135,7 +1168,7 @@ export interface ModelPlan {
   uid: string;
   namespace: string;
   name: string;
-  /** configmap://<name>/<key> or https://... */
+  /** spec.source.storageUri; empty: the model waits for a push */
   storageUri: string;
   /** expected sha256 of the file, empty: not checked (configmap only) */
   digest: string;
@@ -1155,7 +1188,23 @@ export interface ModelPlan {
     | string
     | undefined;
   /** threads on which agents compute a prediction; absent: 1 */
-  threads?: number | undefined;
+  threads?:
+    | number
+    | undefined;
+  /** spec.source.revision */
+  sourceRevision?:
+    | number
+    | undefined;
+  /** spec.source.force */
+  sourceForce?:
+    | boolean
+    | undefined;
+  /** absent: only models of the same namespace may name this one as their source */
+  promotion?: PromotionPlan | undefined;
+}
+
+export interface PromotionPlan {
+  allowedNamespaces: string[];
 }
 
 /** Export destinations for versions that have been rolled out (spec.publishTo). */
@@ -1217,7 +1266,15 @@ export interface ModelState {
     | boolean
     | undefined;
   /** safetensors if the versions have that format; absent: ONNX */
-  format?: string | undefined;
+  format?:
+    | string
+    | undefined;
+  /** absent from hubs of 0.2.0 and older, which take one source and no promotion */
+  supportsImports?:
+    | boolean
+    | undefined;
+  /** absent: the plan has no source, or the model has no version yet */
+  source?: SourceState | undefined;
 }
 
 export const ModelState_Phase = {
@@ -1299,6 +1356,8 @@ export interface HistoryState {
   /** HubDataLost or AdoptionRequired; empty when no recovery is pending */
   reason: string;
   message: string;
+  /** JSON: ImportEntry[] (federation/artifact/origin.ts); absent: none */
+  imports?: string | undefined;
 }
 
 export interface PlaceState {
@@ -1386,6 +1445,28 @@ export interface GateState {
   limit?: string | undefined;
 }
 
+/** What became of the plan's source. */
+export interface SourceState {
+  /** getSourceId() of the source that this state describes */
+  id: string;
+  /** a reason of the condition SourceImported */
+  reason: string;
+  message: string;
+  /** the resolved digest of the file; empty if it was not read */
+  digest: string;
+  /** the version that has the file; 0: none */
+  version: number;
+}
+
+export interface VersionOrigin {
+  /** Source, Push or Promotion */
+  type: string;
+  /** without credentials and query; empty for a push */
+  uri: string;
+  /** of the user's file */
+  digest: string;
+}
+
 export interface ModelVersion {
   version: number;
   /** digest of the .onnx */
@@ -1401,6 +1482,20 @@ export interface ModelVersion {
   /** a count only; identities are never recorded */
   participants: number;
   samples: number;
+  /** the TensorFlow Lite form; only descendants of a .tflite source have one */
+  tflite?:
+    | Blob
+    | undefined;
+  /** why such a version has none */
+  tfliteOmission?:
+    | string
+    | undefined;
+  /** absent for a trained version, and for one that 0.2.0 or older stored */
+  origin?:
+    | VersionOrigin
+    | undefined;
+  /** what an imported file lacks that a campaign would have learned */
+  warning?: string | undefined;
 }
 
 export interface ModelVersion_MetricsEntry {
@@ -8622,7 +8717,7 @@ export const CollectorReportTaken: MessageFns<CollectorReportTaken> = {
 };
 
 function createBaseCollectorReport(): CollectorReport {
-  return { profile: "", softwareVersion: "", sensors: [], actuators: [] };
+  return { profile: "", softwareVersion: "", sensors: [], actuators: [], offers: undefined };
 }
 
 export const CollectorReport: MessageFns<CollectorReport> = {
@@ -8638,6 +8733,9 @@ export const CollectorReport: MessageFns<CollectorReport> = {
     }
     for (const v of message.actuators) {
       ActuatorReport.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.offers !== undefined) {
+      OffersReport.encode(message.offers, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -8687,6 +8785,14 @@ export const CollectorReport: MessageFns<CollectorReport> = {
             message.actuators.push(ActuatorReport.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.offers = OffersReport.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8708,6 +8814,155 @@ export const CollectorReport: MessageFns<CollectorReport> = {
     message.softwareVersion = object.softwareVersion ?? "";
     message.sensors = object.sensors?.map((e) => SensorReport.fromPartial(e)) || [];
     message.actuators = object.actuators?.map((e) => ActuatorReport.fromPartial(e)) || [];
+    message.offers = (object.offers !== undefined && object.offers !== null)
+      ? OffersReport.fromPartial(object.offers)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseOffersReport(): OffersReport {
+  return { models: [] };
+}
+
+export const OffersReport: MessageFns<OffersReport> = {
+  encode(message: OffersReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.models) {
+      OfferReport.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): OffersReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOffersReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.models.push(OfferReport.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<OffersReport>): OffersReport {
+    return OffersReport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<OffersReport>): OffersReport {
+    const message = createBaseOffersReport();
+    message.models = object.models?.map((e) => OfferReport.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseOfferReport(): OfferReport {
+  return { name: "", version: 0, problemReason: "", problemMessage: "" };
+}
+
+export const OfferReport: MessageFns<OfferReport> = {
+  encode(message: OfferReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.version !== 0) {
+      writer.uint32(16).uint32(message.version);
+    }
+    if (message.problemReason !== "") {
+      writer.uint32(26).string(message.problemReason);
+    }
+    if (message.problemMessage !== "") {
+      writer.uint32(34).string(message.problemMessage);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): OfferReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOfferReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.problemReason = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.problemMessage = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<OfferReport>): OfferReport {
+    return OfferReport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<OfferReport>): OfferReport {
+    const message = createBaseOfferReport();
+    message.name = object.name ?? "";
+    message.version = object.version ?? 0;
+    message.problemReason = object.problemReason ?? "";
+    message.problemMessage = object.problemMessage ?? "";
     return message;
   },
 };
@@ -9760,6 +10015,7 @@ function createBaseCollectionState(): CollectionState {
     guessed: {},
     ignored: {},
     failSafeDevices: 0,
+    offers: undefined,
   };
 }
 
@@ -9788,6 +10044,9 @@ export const CollectionState: MessageFns<CollectionState> = {
     });
     if (message.failSafeDevices !== 0) {
       writer.uint32(64).uint32(message.failSafeDevices);
+    }
+    if (message.offers !== undefined) {
+      OffersState.encode(message.offers, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -9878,6 +10137,14 @@ export const CollectionState: MessageFns<CollectionState> = {
             message.failSafeDevices = reader.uint32();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.offers = OffersState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9927,6 +10194,9 @@ export const CollectionState: MessageFns<CollectionState> = {
       {},
     );
     message.failSafeDevices = object.failSafeDevices ?? 0;
+    message.offers = (object.offers !== undefined && object.offers !== null)
+      ? OffersState.fromPartial(object.offers)
+      : undefined;
     return message;
   },
 };
@@ -10128,6 +10398,164 @@ export const CollectionState_IgnoredEntry: MessageFns<CollectionState_IgnoredEnt
     const message = createBaseCollectionState_IgnoredEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseOffersState(): OffersState {
+  return { versions: [], problems: [], complete: 0 };
+}
+
+export const OffersState: MessageFns<OffersState> = {
+  encode(message: OffersState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.versions) {
+      OfferedVersion.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.problems) {
+      CollectorProblem.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.complete !== 0) {
+      writer.uint32(24).uint32(message.complete);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): OffersState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOffersState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.versions.push(OfferedVersion.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.problems.push(CollectorProblem.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.complete = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<OffersState>): OffersState {
+    return OffersState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<OffersState>): OffersState {
+    const message = createBaseOffersState();
+    message.versions = object.versions?.map((e) => OfferedVersion.fromPartial(e)) || [];
+    message.problems = object.problems?.map((e) => CollectorProblem.fromPartial(e)) || [];
+    message.complete = object.complete ?? 0;
+    return message;
+  },
+};
+
+function createBaseOfferedVersion(): OfferedVersion {
+  return { model: "", version: 0, nodes: 0 };
+}
+
+export const OfferedVersion: MessageFns<OfferedVersion> = {
+  encode(message: OfferedVersion, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.model !== "") {
+      writer.uint32(10).string(message.model);
+    }
+    if (message.version !== 0) {
+      writer.uint32(16).uint32(message.version);
+    }
+    if (message.nodes !== 0) {
+      writer.uint32(24).uint32(message.nodes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): OfferedVersion {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOfferedVersion();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.model = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.nodes = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<OfferedVersion>): OfferedVersion {
+    return OfferedVersion.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<OfferedVersion>): OfferedVersion {
+    const message = createBaseOfferedVersion();
+    message.model = object.model ?? "";
+    message.version = object.version ?? 0;
+    message.nodes = object.nodes ?? 0;
     return message;
   },
 };
@@ -10651,6 +11079,9 @@ function createBaseModelPlan(): ModelPlan {
     publishing: undefined,
     history: undefined,
     threads: undefined,
+    sourceRevision: undefined,
+    sourceForce: undefined,
+    promotion: undefined,
   };
 }
 
@@ -10688,6 +11119,15 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.threads !== undefined) {
       writer.uint32(88).uint32(message.threads);
+    }
+    if (message.sourceRevision !== undefined) {
+      writer.uint32(96).uint32(message.sourceRevision);
+    }
+    if (message.sourceForce !== undefined) {
+      writer.uint32(104).bool(message.sourceForce);
+    }
+    if (message.promotion !== undefined) {
+      PromotionPlan.encode(message.promotion, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -10793,6 +11233,30 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.threads = reader.uint32();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.sourceRevision = reader.uint32();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.sourceForce = reader.bool();
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.promotion = PromotionPlan.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10825,6 +11289,66 @@ export const ModelPlan: MessageFns<ModelPlan> = {
       : undefined;
     message.history = object.history ?? undefined;
     message.threads = object.threads ?? undefined;
+    message.sourceRevision = object.sourceRevision ?? undefined;
+    message.sourceForce = object.sourceForce ?? undefined;
+    message.promotion = (object.promotion !== undefined && object.promotion !== null)
+      ? PromotionPlan.fromPartial(object.promotion)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePromotionPlan(): PromotionPlan {
+  return { allowedNamespaces: [] };
+}
+
+export const PromotionPlan: MessageFns<PromotionPlan> = {
+  encode(message: PromotionPlan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.allowedNamespaces) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PromotionPlan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePromotionPlan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.allowedNamespaces.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PromotionPlan>): PromotionPlan {
+    return PromotionPlan.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PromotionPlan>): PromotionPlan {
+    const message = createBasePromotionPlan();
+    message.allowedNamespaces = object.allowedNamespaces?.map((e) => e) || [];
     return message;
   },
 };
@@ -11058,6 +11582,8 @@ function createBaseModelState(): ModelState {
     supportsLabelSettings: undefined,
     supportsThreads: undefined,
     format: undefined,
+    supportsImports: undefined,
+    source: undefined,
   };
 }
 
@@ -11104,6 +11630,12 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.format !== undefined) {
       writer.uint32(114).string(message.format);
+    }
+    if (message.supportsImports !== undefined) {
+      writer.uint32(120).bool(message.supportsImports);
+    }
+    if (message.source !== undefined) {
+      SourceState.encode(message.source, writer.uint32(130).fork()).join();
     }
     return writer;
   },
@@ -11233,6 +11765,22 @@ export const ModelState: MessageFns<ModelState> = {
             message.format = reader.string();
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.supportsImports = reader.bool();
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.source = SourceState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -11270,12 +11818,25 @@ export const ModelState: MessageFns<ModelState> = {
     message.supportsLabelSettings = object.supportsLabelSettings ?? undefined;
     message.supportsThreads = object.supportsThreads ?? undefined;
     message.format = object.format ?? undefined;
+    message.supportsImports = object.supportsImports ?? undefined;
+    message.source = (object.source !== undefined && object.source !== null)
+      ? SourceState.fromPartial(object.source)
+      : undefined;
     return message;
   },
 };
 
 function createBaseHistoryState(): HistoryState {
-  return { uid: "", revision: 0, highestVersion: 0, lostVersions: [], awaitsPlan: false, reason: "", message: "" };
+  return {
+    uid: "",
+    revision: 0,
+    highestVersion: 0,
+    lostVersions: [],
+    awaitsPlan: false,
+    reason: "",
+    message: "",
+    imports: undefined,
+  };
 }
 
 export const HistoryState: MessageFns<HistoryState> = {
@@ -11304,6 +11865,9 @@ export const HistoryState: MessageFns<HistoryState> = {
     }
     if (message.message !== "") {
       writer.uint32(58).string(message.message);
+    }
+    if (message.imports !== undefined) {
+      writer.uint32(66).string(message.imports);
     }
     return writer;
   },
@@ -11387,6 +11951,14 @@ export const HistoryState: MessageFns<HistoryState> = {
             message.message = reader.string();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.imports = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -11411,6 +11983,7 @@ export const HistoryState: MessageFns<HistoryState> = {
     message.awaitsPlan = object.awaitsPlan ?? false;
     message.reason = object.reason ?? "";
     message.message = object.message ?? "";
+    message.imports = object.imports ?? undefined;
     return message;
   },
 };
@@ -12123,6 +12696,188 @@ export const GateState: MessageFns<GateState> = {
   },
 };
 
+function createBaseSourceState(): SourceState {
+  return { id: "", reason: "", message: "", digest: "", version: 0 };
+}
+
+export const SourceState: MessageFns<SourceState> = {
+  encode(message: SourceState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.message !== "") {
+      writer.uint32(26).string(message.message);
+    }
+    if (message.digest !== "") {
+      writer.uint32(34).string(message.digest);
+    }
+    if (message.version !== 0) {
+      writer.uint32(40).uint32(message.version);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SourceState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSourceState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.digest = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SourceState>): SourceState {
+    return SourceState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SourceState>): SourceState {
+    const message = createBaseSourceState();
+    message.id = object.id ?? "";
+    message.reason = object.reason ?? "";
+    message.message = object.message ?? "";
+    message.digest = object.digest ?? "";
+    message.version = object.version ?? 0;
+    return message;
+  },
+};
+
+function createBaseVersionOrigin(): VersionOrigin {
+  return { type: "", uri: "", digest: "" };
+}
+
+export const VersionOrigin: MessageFns<VersionOrigin> = {
+  encode(message: VersionOrigin, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.type !== "") {
+      writer.uint32(10).string(message.type);
+    }
+    if (message.uri !== "") {
+      writer.uint32(18).string(message.uri);
+    }
+    if (message.digest !== "") {
+      writer.uint32(26).string(message.digest);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VersionOrigin {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVersionOrigin();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.type = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.uri = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.digest = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<VersionOrigin>): VersionOrigin {
+    return VersionOrigin.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<VersionOrigin>): VersionOrigin {
+    const message = createBaseVersionOrigin();
+    message.type = object.type ?? "";
+    message.uri = object.uri ?? "";
+    message.digest = object.digest ?? "";
+    return message;
+  },
+};
+
 function createBaseModelVersion(): ModelVersion {
   return {
     version: 0,
@@ -12135,6 +12890,10 @@ function createBaseModelVersion(): ModelVersion {
     metrics: {},
     participants: 0,
     samples: 0,
+    tflite: undefined,
+    tfliteOmission: undefined,
+    origin: undefined,
+    warning: undefined,
   };
 }
 
@@ -12169,6 +12928,18 @@ export const ModelVersion: MessageFns<ModelVersion> = {
     }
     if (message.samples !== 0) {
       writer.uint32(80).uint64(message.samples);
+    }
+    if (message.tflite !== undefined) {
+      Blob.encode(message.tflite, writer.uint32(162).fork()).join();
+    }
+    if (message.tfliteOmission !== undefined) {
+      writer.uint32(170).string(message.tfliteOmission);
+    }
+    if (message.origin !== undefined) {
+      VersionOrigin.encode(message.origin, writer.uint32(98).fork()).join();
+    }
+    if (message.warning !== undefined) {
+      writer.uint32(106).string(message.warning);
     }
     return writer;
   },
@@ -12269,6 +13040,38 @@ export const ModelVersion: MessageFns<ModelVersion> = {
             message.samples = longToNumber(reader.uint64());
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.tflite = Blob.decode(reader, reader.uint32());
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.tfliteOmission = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.origin = VersionOrigin.decode(reader, reader.uint32());
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.warning = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12304,6 +13107,14 @@ export const ModelVersion: MessageFns<ModelVersion> = {
     );
     message.participants = object.participants ?? 0;
     message.samples = object.samples ?? 0;
+    message.tflite = (object.tflite !== undefined && object.tflite !== null)
+      ? Blob.fromPartial(object.tflite)
+      : undefined;
+    message.tfliteOmission = object.tfliteOmission ?? undefined;
+    message.origin = (object.origin !== undefined && object.origin !== null)
+      ? VersionOrigin.fromPartial(object.origin)
+      : undefined;
+    message.warning = object.warning ?? undefined;
     return message;
   },
 };

@@ -1,5 +1,6 @@
 // An EdgeModel's version history. The operator sends it with every plan so that the hub can detect data loss.
 import { z } from 'zod'
+import { ImportEntry, MAX_IMPORTS } from '#federation/artifact/origin.ts'
 
 const uid = z.string().min(1).max(64)
 const version = z.int().min(1).max(0x7fffffff)
@@ -9,6 +10,9 @@ export const ModelHistory = z.object({
   uid: uid.optional(),
   revision: z.int().min(0).default(0),
   highestVersion: z.int().min(0).max(0x7fffffff).default(0),
+  imports: z.array(ImportEntry).max(MAX_IMPORTS.status).optional(),
+  /** From status.source, if the hub has rejected that source. */
+  rejectedSource: z.object({ sourceId: z.string().max(32), message: z.string() }).optional(),
   /** From status.versions, newest first. */
   versions: z
     .array(z.object({ version, digest: z.string().max(71), createdMs: z.number() }))
