@@ -7,39 +7,14 @@ import { PublishTo } from './publish-to.ts'
 import { HistoryStatus, Recovery } from './recovery.ts'
 import { Retraining, RetrainingStatus } from './retraining.ts'
 import { Rollout, RolloutStatus } from './rollout.ts'
-import { immutable, patternString, rule, validations } from '../common/rules.ts'
+import { OriginStatus, Promotion, Source, SourceStatus } from './source.ts'
+import { validations } from '../common/rules.ts'
 
 /** Parses a configmap:// storageUri into name and key; undefined for any other URI. */
 export function parseConfigMapUri(storageUri: string): { name: string; key: string } | undefined {
   const [, name, key] = /^configmap:\/\/([^/]+)\/([^/]+)$/.exec(storageUri) ?? []
   return name === undefined || key === undefined ? undefined : { name, key }
 }
-
-const Source = z
-  .object({
-    storageUri: patternString(
-      /^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*)$/,
-      2048,
-      'configmap://NAME/KEY or https://HOST/PATH',
-    ).describe(
-      'Location of the first version: configmap://NAME/KEY for a ConfigMap in the same namespace (below 1 MiB), or https://HOST/PATH.',
-    ),
-    digest: patternString(/^sha256:[0-9a-f]{64}$/, 71, 'sha256: followed by 64 lower-case hexadecimal digits')
-      .optional()
-      .describe('Expected digest of the file, sha256:HEX. Required for https.'),
-  })
-  .meta(
-    validations(
-      rule(
-        "has(self.digest) || !self.storageUri.startsWith('https://')",
-        'an https storageUri requires a digest, sha256:HEX of the file',
-        { fieldPath: '.digest', value: 'self.storageUri' },
-      ),
-    ),
-  )
-  .describe(
-    'A single ONNX file with embedded float32 parameters and standard operators only, or a safetensors file for a container trainer. The format is detected from the content. Immutable.',
-  )
 
 const Serving = z
   .object({
@@ -59,7 +34,8 @@ const Serving = z
 
 export const EdgeModelSpec = z
   .object({
-    source: Source,
+    source: Source.optional(),
+    promotion: Promotion.optional(),
     inputs: Inputs.optional(),
     outputs: Outputs.optional(),
     serving: Serving.optional(),
@@ -68,7 +44,7 @@ export const EdgeModelSpec = z
     publishTo: PublishTo.optional(),
     recovery: Recovery.optional(),
   })
-  .meta(validations(immutable('EdgeModel', 'source'), ...inputsRules, ...outputsRules))
+  .meta(validations(...inputsRules, ...outputsRules))
   .describe('Desired state.')
 export type EdgeModelSpec = z.output<typeof EdgeModelSpec>
 
@@ -76,6 +52,12 @@ const Version = z.object({
   version: z.int().min(1).describe('Version number, from 1.'),
   digest: z.string().max(71).describe('sha256 of the model file.'),
   parentDigest: z.string().max(71).optional().describe('Digest of the version that training started from.'),
+  origin: OriginStatus.optional(),
+  warning: z
+    .string()
+    .max(512)
+    .optional()
+    .describe('What an imported file lacks that a campaign would have learned.'),
   createdAt: z.iso.datetime().describe('Time of publication.'),
   federatedRound: z.string().max(64).optional().describe('UID of the FederatedRound that produced it.'),
   round: z.int().min(1).optional().describe('Round of that campaign.'),
@@ -89,7 +71,7 @@ const Version = z.object({
     .record(z.string().max(63), z.number())
     .meta({ maxProperties: 16 })
     .optional()
-    .describe('Federated evaluation of this version.'),
+    .describe('Federated evaluation of this version. A promoted version keeps its metrics.'),
 })
 
 const AgentAttention = z.object({
@@ -153,7 +135,11 @@ export const EdgeModelStatus = z
       .describe(
         "METRIC column: this version's accuracy, or else a container trainer's own metric, or else its loss.",
       ),
-    parameterCount: z.int().min(0).optional().describe('Number of trainable parameters.'),
+    parameterCount: z
+      .int()
+      .min(0)
+      .optional()
+      .describe('Number of trainable parameters of the current version.'),
     format: z
       .string()
       .max(32)
@@ -179,6 +165,7 @@ export const EdgeModelStatus = z
         'Serving nodes whose agent has not loaded its target version, is held, is disconnected or is not running.',
       ),
     personalization: PersonalizationStatus.optional(),
+    source: SourceStatus.optional(),
     history: HistoryStatus.optional(),
     rollout: RolloutStatus.optional(),
     retraining: RetrainingStatus.optional(),

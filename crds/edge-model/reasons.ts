@@ -8,7 +8,7 @@ export const MODEL_REASONS = {
   ModelRefused: {
     conditions: ['Admitted'],
     meaning:
-      'The model cannot be served. The message gives the cause; create another EdgeModel. If memory is the cause, raise `hub.resources.limits.memory`; the hub then retries.',
+      'The model cannot be served. The message gives the cause; correct `spec.source`, or push a file. If memory is the cause, raise `hub.resources.limits.memory`; the hub then retries.',
   },
   HubDataLost: {
     conditions: ['Admitted', 'RolledOut'],
@@ -25,10 +25,31 @@ export const MODEL_REASONS = {
     meaning:
       'Another EdgeModel on the same nodes has the same short name, so requests with that name fail. Use `<namespace>.<name>`.',
   },
-  SourceUnreachable: {
+  AwaitingPush: {
     conditions: ['Admitted'],
-    meaning: 'The hub cannot fetch the file. It retries.',
+    meaning: 'The model has no `spec.source` and no version. Set the field, or run `kubectl tributary push`.',
   },
+  SourceUnreachable: {
+    conditions: ['Admitted', 'SourceImported'],
+    meaning: 'The hub cannot fetch the file. It retries. Existing versions keep serving and training.',
+  },
+  Importing: { conditions: ['SourceImported'], meaning: 'The hub is reading a changed `spec.source`.' },
+  SourceRejected: {
+    conditions: ['SourceImported'],
+    meaning:
+      'The file cannot be served, or [does not fit](../guides/versions.md#files-that-do-not-fit) the current version. The message gives the difference. Existing versions keep serving.',
+  },
+  AlreadyInLineage: {
+    conditions: ['SourceImported'],
+    meaning:
+      'An earlier version has the file, so no version was made. To return to it, pin that version or set `source.force`.',
+  },
+  SourceNotRead: {
+    conditions: ['SourceImported'],
+    meaning:
+      'The model has continued earlier versions, and a restore never makes a version. To import the source, change `source.revision`.',
+  },
+  Imported: { conditions: ['SourceImported'] },
   HubUnreachable: {
     conditions: ['Admitted', 'RolledOut', 'Published', 'Drifted'],
     meaning: 'The hub does not respond: see [operations.md](../guides/operations.md).',

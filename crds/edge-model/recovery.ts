@@ -1,6 +1,7 @@
 // An EdgeModel's status.history reveals data loss. Its spec.recovery holds the user's decisions after a loss.
 import { z } from 'zod'
 import { patternString, rule, validations } from '../common/rules.ts'
+import { ImportsStatus } from './source.ts'
 
 /** Condition reasons that show that an EdgeModel is waiting for recovery or for the user's decision. */
 export const RECOVERY_REASONS = ['HubDataLost', 'AdoptionRequired'] as const
@@ -62,5 +63,6 @@ export const HistoryStatus = z
       .max(20)
       .optional()
       .describe('The newest 20 versions that the hub has lost and no node has uploaded.'),
+    imports: ImportsStatus.optional(),
   })
   .describe('Lets the hub detect that its volume was emptied or restored from a backup.')

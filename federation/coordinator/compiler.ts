@@ -83,6 +83,8 @@ export interface ModelCompiler {
   readonly memoryBytes: number
   /** Checks that a model can be served, or throws ModelRejectedError. `data` is the JSON data description, if any. */
   admit(model: string, signal?: AbortSignal, data?: string): Promise<AdmissionResult>
+  /** Checks whether clients of one admitted file can use another in its place. */
+  compare(parts: CompareParts, signal?: AbortSignal): Promise<Comparison>
   /** Compiles a campaign's graphs. Rejects with ModelRejectedError. */
   compile(model: string, settings: CompileSettings, signal?: AbortSignal): Promise<CompiledTraining>
   /** Puts new parameters into the model; the result is a self-contained file in the model's format. */
@@ -94,6 +96,23 @@ export interface ModelCompiler {
   /** Computes the delta between two model files. Returns undefined if the delta would save too few bytes. */
   modelDelta(parts: ModelDeltaParts, signal?: AbortSignal): Promise<CompilerOutput | undefined>
   close(): Promise<void>
+}
+
+export interface CompareParts {
+  /** `current` and `next` are both admitted model files. */
+  readonly current: string
+  readonly next: string
+  /** The JSON data description, or ''. */
+  readonly data: string
+}
+
+export interface Comparison {
+  /** How the inputs and outputs differ. Absent if `next` fits. */
+  readonly differences?: string | undefined
+  /** What `next` lacks that a campaign would have learned. */
+  readonly warning?: string | undefined
+  /** The file to publish in place of `next`, if that fits only without its loss. */
+  readonly adapted?: CompilerOutput
 }
 
 export interface DeltaParts {

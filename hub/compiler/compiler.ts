@@ -36,6 +36,7 @@ const TIMEOUT_REMEDY = 'use a smaller model, or give the hub more CPU (hub.resou
 
 const JOB_FAILURES = {
   admit: { reason: 'ModelNotServable', doing: 'validating the model' },
+  compare: { reason: 'ModelNotServable', doing: 'comparing the model with the current version' },
   compile: { reason: 'TrainingNotPossible', doing: 'compiling the model' },
   publish: { reason: 'PublicationNotPossible', doing: 'writing the parameters into the model' },
   delta: { reason: 'DeltaNotPossible', doing: 'computing a parameter delta' },
@@ -50,6 +51,7 @@ export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptio
       return jobs.memoryBytes
     },
     admit: async (model, signal, data = '') => jobs.run<'admit'>({ kind: 'admit', model, data }, signal),
+    compare: async (parts, signal) => jobs.run<'compare'>({ kind: 'compare', ...parts }, signal),
     compile: async (model, settings, signal) => {
       const compiled = await jobs.run<'compile'>({ kind: 'compile', model, settings }, signal)
       for (const warning of compiled.warnings ?? []) onWarning?.(warning)

@@ -1,6 +1,8 @@
 // Messages between the hub and its compiler worker process.
 import type {
   AdmissionResult,
+  CompareParts,
+  Comparison,
   CompiledTraining,
   CompileSettings,
   DeltaParts,
@@ -13,6 +15,7 @@ import type {
 
 export interface CompilerResults {
   admit: AdmissionResult
+  compare: Comparison
   compile: CompiledTraining
   publish: CompilerOutput
   delta: CompilerOutput
@@ -23,6 +26,7 @@ export interface CompilerResults {
 export type CompilerJob =
   | { readonly kind: 'admit'; readonly model: string; readonly data: string }
   | { readonly kind: 'compile'; readonly model: string; readonly settings: CompileSettings }
+  | ({ readonly kind: 'compare' } & CompareParts)
   | ({ readonly kind: 'publish' } & PublishParts)
   | ({ readonly kind: 'delta' } & DeltaParts)
   | ({ readonly kind: 'quantize' } & QuantizeParts)

@@ -8,12 +8,15 @@ import { encodeDelta, encodeVersionDelta, quantize } from './deltas.ts'
 import type { CompilerResults, CompilerWork } from './jobs.ts'
 import { createOutputWriter } from './output.ts'
 import { publish } from './publish.ts'
+import { compare } from './signature/compare.ts'
 
 async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[keyof CompilerResults]> {
   const output = createOutputWriter(results)
   switch (job.kind) {
     case 'admit':
       return admit(job, output).catch(rejectModel)
+    case 'compare':
+      return compare(job, output).catch(rejectModel)
     case 'compile':
       return job.settings.trainer ? compileTensors(job.model, job.settings, output) : compile(job, output)
     case 'publish':

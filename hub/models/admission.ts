@@ -2,6 +2,7 @@
 // unless the model is invalid. The code in recovery/ decides whether the file becomes version 1.
 import type { Logger } from 'pino'
 import { detectFormat } from '#federation/artifact/model-format.ts'
+import { MAX_IMPORTS } from '#federation/artifact/origin.ts'
 import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
@@ -10,6 +11,7 @@ import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { type ManifestsContext, nextSigningTime, putManifest } from './version-manifests.ts'
 import { SourceUnreachableError, type ModelSource } from './source.ts'
+import { limitImports, listImports } from './imports/lineage.ts'
 import type { Model } from './stored-model.ts'
 import { getHighestVersion } from '../recovery/lost-versions.ts'
 
@@ -25,13 +27,14 @@ export interface AdmissionContext extends ManifestsContext {
   readonly useSource: (file: BlobReference) => Promise<void>
 }
 
-type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'rounding'> & {
-  readonly campaign: string
-  readonly round: number
-  readonly parent: string
-  /** Version numbers that agents report. The hub may have lost these versions, and must not reuse a number. */
-  readonly onAgents?: readonly number[]
-}
+type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'rounding'> &
+  Pick<VersionRecord, 'origin' | 'parameterCount' | 'warning'> & {
+    readonly campaign: string
+    readonly round: number
+    readonly parent: string
+    /** Version numbers that agents report. The hub may have lost these versions, and must not reuse a number. */
+    readonly onAgents?: readonly number[]
+  }
 
 const FIRST_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000
@@ -62,15 +65,28 @@ export async function addVersion(
   context: ManifestsContext & Pick<AdmissionContext, 'clock'>,
   model: Model,
   file: BlobReference,
-  { parent: parentDigest, campaign, round, metrics, participants, samples, rounding, onAgents = [] }: Origin,
+  details: Origin,
 ): Promise<VersionRecord> {
+  const {
+    parent: parentDigest,
+    campaign,
+    round,
+    metrics,
+    participants,
+    samples,
+    rounding,
+    onAgents = [],
+  } = details
   const highest = getHighestVersion(model.known)
   const plausible = onAgents.filter((each) => each <= highest + MAX_VERSION_GAP)
   let version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
   // Skip numbers that an earlier EdgeModel left in skipVersions. A version with such a number is unrecoverable.
   while (model.known.reported.skipVersions.includes(version)) version += 1
   const createdMs = nextSigningTime(model, context.clock.now())
-  const metadata = { createdMs, campaign, round, metrics, participants, samples }
+  const { origin, parameterCount, warning } = details
+  const imports = limitImports(listImports(model), MAX_IMPORTS.manifest)
+  const lineage = { origin, parameterCount, warning, imports }
+  const metadata = { createdMs, campaign, round, metrics, participants, samples, ...lineage }
   const format = await detectFormat(context.blobs.path(file.digest))
   const described = { version, ...file, ...format, parentDigest, ...metadata }
   const manifest = await putManifest(context, model.identity, described)

@@ -14,7 +14,8 @@ import type { ModelSource } from './source.ts'
 import { Model } from './stored-model.ts'
 import { startBackgroundTasks, stopModel } from './background-tasks.ts'
 import { DEFAULT_ORPHAN_GRACE_MS } from '../options.ts'
-import { type Publication, VersionPublisher } from './version-publisher.ts'
+import { type ImportRequest, type ImportResult, importVersion } from './imports/importer.ts'
+import { type Publication, type PublisherContext, VersionPublisher } from './version-publisher.ts'
 import type { Exporter } from '../export/exported-version.ts'
 import { withLastRolledOut } from '../export/queue.ts'
 import type { ModelRegistry } from '../recovery/adoption.ts'
@@ -56,6 +57,7 @@ export class Models {
   readonly #models = new Map<string, Model>()
   readonly #admissions = new Set<Promise<void>>()
   readonly #publications: VersionPublisher
+  readonly #shared: ModelsContext & PublisherContext
   readonly #changes = new SerialQueue()
   #planCount = 0
 
@@ -80,6 +82,7 @@ export class Models {
       orphanGraceMs: context.orphanGraceMs ?? DEFAULT_ORPHAN_GRACE_MS,
     })
     this.#publications = new VersionPublisher(shared)
+    this.#shared = shared
   }
 
   async load(): Promise<void> {
@@ -163,9 +166,12 @@ export class Models {
   }
 
   async publish(uid: string, publication: Publication): Promise<VersionRecord> {
-    const model = this.#models.get(uid)
-    if (!model) throw new RequestError('missing', 'ModelUnknown', `no plan was applied for model ${uid}`)
-    return this.#publications.publish(model, publication)
+    return this.#publications.publish(this.#require(uid), publication)
+  }
+
+  /** Throws ModelRejectedError if the file cannot be the next version, and RequestError while the model recovers. */
+  async importVersion(uid: string, request: ImportRequest): Promise<ImportResult> {
+    return importVersion(this.#shared, this.#require(uid), request)
   }
 
   /**
@@ -193,6 +199,12 @@ export class Models {
     await this.#changes.idle()
     // An adoption in progress may have registered another model.
     await Promise.allSettled(this.all().map(stopModel))
+  }
+
+  #require(uid: string): Model {
+    const model = this.#models.get(uid)
+    if (!model) throw new RequestError('missing', 'ModelUnknown', `no plan was applied for model ${uid}`)
+    return model
   }
 
   async #create(plan: CheckedModelPlan): Promise<Model> {

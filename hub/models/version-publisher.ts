@@ -25,7 +25,7 @@ export interface Publication extends Pick<VersionRecord, 'rounding'> {
   readonly samples: number
 }
 
-interface PublisherContext extends ManifestsContext {
+export interface PublisherContext extends ManifestsContext {
   readonly compiler: ModelCompiler
   readonly clock: WallClock
   readonly registry: Pick<ModelRegistry, 'run' | 'notify'>
@@ -60,8 +60,7 @@ export class VersionPublisher {
   async #publish(model: Model, publication: Publication): Promise<VersionRecord> {
     const { blobs, compiler, registry } = this.#context
     const { signal } = model.deleted
-    for (let polls = 0; model.mayBeOutdated && polls < CONFIRMATION_POLLS; polls++)
-      await sleepUnlessAborted(CONFIRMATION_POLL_MS, signal)
+    await waitForConfirmation(model)
     const published = findPublished(model, publication)
     if (published) return published
     assertHistoryIsComplete(model)
@@ -74,7 +73,9 @@ export class VersionPublisher {
         const origin = {
           ...publication,
           parent: publication.baseDigest,
-          onAgents: this.#listUnknownVersions(model),
+          onAgents: listUnknownVersions(model, this.#context.deletions),
+          parameterCount: model.lineage.findLast(({ digest }) => digest === publication.baseDigest)
+            ?.parameterCount,
         }
         // A node may have uploaded this round's version meanwhile.
         const record =
@@ -84,17 +85,20 @@ export class VersionPublisher {
       })
     })
   }
+}
 
-  /** Lists agent-reported versions that are newer than the hub's latest. Ignores versions of deleted EdgeModels. */
-  #listUnknownVersions(model: Model): number[] {
-    const latest = model.latest?.version ?? 0
-    return model.agents
-      .all()
-      .filter(
-        ({ version, digest }) => version > latest && !this.#context.deletions.hasVersion(model.key, digest),
-      )
-      .map(({ version }) => version)
-  }
+/** Lists agent-reported versions that are newer than the hub's latest. Ignores versions of deleted EdgeModels. */
+export function listUnknownVersions(model: Model, deletions: Deletions): number[] {
+  const latest = model.latest?.version ?? 0
+  return model.agents
+    .all()
+    .filter(({ version, digest }) => version > latest && !deletions.hasVersion(model.key, digest))
+    .map(({ version }) => version)
+}
+
+export async function waitForConfirmation(model: Model): Promise<void> {
+  for (let polls = 0; model.mayBeOutdated && polls < CONFIRMATION_POLLS; polls++)
+    await sleepUnlessAborted(CONFIRMATION_POLL_MS, model.deleted.signal)
 }
 
 export function toPublishParts(blobs: PublisherContext['blobs'], publication: Publication): PublishParts {
@@ -111,7 +115,7 @@ function findPublished({ versions }: Model, { campaign, round }: Publication): V
 }
 
 /** With an incomplete history, the new version could reuse an existing version number. */
-function assertHistoryIsComplete(model: Model): void {
+export function assertHistoryIsComplete(model: Model): void {
   if (!model.isFrozen && !model.mayBeOutdated) return
   const cause = model.pending?.message ?? 'the hub has not compared its versions with the EdgeModel yet'
   throw new RequestError('unavailable', 'ModelRecovering', `no version can be published now: ${cause}`)

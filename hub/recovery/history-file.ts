@@ -1,7 +1,25 @@
 // A model's history.json: the UID that owns its versions, the highest version number, and the lost versions.
 import { join } from 'node:path'
 import { z } from 'zod'
+import { ImportEntry, VersionOrigin } from '#federation/artifact/origin.ts'
+import { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { readRecord, writeRecord } from '#lib/files/records.ts'
+
+/** Only `digest` and `size` are set in records of 0.2.0. */
+const AdmittedSource = z.object({
+  digest: z.string(),
+  size: z.number(),
+  origin: VersionOrigin.optional(),
+  parameterCount: z.number().optional(),
+  /** Only for a promoted version. */
+  provenance: VersionRecord.pick({
+    parentDigest: true,
+    metrics: true,
+    participants: true,
+    samples: true,
+  }).optional(),
+})
+export type AdmittedSource = z.infer<typeof AdmittedSource>
 
 const HistoryRecord = z.object({
   formatVersion: z.literal(1),
@@ -21,7 +39,13 @@ const HistoryRecord = z.object({
   /** The last 20 versions recovered from nodes. */
   recovered: z.array(z.int()).optional(),
   /** The admitted source file, with its data description. */
-  source: z.object({ digest: z.string(), size: z.number() }).optional(),
+  source: AdmittedSource.optional(),
+  /** Every file and spec.source that the model has dealt with, oldest first. Absent in records of 0.2.0. */
+  imports: z.array(ImportEntry).optional(),
+  /** The last spec.source, if it was rejected although the model has versions. */
+  rejectedSource: z
+    .object({ sourceId: z.string(), message: z.string(), memoryBytes: z.number().optional() })
+    .optional(),
   /** UID of an earlier EdgeModel whose trained versions are on nodes. Cleared when the user adopts or discards them. */
   disputedUid: z.string().optional(),
   /** When the operator found that the EdgeModel no longer exists. */

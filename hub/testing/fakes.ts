@@ -63,6 +63,10 @@ export function tinyModel(parameters: Float32Array): Buffer {
 export const tinyCompiler: ModelCompiler = {
   memoryBytes: 1024,
   admit: async (model) => ({ parameterCount: extractParameters(await readFile(model)).byteLength / 4 }),
+  compare: async ({ current, next }) => {
+    const [before, after] = [await readFile(current), await readFile(next)]
+    return before.length === after.length ? {} : { differences: 'the input has another size' }
+  },
   compile: async (model, { configuration, trainer }) => {
     if (trainer) {
       const parameters = extractParameters(await readFile(model))

@@ -140,7 +140,11 @@ export const ModelPlanSchema = z.object({
   uid,
   namespace: name,
   name,
-  storageUri: z.string().min(1).max(2048),
+  /** Empty if the model has no source. */
+  storageUri: z.string().max(2048),
+  sourceRevision: z.int().min(0).optional(),
+  sourceForce: z.boolean().optional(),
+  promotion: z.object({ allowedNamespaces: z.array(name).max(100) }).optional(),
   digest: z.union([z.literal(''), z.string().regex(/^sha256:[0-9a-f]{64}$/, 'is not sha256:<64 hex>')]),
   servingNodes: z.array(name).max(20_000),
   /** Validated when the model is admitted. Absent in plans from release 0.1. */

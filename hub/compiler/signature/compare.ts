@@ -1,0 +1,50 @@
+// The job that decides whether an admitted file can replace the current version without failing its clients.
+import { readFile } from 'node:fs/promises'
+import type { CompareParts, Comparison } from '#federation/coordinator/compiler.ts'
+import { descriptionIn } from '#training/data/data-description.ts'
+import { listUnlearnedScales } from '#training/data/data.ts'
+import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
+import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
+import type { WriteOutput } from '../output.ts'
+import { detectFileFormat } from '../tensors/read.ts'
+import { listDifferences } from './differences.ts'
+import { readOnnxSignature, readSafetensorsSignature, type Signature } from './signature.ts'
+
+const MAX_LISTED = 5
+
+export async function compare(parts: CompareParts, output: WriteOutput): Promise<Comparison> {
+  const current = await readSignature(parts.current)
+  globalThis.gc?.()
+  const next = await readSignature(parts.next)
+  globalThis.gc?.()
+  const differences = listDifferences(current, next)
+  if (next.format !== 'ONNX') return differences.length > 0 ? { differences: summarize(differences) } : {}
+  const bytes = await readFile(parts.next)
+  if (differences.length === 0) return { warning: describeUnlearned(bytes, parts.data) }
+  // Training removes a model's own loss and label inputs, so the next file from the same exporter has more of both.
+  const detached = withDetachedLoss(bytes)
+  if (detached === bytes || listDifferences(current, readOnnxSignature(detached)).length > 0)
+    return { differences: summarize(differences) }
+  return { adapted: await output(detached), warning: describeUnlearned(bytes, parts.data) }
+}
+
+async function readSignature(path: string): Promise<Signature> {
+  const read = (await detectFileFormat(path)) === 'safetensors' ? readSafetensorsSignature : readOnnxSignature
+  return read(await readFile(path))
+}
+
+/** Scales and thresholds are valid for one set of weights only, so an imported file never inherits them. */
+function describeUnlearned(model: Uint8Array, data: string): string | undefined {
+  const scales = getDataNeedingSurvey(data) === undefined ? [] : listUnlearnedScales(model, data)
+  const anomaly = descriptionIn(model)?.anomaly
+  const lacks = [
+    ...(scales.length > 0 ? [`no learned scale for ${summarize(scales, ', ')}`] : []),
+    ...(anomaly && anomaly.threshold === undefined ? ['no anomaly threshold'] : []),
+  ]
+  return lacks.length > 0 ? `the file has ${lacks.join(' and ')} until a campaign trains it` : undefined
+}
+
+function summarize(items: readonly string[], separator = '; '): string {
+  const more = items.length > MAX_LISTED ? [`and ${items.length - MAX_LISTED} more`] : []
+  return [...items.slice(0, MAX_LISTED), ...more].join(separator)
+}

@@ -1,0 +1,83 @@
+// Lists why the clients of one model file could not use another. Each difference describes the new file first. Pure.
+import type { DataDescription } from '#training/data/data-description.ts'
+import type { Signature, TensorSignature } from './signature.ts'
+
+type Role = 'input' | 'output' | 'tensor'
+
+/** The parts of the description that requests and responses depend on. Thresholds belong to the weights. */
+const DESCRIBED = ['columns', 'window', 'image', 'audio', 'classes', 'steps'] as const
+const MAX_VALUE_LENGTH = 120
+
+export function listDifferences(current: Signature, next: Signature): string[] {
+  if (current.format === 'safetensors' && next.format === 'safetensors')
+    return compareTensors('tensor', current.tensors, next.tensors)
+  if (current.format !== 'ONNX' || next.format !== 'ONNX')
+    return [`the format is ${next.format} instead of ${current.format}`]
+  const outputs = compareTensors('output', current.outputs, next.outputs)
+  return [
+    ...compareTensors('input', current.inputs, next.inputs),
+    ...(outputs.length > 0 ? outputs : compareOrder(current.outputs, next.outputs)),
+    ...compareDescriptions(current.description, next.description),
+  ]
+}
+
+function compareTensors(
+  role: Role,
+  current: readonly TensorSignature[],
+  next: readonly TensorSignature[],
+): string[] {
+  const byName = new Map(next.map((tensor) => [tensor.name, tensor]))
+  const known = new Set(current.map(({ name }) => name))
+  const changed = current.flatMap((before) => {
+    const after = byName.get(before.name)
+    const label = `${role} ${format(before.name)}`
+    if (!after) return `${label} is missing`
+    const fits = after.type === before.type && fitsShape(role, before.shape, after.shape)
+    return fits ? [] : `${label} is ${formatType(after)} instead of ${formatType(before)}`
+  })
+  const added = next.filter(({ name }) => !known.has(name))
+  return [...changed, ...added.map(({ name }) => `${role} ${format(name)} is new`)]
+}
+
+/** An input may accept more than before, but not less. Exporters differ in which output sizes they leave open. */
+function fitsShape(role: Role, before: TensorSignature['shape'], after: TensorSignature['shape']): boolean {
+  if (!after) return true
+  if (!before) return role === 'output'
+  const fits = (size: number, axis: number): boolean =>
+    size === before[axis] || size < 0 || (role === 'output' && (before[axis] ?? 0) < 0)
+  return after.length === before.length && after.every(fits)
+}
+
+/** Classes and gates refer to the first output. */
+function compareOrder(current: readonly TensorSignature[], next: readonly TensorSignature[]): string[] {
+  const [before, after] = [current, next].map((outputs) => outputs.map(({ name }) => name))
+  return JSON.stringify(before) === JSON.stringify(after)
+    ? []
+    : [`the outputs are in the order ${format(after)} instead of ${format(before)}`]
+}
+
+/** No client can depend on a part that the current version does not have. */
+function compareDescriptions(current: DataDescription, next: DataDescription): string[] {
+  return DESCRIBED.flatMap((part) => {
+    const [before, after] = [current[part], next[part]]
+    if (before === undefined || JSON.stringify(before) === JSON.stringify(after)) return []
+    if (!Array.isArray(before) || !Array.isArray(after))
+      return `${part} is ${format(after)} instead of ${format(before)}`
+    const index = before.findIndex((each, at) => JSON.stringify(each) !== JSON.stringify(after[at]))
+    const at = index < 0 ? before.length : index
+    return `${part}[${at}] is ${format(after[at])} instead of ${format(before[at])}`
+  })
+}
+
+function formatType({ type, shape }: TensorSignature): string {
+  const sizes = shape?.map((size) => (size < 0 ? 'any' : size))
+  return sizes ? `${type} ${shorten(`[${sizes.join(', ')}]`)}` : `${type} of any shape`
+}
+
+function format(value: unknown): string {
+  return value === undefined ? 'absent' : shorten(JSON.stringify(value))
+}
+
+function shorten(text: string): string {
+  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}...` : text
+}

@@ -1,0 +1,166 @@
+// Makes a user's file the next version of a model. Writing the version's record commits the import: a crash before
+// that leaves only blobs, which the next sweep deletes.
+import type { VersionOrigin } from '#federation/artifact/origin.ts'
+import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
+import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { raceAbort } from '#lib/sleep.ts'
+import { addVersion } from '../admission.ts'
+import type { Model } from '../stored-model.ts'
+import {
+  assertHistoryIsComplete,
+  listUnknownVersions,
+  type PublisherContext,
+  waitForConfirmation,
+} from '../version-publisher.ts'
+import { findVersionWithFile } from './lineage.ts'
+
+/** What a promoted version keeps from the campaign that trained it. */
+export type Provenance = Pick<VersionRecord, 'parentDigest' | 'metrics' | 'participants' | 'samples'>
+
+export interface ImportRequest {
+  /** The caller keeps the blob pinned until the import has ended. */
+  readonly file: BlobReference
+  /** Its digest is that of `file`. */
+  readonly origin: Omit<VersionOrigin, 'digest'>
+  /** Makes a version even if the file is already in the lineage. */
+  readonly force?: boolean | undefined
+  readonly provenance?: Provenance | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ImportResult {
+  readonly isNew: boolean
+  readonly version: VersionRecord
+}
+
+/** The file is in the lineage, but the hub has no record of its version to return. */
+export class LostDuplicateError extends ModelRejectedError {
+  readonly version: number
+
+  constructor(version: number) {
+    const remedy = 'force the import to make it the next version'
+    super('AlreadyInLineage', `the file was version ${version}, which the hub has lost; ${remedy}`)
+    this.version = version
+  }
+}
+
+interface CheckedFile {
+  readonly file: BlobReference
+  readonly parameterCount: number
+  readonly warning: string | undefined
+}
+
+type Keep = (output: Parameters<PublisherContext['blobs']['put']>[0]) => Promise<BlobReference>
+
+export const NO_PROVENANCE: Provenance = { parentDigest: '', metrics: {}, participants: 0, samples: 0 }
+
+/** Imports run one at a time for each model, and do not block other changes while the file is validated. */
+export async function importVersion(
+  context: PublisherContext,
+  model: Model,
+  request: ImportRequest,
+): Promise<ImportResult> {
+  const { blobs } = context
+  const signal = AbortSignal.any([model.deleted.signal, ...(request.signal ? [request.signal] : [])])
+  const releases = [blobs.pin(request.file)]
+  const keep: Keep = async (output) =>
+    blobs.hold(async () => {
+      const blob = await blobs.put(output)
+      releases.push(blobs.pin(blob))
+      return blob
+    })
+  try {
+    return await model.imports.run(async () => {
+      await waitForConfirmation(model)
+      for (;;) {
+        const result = await tryImport(context, model, { ...request, signal }, keep)
+        if (result) return result
+      }
+    })
+  } finally {
+    for (const release of releases) release()
+  }
+}
+
+/** Returns undefined if the model got its first version meanwhile: the file must then be compared with it. */
+async function tryImport(
+  context: PublisherContext,
+  model: Model,
+  request: ImportRequest & { readonly signal: AbortSignal },
+  keep: Keep,
+): Promise<ImportResult | undefined> {
+  const { signal, force = false } = request
+  const findDuplicate = (file: BlobReference): ImportResult | undefined =>
+    force ? undefined : findInLineage(model, file)
+  signal.throwIfAborted()
+  assertHistoryIsComplete(model)
+  const known = findDuplicate(request.file)
+  if (known) return known
+  const hadVersion = model.latest !== undefined
+  const checked = await checkFile(context, model, request, keep)
+  return context.blobs.hold(async () =>
+    context.registry.run(async () => {
+      signal.throwIfAborted()
+      assertHistoryIsComplete(model)
+      if (!hadVersion && model.latest) return undefined
+      return findDuplicate(checked.file) ?? commit(context, model, request, checked)
+    }),
+  )
+}
+
+function findInLineage(model: Model, { digest }: BlobReference): ImportResult | undefined {
+  // A model that has lost all of its versions needs any file back.
+  const number = model.latest && findVersionWithFile(model, digest)
+  if (number === undefined) return undefined
+  const version = model.lineage.find((each) => each.version === number)
+  if (!version) throw new LostDuplicateError(number)
+  return { isNew: false, version }
+}
+
+async function checkFile(
+  { blobs, compiler }: PublisherContext,
+  model: Model,
+  { file, signal }: ImportRequest & { readonly signal: AbortSignal },
+  keep: Keep,
+): Promise<CheckedFile> {
+  const { data } = model.plan
+  const admitting = compiler.admit(blobs.path(file.digest), signal, data)
+  const { parameterCount, described } = await raceAbort(admitting, signal)
+  const admitted = described ? await keep(described) : file
+  const current = model.base ?? model.latest
+  if (!current) return { file: admitted, parameterCount, warning: undefined }
+  // The version may be pruned while the job waits.
+  const release = blobs.pin(current)
+  const parts = { current: blobs.path(current.digest), next: blobs.path(admitted.digest), data }
+  const comparing = raceAbort(compiler.compare(parts, signal), signal)
+  const { differences, warning, adapted } = await comparing.finally(release)
+  if (differences !== undefined) {
+    const remedy = 'export the file with the same inputs and outputs, or create another EdgeModel for it'
+    const message = `the file does not fit version ${current.version}: ${differences}; ${remedy}`
+    throw new ModelRejectedError('SignatureMismatch', message)
+  }
+  return { file: adapted ? await keep(adapted) : admitted, parameterCount, warning }
+}
+
+async function commit(
+  context: PublisherContext,
+  model: Model,
+  request: ImportRequest,
+  { file, parameterCount, warning }: CheckedFile,
+): Promise<ImportResult> {
+  const { parentDigest: parent, ...results } = request.provenance ?? NO_PROVENANCE
+  const version = await addVersion(context, model, file, {
+    ...{ ...results, parent, campaign: '', round: 0, parameterCount, warning },
+    origin: { ...request.origin, digest: request.file.digest },
+    onAgents: listUnknownVersions(model, context.deletions),
+  })
+  try {
+    if (model.admission?.outcome !== 'Ready')
+      await model.saveAdmission({ outcome: 'Ready', reason: '', message: '', parameterCount })
+  } finally {
+    // If the disk is full, the reconcile that this queues saves the admission later.
+    context.registry.notify(model, model.plan.servingNodes)
+  }
+  return { isNew: true, version }
+}
