@@ -1,10 +1,8 @@
 /* Stores an EdgeModel's inputs and classes in an ONNX metadata entry. Runtimes ignore this entry. */
-import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
-import { BinaryReader } from '@bufbuild/protobuf/wire'
-import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'
 import { z } from 'zod'
 
 import { ModelError } from '../errors.ts'
+import { readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
 import { AudioDescription, ImageDescription } from './media.ts'
 
 /** Stored in published models, so this format must stay compatible. Unknown keys are stripped. */
@@ -50,21 +48,15 @@ const KEY = 'tributary.data'
 /** Writers omit `formatVersion` while it is 1, so that no digest changes. */
 const FORMAT_VERSION = 1
 const Versioned = z.object({ formatVersion: z.number() })
-const METADATA = ModelProtoSchema.field.metadataProps.number
 
 /** Returns a copy of the model with its description replaced. */
 export function withDescription(model: Uint8Array, description: DataDescription): Uint8Array {
-  const { metadata, others } = splitMetadata(model)
-  const value = JSON.stringify(DataDescription.parse(description))
-  const entry = create(StringStringEntryProtoSchema, { key: KEY, value })
-  const metadataProps = [...decodeMetadata(metadata).filter(({ key }) => key !== KEY), entry]
-  return Buffer.concat([...others, toBinary(ModelProtoSchema, create(ModelProtoSchema, { metadataProps }))])
+  return withMetadata(model, KEY, JSON.stringify(DataDescription.parse(description)))
 }
 
 /** Returns undefined if the description is missing or malformed. Throws a ModelError if a newer release wrote it. */
 export function descriptionIn(model: Uint8Array): DataDescription | undefined {
-  const entry = decodeMetadata(splitMetadata(model).metadata).find(({ key }) => key === KEY)
-  return parseDescription(entry?.value)
+  return parseDescription(readMetadata(model, KEY))
 }
 
 /** Like `descriptionIn`, for the value of the metadata entry. */
@@ -86,20 +78,4 @@ function parseJson(text: string): unknown {
   } catch {
     return undefined
   }
-}
-
-const decodeMetadata = (metadata: readonly Uint8Array[]) =>
-  fromBinary(ModelProtoSchema, Buffer.concat(metadata)).metadataProps
-
-/** Separates the metadata from the other top-level protobuf fields. Decodes nothing, as weights may be large. */
-function splitMetadata(model: Uint8Array): { metadata: Uint8Array[]; others: Uint8Array[] } {
-  const parts = { metadata: [] as Uint8Array[], others: [] as Uint8Array[] }
-  const reader = new BinaryReader(model)
-  while (reader.pos < reader.len) {
-    const start = reader.pos
-    const [field, type] = reader.tag()
-    reader.skip(type, field)
-    parts[field === METADATA ? 'metadata' : 'others'].push(model.subarray(start, reader.pos))
-  }
-  return parts
 }
