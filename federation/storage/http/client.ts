@@ -1,18 +1,11 @@
-// The hub's HTTP client for external servers. Unlike the Kubernetes client, it uses the system CAs, NODE_EXTRA_CA_CERTS
-// and the proxy variables. Redirects are returned to the caller, never followed.
+// The HTTP client for external servers. Unlike the Kubernetes client, it uses the system CAs, NODE_EXTRA_CA_CERTS and
+// the proxy variables. It sends exactly one request; redirects.ts follows redirects.
 import { lookup } from 'node:dns'
-import { once } from 'node:events'
-import {
-  type ClientRequest,
-  type IncomingHttpHeaders,
-  type IncomingMessage,
-  request as plainRequest,
-} from 'node:http'
+import { type ClientRequest, type IncomingHttpHeaders, request as plainRequest } from 'node:http'
 import { Agent, request } from 'node:https'
 import type { LookupFunction } from 'node:net'
-import { pipeline, Readable, type Writable } from 'node:stream'
+import type { Readable, Writable } from 'node:stream'
 import { getCACertificates } from 'node:tls'
-import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib'
 import { exchange, abortOnStall } from '#federation/wire/transfer/http.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
@@ -20,15 +13,10 @@ import { denyLinkLocal } from './source-policy.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-export type Fetch = (
-  url: string,
-  options: { readonly redirect: 'error'; readonly signal: AbortSignal },
-) => Promise<Response>
-
 export interface HttpRequest {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT'
   readonly headers?: Readonly<Record<string, string>>
-  /** Writes the request body. `headers` must include `content-length`. */
+  /** Writes the request body, again after each redirect. `headers` must include `content-length`. */
   readonly body?: ((outgoing: Writable) => Promise<void>) | undefined
   readonly signal: AbortSignal
 }
@@ -39,38 +27,53 @@ export interface HttpResponse {
   readonly body: Buffer
 }
 
+export interface HttpStream extends Omit<HttpResponse, 'body'> {
+  /** The URL that responded. Its query may hold a secret. */
+  readonly url: string
+  /** The bytes as sent, without content decoding. The caller must read or destroy it. */
+  readonly body: Readable
+}
+
+/** Resolves once the headers have arrived, whatever the status. A stalled connection fails the request or its body. */
+export type Fetch = (url: string, outgoing: HttpRequest) => Promise<HttpStream>
+
 /** Sends one request and buffers the response, which must be small. */
 export type Send = (url: string, outgoing: HttpRequest) => Promise<HttpResponse>
 
 /** The maximum size of an OCI manifest. */
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 /** A server may need this long to process a large upload before it responds. */
-const PACE = { windowMs: 5 * 60_000, minimumBytes: 1 }
+const UPLOAD_PACE = { windowMs: 5 * 60_000, minimumBytes: 1 }
+/** There is no limit on the total time, which a slow link could never meet. */
+const DOWNLOAD_PACE = { windowMs: 2 * 60_000, minimumBytes: 1024 }
 
 /** `resolve` looks up the server's host name. It is not used when a proxy is configured. */
-export function createFetch(environment: Environment, resolve = denyLinkLocal(lookup)): Fetch {
-  return async (url, { signal }) => {
-    const outgoing = openRequest(environment, url, { signal }, resolve)
-    outgoing.end()
-    const [incoming] = (await once(outgoing, 'response')) as [IncomingMessage]
-    // Later errors surface on the response body.
-    outgoing.on('error', () => undefined)
-    const status = incoming.statusCode ?? 0
-    if (status === 200)
-      return new Response(Readable.toWeb(decompress(incoming)) as ReadableStream, { status })
-    incoming.destroy()
-    return new Response(null, { status })
+export function createFetch(
+  environment: Environment,
+  resolve = denyLinkLocal(lookup),
+  downloadPace = DOWNLOAD_PACE,
+): Fetch {
+  return async (url, { method, headers = {}, body, signal }) => {
+    const outgoing = openRequest(environment, url, { method, headers, signal }, resolve)
+    abortOnStall(outgoing, method === 'GET' || method === 'HEAD' ? downloadPace : UPLOAD_PACE)
+    const incoming = await exchange(outgoing, body && (async () => body(outgoing)))
+    // Otherwise the reader would see only "aborted". After an early response, a failed upload is expected.
+    if (!body) outgoing.on('error', (error) => incoming.destroy(error))
+    return { url, status: incoming.statusCode ?? 0, headers: incoming.headers, body: incoming }
   }
 }
 
+export function toSend(fetch: Fetch): Send {
+  return async (url, outgoing) => readResponse(await fetch(url, outgoing))
+}
+
+export async function readResponse({ status, headers, body }: HttpStream): Promise<HttpResponse> {
+  return { status, headers, body: await readStreamBounded(body, MAX_RESPONSE_BYTES) }
+}
+
+/** For servers that the administrator chose, so link-local addresses are allowed. */
 export function createSend(environment: Environment): Send {
-  return async (url, { method, headers = {}, body, signal }) => {
-    const outgoing = openRequest(environment, url, { method, headers, signal })
-    abortOnStall(outgoing, PACE)
-    const incoming = await exchange(outgoing, body && (async () => body(outgoing)))
-    const responseBody = await readStreamBounded(incoming, MAX_RESPONSE_BYTES)
-    return { status: incoming.statusCode ?? 0, headers: incoming.headers, body: responseBody }
-  }
+  return toSend(createFetch(environment, lookup))
 }
 
 interface OpenOptions {
@@ -83,23 +86,15 @@ function openRequest(
   environment: Environment,
   url: string,
   options: OpenOptions,
-  resolve?: LookupFunction,
+  resolve: LookupFunction,
 ): ClientRequest {
   const { protocol, hostname, port } = new URL(url)
-  const headers = { accept: '*/*', 'user-agent': 'tributary-hub', ...options.headers }
-  if (protocol === 'http:') return plainRequest(url, { ...options, headers })
+  const headers = { accept: '*/*', 'user-agent': 'tributary', ...options.headers }
+  if (protocol === 'http:') return plainRequest(url, { ...options, headers, lookup: resolve })
   const proxy = proxyFor({ host: hostname, port: Number(port || 443) }, environment)
   const agent = new Agent({
     ca: [...getCACertificates('default'), ...getCACertificates('system')],
-    ...(proxy ? { proxyEnv: { HTTPS_PROXY: proxy.href } } : resolve && { lookup: resolve }),
+    ...(proxy ? { proxyEnv: { HTTPS_PROXY: proxy.href } } : { lookup: resolve }),
   })
   return request(url, { ...options, agent, headers })
-}
-
-/** Some servers compress the response even without an Accept-Encoding header. */
-function decompress(incoming: IncomingMessage): Readable {
-  const decoders = { gzip: createGunzip, deflate: createInflate, br: createBrotliDecompress }
-  const encoding = incoming.headers['content-encoding']
-  if (encoding !== 'gzip' && encoding !== 'deflate' && encoding !== 'br') return incoming
-  return pipeline(incoming, decoders[encoding](), () => undefined)
 }

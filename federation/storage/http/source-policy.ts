@@ -1,11 +1,12 @@
-// Decides which HTTPS URLs the hub may fetch a model from. The URL is untrusted, because any EdgeModel author can set
+// Decides which URLs the hub may request for a model. The URL is untrusted, because any EdgeModel author can set
 // it. Link-local addresses are denied, because they reach cloud metadata services. Opens no connections.
 import { BlockList, isIP, type LookupFunction } from 'node:net'
 
-/** `*`, or https://host[:port][/path], where the host may start with `*.`. */
+/** `*`, or http[s]://host[:port][/path], where the host may start with `*.`. */
 export const SOURCE_PATTERN =
-  /^(\*|https:\/\/((\*\.)?[A-Za-z0-9_][A-Za-z0-9._-]*|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(\/[^\s?#*]*)?)$/
+  /^(\*|https?:\/\/((\*\.)?[A-Za-z0-9_][A-Za-z0-9._-]*|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(\/[^\s?#*]*)?)$/
 
+/** Every HTTPS URL. Plain HTTP needs an entry of its own. */
 export const ALL_SOURCES = '*'
 
 export class SourceDeniedError extends Error {
@@ -32,12 +33,16 @@ export function assertSourceAllowed(url: URL, allowed: readonly string[]): void 
   // The URL parser has already normalized forms such as 0xa9fe0001.
   if (isLinkLocal(url.hostname))
     throw new SourceDeniedError(`${url.hostname} is a link-local address, which is always denied`)
-  if (allowed.some((source) => source === ALL_SOURCES || matches(url, new URL(source)))) return
+  if (allowed.some((source) => matches(url, source))) return
   const remedy = allowed.length > 0 ? `allows only ${allowed.join(', ')}` : 'allows no https source'
-  throw new SourceDeniedError(`the chart value hub.allowedSources ${remedy}`)
+  const plain = url.protocol === 'http:' ? '; plain HTTP needs an entry that starts with http://' : ''
+  throw new SourceDeniedError(`${url.origin} is denied: the chart value hub.allowedSources ${remedy}${plain}`)
 }
 
-function matches(url: URL, source: URL): boolean {
+function matches(url: URL, entry: string): boolean {
+  if (entry === ALL_SOURCES) return url.protocol === 'https:'
+  const source = new URL(entry)
+  if (source.protocol !== url.protocol) return false
   const [host, pattern] = [normalizeHost(url), normalizeHost(source)]
   const isSameHost = pattern.startsWith('*.') ? host.endsWith(pattern.slice(1)) : host === pattern
   return isSameHost && url.port === source.port && isUnderPath(url.pathname, source.pathname)
