@@ -1,16 +1,11 @@
 // Where an EdgeModel's imported versions come from: spec.source, spec.promotion, and their status.
 import { z } from 'zod'
 import { patternString, rule, validations } from '../common/rules.ts'
+import { StorageUri } from './storage-uri.ts'
 
 export const Source = z
   .object({
-    storageUri: patternString(
-      /^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*|edgemodel:\/\/([-a-z0-9]+\/)?[-a-z0-9.]+:[1-9][0-9]{0,8})$/,
-      2048,
-      'configmap://NAME/KEY or https://HOST/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION',
-    ).describe(
-      'Location of the file: configmap://NAME/KEY for a ConfigMap in the same namespace (below 1 MiB), https://HOST/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version of another EdgeModel.',
-    ),
+    storageUri: StorageUri,
     digest: patternString(/^sha256:[0-9a-f]{64}$/, 71, 'sha256: followed by 64 lower-case hexadecimal digits')
       .optional()
       .describe('Expected digest of the file, sha256:HEX. Required for https.'),

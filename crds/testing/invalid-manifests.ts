@@ -409,8 +409,8 @@ const modelsAndProfiles: InvalidManifest[] = [
   },
   {
     name: 'an unsupported source scheme',
-    manifest: minimalModel({ source: { storageUri: 's3://bucket/model.onnx' } }),
-    says: ['spec.source.storageUri', '"s3://bucket/model.onnx"', 'configmap://NAME/KEY or https://HOST/PATH'],
+    manifest: minimalModel({ source: { storageUri: 'gs://bucket/model.onnx' } }),
+    says: ['spec.source.storageUri', '"gs://bucket/model.onnx"', 'configmap://NAME/KEY or https://HOST/PATH'],
   },
   {
     name: 'an https source without a digest',
