@@ -94,6 +94,11 @@ export const REASONS = {
       meaning:
         'All `maxAttempts` attempts had too few updates, or more than the strategy can merge. The message has the first failure that a node reported.',
     },
+    BaseReplaced: {
+      conditions: ['Failed'],
+      meaning:
+        'An [imported version](../guides/versions.md#running-campaigns) has replaced the one that the campaign started from, so its result is not published. Recreate the campaign.',
+    },
     MergeDiverged: {
       conditions: ['Failed'],
       meaning:

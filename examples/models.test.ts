@@ -28,7 +28,7 @@ describe.each([
 
   it('has a model that matches the digest in the manifest and the README', () => {
     const digest = `sha256:${createHash('sha256').update(model).digest('hex')}`
-    expect(EdgeModelSpec.parse(spec('edge-model')).source.digest).toBe(digest)
+    expect(EdgeModelSpec.parse(spec('edge-model')).source?.digest).toBe(digest)
     expect(readFileSync(join(folder, 'README.md'), 'utf8')).toContain(digest)
   })
 
@@ -44,7 +44,7 @@ describe.each([
     expect(profile.datasets.flatMap(({ hostPath }) => hostPath ?? [])).toEqual([
       `/srv/tributary/${example}${file}`,
     ])
-    expect(EdgeModelSpec.parse(spec('edge-model')).source.storageUri).toBe(
+    expect(EdgeModelSpec.parse(spec('edge-model')).source?.storageUri).toBe(
       `configmap://${example}-model/model.onnx`,
     )
   })

@@ -13,7 +13,7 @@ import { httpListener, type Routes } from '#federation/coordinator/server/http.t
 import { Authenticator } from '#federation/coordinator/server/identity.ts'
 import { hubMetrics, type HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { Mirrors } from './fleet/mirrors.ts'
-import { getModelStage } from './models/stored-model.ts'
+import { getModelStage } from './models/model-state.ts'
 import { Models } from './models/models.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'

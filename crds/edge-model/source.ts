@@ -75,6 +75,7 @@ export const ImportsStatus = z
       sourceId: SourceId.optional().describe('Hash of the spec.source. Absent for a push.'),
       digest: z.string().max(71).optional().describe('sha256 of the file. Absent if it was not read.'),
       version: z.int().min(1).optional().describe('The version that has the file.'),
+      duplicate: z.boolean().optional().describe('True if that version existed before.'),
     }),
   )
   .max(50)

@@ -87,12 +87,6 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
   hierarchyChange('the hierarchy type of a FederatedRound', { type: 'Flat', zones: null }),
   hierarchyChange('the zone label of a FederatedRound', { zones: { nodeLabel: 'site' } }),
   {
-    name: 'source of an EdgeModel',
-    stored: minimalModel({}, 'immutable'),
-    change: { source: { storageUri: 'configmap://other/model.onnx' } },
-    says: 'source cannot be changed: create another EdgeModel',
-  },
-  {
     name: 'inputs of an EdgeModel',
     stored: minimalModel({ inputs: [{ columns: [{ name: 'a' }, { name: 'b' }] }] }, 'immutable-inputs'),
     change: { inputs: [{ columns: [{ name: 'b' }, { name: 'a' }] }] },
@@ -124,6 +118,16 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
 const zones = { minUpdates: '20%', deadlineSeconds: 7, controller: { whenLost: 'UseHub', port: 8444 } }
 
 export const VALID_CHANGES: Change[] = [
+  {
+    name: 'the source of an EdgeModel',
+    stored: minimalModel({}, 'next-source'),
+    change: { source: { storageUri: 'edgemodel://staging/traffic:4', revision: 1, force: true } },
+  },
+  {
+    name: 'an EdgeModel without its source',
+    stored: minimalModel({}, 'no-source'),
+    change: { source: null, promotion: { allowedNamespaces: ['production'] } },
+  },
   {
     name: 'an explicit default trainer',
     stored: minimalRound({}, 'default-trainer'),

@@ -75,13 +75,17 @@ spec:
                       type: string
                       maxLength: 2048
                       x-kubernetes-validations:
-                        - rule: self.matches(r'^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*|edgemodel:\/\/([-a-z0-9]+\/)?[-a-z0-9.]+:[1-9][0-9]{0,8})$')
-                          message: must be configmap://NAME/KEY or https://HOST/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION
-                          messageExpression: "'\"' + self + '\": must be configmap://NAME/KEY or https://HOST/PATH, or
-                            edgemodel://[NAMESPACE/]NAME:VERSION'"
-                      description: "Location of the file: configmap://NAME/KEY for a ConfigMap in the same namespace (below 1 MiB),
-                        https://HOST/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version of another
-                        EdgeModel."
+                        - rule: self.matches(r'^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*|oci:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)+(:[a-zA-Z0-9_][-._a-zA-Z0-9]*|(:[a-zA-Z0-9_][-._a-zA-Z0-9]*)?@sha256:[0-9a-f]{64})|s3:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/.*[^/]|hf:\/\/[a-zA-Z0-9_][-._a-zA-Z0-9]*\/[a-zA-Z0-9_][-._a-zA-Z0-9]*(:[^\s/:]+)?\/.*[^/]|edgemodel:\/\/([-a-z0-9]+\/)?[-a-z0-9.]+:[1-9][0-9]{0,8})$')
+                          message: must be configmap://NAME/KEY or https://HOST/PATH or oci://HOST/REPOSITORY:TAG (or @DIGEST) or
+                            s3://BUCKET/KEY or hf://OWNER/REPO[:REVISION]/PATH or
+                            edgemodel://[NAMESPACE/]NAME:VERSION
+                          messageExpression: "'\"' + self + '\": must be configmap://NAME/KEY or https://HOST/PATH or
+                            oci://HOST/REPOSITORY:TAG (or @DIGEST) or s3://BUCKET/KEY or
+                            hf://OWNER/REPO[:REVISION]/PATH or edgemodel://[NAMESPACE/]NAME:VERSION'"
+                      description: "Location of the file: configmap://NAME/KEY (same namespace, below 1 MiB), https://HOST/PATH,
+                        oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY,
+                        hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version
+                        of another EdgeModel. docs/guides/sources.md describes credentials."
                     digest:
                       description: Expected digest of the file, sha256:HEX. Required for https.
                       type: string
@@ -1385,6 +1389,9 @@ spec:
                             description: The version that has the file.
                             type: integer
                             minimum: 1
+                          duplicate:
+                            description: True if that version existed before.
+                            type: boolean
                       description: The first and the latest imports, so that a hub that has lost its volume does not repeat one.
                   required:
                     - uid

@@ -60,7 +60,7 @@ describe('detection example', () => {
     const model = readFileSync(MODEL)
     const digest = `sha256:${createHash('sha256').update(model).digest('hex')}`
     expect(Math.ceil(model.length / 3) * 4).toBeLessThan(CONFIG_MAP_LIMIT)
-    expect(EdgeModelSpec.parse(readSpec('edge-model')).source.digest).toBe(digest)
+    expect(EdgeModelSpec.parse(readSpec('edge-model')).source?.digest).toBe(digest)
     expect(readText(import.meta.dirname, 'README.md')).toContain(digest)
   })
 

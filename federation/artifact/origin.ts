@@ -22,6 +22,8 @@ export const ImportEntry = z.object({
   digest: digest.optional(),
   /** The version that has the file. */
   version: z.int().min(1).optional(),
+  /** The version existed before this source named its file. */
+  duplicate: z.boolean().optional(),
 })
 export type ImportEntry = z.infer<typeof ImportEntry>
 

@@ -29,7 +29,9 @@ import {
 } from '#federation/coordinator/server/grpc.ts'
 import { requireUser } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
-import { toModelVersion, unknownModel, type Model } from '../models/stored-model.ts'
+import { toModelVersion, unknownModel } from '../models/model-state.ts'
+import type { Model } from '../models/stored-model.ts'
+import { BASE_REPLACED } from '../models/imports/replaced-base.ts'
 import type { Models } from '../models/models.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { validateCompletionPlan } from '#federation/coordinator/plan/completion.ts'
@@ -173,7 +175,12 @@ async function publishRound(
     campaign.blockers.setPublishFailure(undefined)
     return version
   } catch (error) {
-    campaign.blockers.setPublishFailure(toRequestError(error))
+    const { reason, message } = toRequestError(error)
+    campaign.blockers.setPublishFailure({ reason, message })
+    if (reason === BASE_REPLACED) {
+      await campaign.locked(async () => campaign.saveFailure({ reason, message }))
+      campaign.changed()
+    }
     throw error
   }
 }

@@ -10,21 +10,22 @@ import type { WallClock } from '#lib/clock.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { type ManifestsContext, nextSigningTime, putManifest } from './version-manifests.ts'
-import { SourceUnreachableError, type ModelSource } from './source.ts'
+import { SourceUnreachableError } from './source.ts'
 import { limitImports, listImports } from './imports/lineage.ts'
+import { type ReadContext, withSourceFile } from './imports/read-source.ts'
+import type { AdmittedSource } from '../recovery/history-file.ts'
 import type { Model } from './stored-model.ts'
 import { getHighestVersion } from '../recovery/lost-versions.ts'
 
-export interface AdmissionContext extends ManifestsContext {
-  readonly source: ModelSource
+export interface AdmissionContext extends ManifestsContext, ReadContext {
   readonly compiler: ModelCompiler
   readonly clock: WallClock
   readonly logger: Logger
   readonly onChange: (model: Model) => void
-  /** Persists a result, unless the model has been deleted in the meantime. */
+  /** Persists a result, unless the model has been deleted or has got another source in the meantime. */
   readonly commit: (change: () => Promise<void>) => Promise<void>
   /** Publishes the file as version 1, or compares it with an earlier model's source. Call inside `commit`. */
-  readonly useSource: (file: BlobReference) => Promise<void>
+  readonly useSource: (source: AdmittedSource) => Promise<void>
 }
 
 type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'rounding'> &
@@ -36,22 +37,22 @@ type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'roun
     readonly onAgents?: readonly number[]
   }
 
-const FIRST_RETRY_MS = 1_000
-const MAX_RETRY_MS = 60_000
+export const FIRST_RETRY_MS = 1_000
+export const MAX_RETRY_MS = 60_000
 /** Limits how far an unverified agent report can raise the next version number. */
 const MAX_VERSION_GAP = 10_000
 
-/** Retries with backoff until the model is admitted, rejected or deleted. */
+/** Retries with backoff until the model is admitted, rejected or deleted, or gets another source. */
 export async function admitModel(model: Model, context: AdmissionContext): Promise<void> {
-  const { signal } = model.deleted
-  const isDeleted = (): boolean => signal.aborted
-  for (let waitMs = FIRST_RETRY_MS; !isDeleted(); waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)) {
+  const { signal } = context
+  const isCancelled = (): boolean => signal.aborted
+  for (let waitMs = FIRST_RETRY_MS; !isCancelled(); waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)) {
     try {
       await admitOnce(model, context)
     } catch (error) {
-      if (isDeleted()) return
+      if (isCancelled()) return
       await recordAdmissionError(model, error, context).catch((failure: unknown) => {
-        if (!isDeleted())
+        if (!isCancelled())
           context.logger.error({ err: failure, model: model.plan.uid }, 'failed to persist admission result')
       })
     }
@@ -95,17 +96,14 @@ export async function addVersion(
   return record
 }
 
-/** Download and validation can be slow, so they run without pausing blob garbage collection. */
 async function admitOnce(model: Model, context: AdmissionContext): Promise<void> {
-  const { signal } = model.deleted
-  const { blobs, compiler } = context
-  let release = (): void => undefined
-  try {
-    const file = await downloadSource(model, context, (blob) => (release = blobs.pin(blob)))
+  const { blobs, compiler, signal } = context
+  await withSourceFile(model.plan, context, async ({ file, origin, provenance }) => {
     const admitting = compiler.admit(blobs.path(file.digest), signal, model.plan.data)
     const { parameterCount, described } = await raceAbort(admitting, signal)
     await blobs.hold(async () => {
-      const source = described ? await blobs.put(described) : file
+      const admitted = described ? await blobs.put(described) : file
+      const source = { ...admitted, origin: { ...origin, digest: file.digest }, parameterCount, provenance }
       await context.commit(async () => {
         await context.useSource(source)
         // An adoption replaced this Model object during `useSource`.
@@ -113,26 +111,7 @@ async function admitOnce(model: Model, context: AdmissionContext): Promise<void>
         await model.saveAdmission({ outcome: 'Ready', reason: '', message: '', parameterCount })
       })
     })
-  } finally {
-    release()
-  }
-}
-
-async function downloadSource(
-  { plan, deleted }: Model,
-  { blobs, source }: AdmissionContext,
-  beforeCommit: (blob: BlobReference) => void,
-): Promise<BlobReference> {
-  const { storageUri, namespace, digest } = plan
-  const file = await blobs.write(async (write) => {
-    const chunks = source.load({ storageUri, namespace, digest, signal: deleted.signal })
-    for await (const chunk of chunks) await write(chunk)
-  }, beforeCommit)
-  if (digest === '' || file.digest === digest) return file
-  throw new ModelRejectedError(
-    'DigestMismatch',
-    `the file at ${storageUri} has digest ${file.digest}; expected ${digest}, which spec.source.digest names`,
-  )
+  })
 }
 
 async function recordAdmissionError(

@@ -6,7 +6,7 @@ import type { Logger } from 'pino'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { admitModel, shouldRetryAdmission } from './admission.ts'
+import { shouldRetryAdmission } from './admission.ts'
 import type { Fleet } from '../fleet/fleet.ts'
 import { renewManifest, resignManifests } from './version-manifests.ts'
 import { loadModels, moveToOwnDirectory } from './directories.ts'
@@ -15,15 +15,18 @@ import { Model } from './stored-model.ts'
 import { startBackgroundTasks, stopModel } from './background-tasks.ts'
 import { DEFAULT_ORPHAN_GRACE_MS } from '../options.ts'
 import { type ImportRequest, type ImportResult, importVersion } from './imports/importer.ts'
+import { prepareForSource } from './imports/source-state.ts'
+import { SourceTasks } from './imports/source-tasks.ts'
 import { type Publication, type PublisherContext, VersionPublisher } from './version-publisher.ts'
 import type { Exporter } from '../export/exported-version.ts'
 import { withLastRolledOut } from '../export/queue.ts'
 import type { ModelRegistry } from '../recovery/adoption.ts'
 import { Deletions } from '../recovery/deletions.ts'
+import { recordAdoptedSource } from '../recovery/imports.ts'
 import { Recovery } from '../recovery/recovery.ts'
 import { findServedAhead, restartRollout } from '../recovery/restore-versions.ts'
 import { type CheckedModelPlan, assertUnchanged } from '#federation/coordinator/plan/plan.ts'
-import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { removeTree } from '#lib/files/records.ts'
 import type { WallClock } from '#lib/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
@@ -47,7 +50,7 @@ export interface ModelsContext {
   readonly orphanGraceMs?: number | undefined
 }
 
-const IMMUTABLE_FIELDS = ['namespace', 'name', 'storageUri', 'digest', 'data'] as const
+const IMMUTABLE_FIELDS = ['namespace', 'name', 'data'] as const
 
 export class Models {
   readonly recovery: Recovery
@@ -55,7 +58,7 @@ export class Models {
   readonly #directory: string
   readonly #context: ModelsContext
   readonly #models = new Map<string, Model>()
-  readonly #admissions = new Set<Promise<void>>()
+  readonly #sources: SourceTasks
   readonly #publications: VersionPublisher
   readonly #shared: ModelsContext & PublisherContext
   readonly #changes = new SerialQueue()
@@ -82,6 +85,7 @@ export class Models {
       orphanGraceMs: context.orphanGraceMs ?? DEFAULT_ORPHAN_GRACE_MS,
     })
     this.#publications = new VersionPublisher(shared)
+    this.#sources = new SourceTasks({ ...shared, recovery: this.recovery })
     this.#shared = shared
   }
 
@@ -94,7 +98,7 @@ export class Models {
     await this.#changes.run(async () => {
       for (const model of this.all()) {
         if (shouldRetryAdmission(model, this.#context.compiler)) model.admission = undefined
-        this.#start(model)
+        this.#notify(model, model.plan.servingNodes)
       }
       // A full disk must not keep the hub from starting: reconcile() logs the error and retries.
       for (const { key } of this.all()) await this.recovery.reconcile(key).catch(() => undefined)
@@ -119,7 +123,7 @@ export class Models {
       findServedAhead(model, this.recovery.inventory.listByModel(model.key)) ??
       model.base ??
       model.latest
-    // Only the first campaign computes column scales; later campaigns reuse them.
+    // Only a campaign on an imported file computes column scales, and it keeps those that the file already has.
     const isTrained = campaign !== ''
     return { version, digest, size, unlearnt: isTrained ? undefined : getDataNeedingSurvey(model.plan.data) }
   }
@@ -195,7 +199,7 @@ export class Models {
 
   async stop(): Promise<void> {
     this.recovery.stop()
-    await Promise.allSettled([...this.all().map(stopModel), ...this.#admissions, this.#publications.idle()])
+    await Promise.allSettled([...this.all().map(stopModel), this.#sources.idle(), this.#publications.idle()])
     await this.#changes.idle()
     // An adoption in progress may have registered another model.
     await Promise.allSettled(this.all().map(stopModel))
@@ -211,7 +215,7 @@ export class Models {
     const model = await Model.create(join(this.#directory, plan.uid), plan)
     await this.#register(model)
     this.recovery.electActiveModels()
-    this.#start(model)
+    this.#notify(model, model.plan.servingNodes)
     return model
   }
 
@@ -233,31 +237,12 @@ export class Models {
     this.recovery.electActiveModels()
   }
 
-  #start(model: Model): void {
-    this.#notify(model, model.plan.servingNodes)
-    if (model.admission) return
-    const commit = async (change: () => Promise<void>): Promise<void> =>
-      this.#changes.run(async () => {
-        model.deleted.signal.throwIfAborted()
-        await change()
-      })
-    const useSource = async (source: BlobReference): Promise<void> => {
-      model.history.update({ source })
-      await model.history.save()
-      await this.recovery.reconcile(model.key)
-    }
-    const onChange = (): void => this.#notify(model, model.plan.servingNodes)
-    const admission = admitModel(model, { ...this.#context, onChange, commit, useSource }).finally(() =>
-      this.#admissions.delete(admission),
-    )
-    this.#admissions.add(admission)
-  }
-
   #notify(model: Model, nodes: readonly string[]): void {
     if (model.deleted.signal.aborted) return
     this.#context.onChange(model, nodes)
     model.rollout?.queueReconcile()
     model.exportQueue?.poke()
+    this.#sources.sync(model)
     this.recovery.queueReconcile(model.key)
   }
 
@@ -266,6 +251,7 @@ export class Models {
     if (JSON.stringify(plan) === JSON.stringify(model.plan)) return
     assertUnchanged(`model ${plan.uid}`, IMMUTABLE_FIELDS, model.plan, plan)
     const { servingNodes: before, threads } = model.plan
+    await prepareForSource(model, plan)
     await model.savePlan(plan)
     const moved = this.#context.fleet.setServingNodes(model, before, plan.servingNodes)
     this.#notify(model, threads === plan.threads ? moved : [...new Set([...moved, ...plan.servingNodes])])
@@ -291,6 +277,7 @@ export class Models {
   /** Commits the adoption by writing the later plan to the earlier directory. loadModels() recovers from a crash. */
   async #adopt(earlier: Model, later: Model): Promise<void> {
     const { clock, onChange, updateNodes, sweep } = this.#context
+    recordAdoptedSource(earlier, later)
     earlier.history.update({ uid: earlier.signedUid, orphanedAtMs: undefined, isRetired: undefined })
     await earlier.history.save()
     await earlier.agents.save()
@@ -303,7 +290,7 @@ export class Models {
     await restartRollout(adopted)
     this.#unregister(earlier)
     this.#unregister(later)
-    this.#start(adopted)
+    this.#notify(adopted, adopted.plan.servingNodes)
     onChange(earlier, [])
     updateNodes()
     sweep()

@@ -1,27 +1,19 @@
 // One model as stored on the volume: its plan, admission result, versions and agent states.
 import { join } from 'node:path'
-import {
-  ModelState_Phase,
-  type AgentState,
-  type HistoryState,
-  type ModelState,
-  type ModelVersion,
-} from '#federation/wire/generated/tributary.ts'
+import type { HistoryState, ModelState } from '#federation/wire/generated/tributary.ts'
 import { AgentStates } from '../fleet/agent-states.ts'
 import type { ModelDeltas } from './deltas.ts'
+import { buildHistoryState, buildModelState } from './model-state.ts'
 import type { ExportQueue } from '../export/queue.ts'
 import { HistoryFile } from '../recovery/history-file.ts'
 import { modelKey } from '../recovery/inventory.ts'
-import { getHighestVersion, type KnownHistory, parseHistory } from '../recovery/lost-versions.ts'
+import { type KnownHistory, parseHistory } from '../recovery/lost-versions.ts'
 import type { ModelRollout, NodeTarget } from '../rollout/target.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ModelHistory } from '#federation/wire/reports/model-history.ts'
-import { limitFailureMessages } from '#federation/coordinator/nodes/failure-messages.ts'
 import { ModelPlanSchema, type CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
-import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
 import { AdmissionRecord, VersionRecord } from '#federation/coordinator/store/records.ts'
-
-const MAX_VERSIONS_SHOWN = 20
 
 export interface PendingRecovery {
   readonly reason: string
@@ -34,6 +26,8 @@ export class Model {
   admission: AdmissionRecord | undefined
   /** Why the last admission attempt failed. */
   admissionError: { reason: string; message: string } | undefined
+  /** Why the last attempt to import a changed source failed. */
+  sourceProblem: { sourceId: string; message: string } | undefined
   /** Oldest first. */
   readonly versions: VersionRecord[] = []
   /** The records of versions whose files were deleted, oldest first. */
@@ -176,6 +170,18 @@ export class Model {
     this.admissionError = undefined
   }
 
+  async removeAdmission(): Promise<void> {
+    await removeTree(join(this.directory, 'admission.json'))
+    this.admission = undefined
+    this.admissionError = undefined
+  }
+
+  /** Forgets a version that turned out to belong to another lineage. */
+  async discardVersion(record: VersionRecord): Promise<void> {
+    await removeTree(join(this.directory, 'versions', `${record.version}.json`))
+    this.versions.splice(this.versions.indexOf(record), 1)
+  }
+
   async addVersion(record: VersionRecord): Promise<void> {
     await this.#saveVersion(record)
     this.versions.push(record)
@@ -199,107 +205,14 @@ export class Model {
   }
 
   state(): ModelState {
-    return {
-      uid: this.plan.uid,
-      ...this.#getPhase(),
-      versions: this.versions.slice(-MAX_VERSIONS_SHOWN).reverse().map(toModelVersion),
-      agents: limitFailureMessages(this.agents.all().map((agent) => this.#explainIfStranded(agent))),
-      parameterCount: this.admission?.parameterCount ?? 0,
-      rollout: this.rollout?.state,
-      places: this.exportQueue?.states ?? [],
-      drift: this.base && { version: this.base.version, ...this.agents.drift(this.base.digest) },
-      history: this.historyState(),
-      supportsLabelSettings: true,
-      supportsThreads: true,
-      ...(this.latest?.format && { format: this.latest.format }),
-    }
+    return buildModelState(this)
   }
 
   historyState(): HistoryState {
-    const { uid, revision, lost } = this.history.record
-    const { reason = '', message = '' } = this.pending ?? {}
-    const lostVersions = lost
-      .map(({ version }) => version)
-      .sort((a, b) => b - a)
-      .slice(0, MAX_VERSIONS_SHOWN)
-    const highest = getHighestVersion(this.known)
-    return {
-      uid,
-      revision,
-      highestVersion: highest,
-      lostVersions,
-      awaitsPlan: !this.isConfirmed,
-      reason,
-      message,
-    }
-  }
-
-  #explainIfStranded(agent: AgentState): AgentState {
-    if (!this.strandedNodes.has(agent.node)) return agent
-    const { candidate = 0, stable = this.latest?.version ?? 0 } = this.rollout?.state ?? {}
-    const remedy = `upgrade the agent, or add ${agent.version} to spec.recovery.skipVersions to roll back`
-    const failureMessage = `keeps version ${agent.version}, which the hub has lost and this agent cannot upload: ${remedy}`
-    return { ...agent, failureReason: 'HubDataLost', failureMessage, failedVersion: candidate || stable }
+    return buildHistoryState(this)
   }
 
   async #saveVersion(record: VersionRecord): Promise<void> {
     await writeRecord(join(this.directory, 'versions', `${record.version}.json`), record)
   }
-
-  #getPhase(): { phase: ModelState_Phase; reason: string; message: string } {
-    const { admission, admissionError, pending } = this
-    // An older operator shows this as SourceUnreachable, with the reason and the message.
-    if (pending) return { ...pending, phase: ModelState_Phase.UNREACHABLE }
-    if (this.isFrozen) return { phase: ModelState_Phase.ADMITTING, reason: '', message: '' }
-    if (admission?.outcome === 'Ready') return { phase: ModelState_Phase.READY, reason: '', message: '' }
-    if (admission) return { ...pickReason(admission), phase: ModelState_Phase.REFUSED }
-    if (admissionError) return { ...pickReason(admissionError), phase: ModelState_Phase.UNREACHABLE }
-    return { phase: ModelState_Phase.ADMITTING, reason: '', message: '' }
-  }
-}
-
-function pickReason({ reason, message }: { reason: string; message: string }): {
-  reason: string
-  message: string
-} {
-  return { reason, message }
-}
-
-export function unknownModel(uid: string): ModelState {
-  const phase = ModelState_Phase.UNKNOWN
-  const empty = { reason: '', message: '', versions: [], agents: [], parameterCount: 0, places: [] }
-  return { uid, phase, ...empty, supportsThreads: true, supportsLabelSettings: true }
-}
-
-export function toModelVersion(record: VersionRecord): ModelVersion {
-  const { version, digest, size, parentDigest, createdMs, campaign, round, metrics, participants, samples } =
-    record
-  const { tflite, tfliteOmission } = record
-  const from = { campaign, round, metrics, participants, samples, tflite, tfliteOmission }
-  const { origin, warning } = record
-  const imported = origin && {
-    origin: { type: origin.type, uri: origin.uri ?? '', digest: origin.digest },
-    warning,
-  }
-  return { version, digest, size, parentDigest, createdUnixMs: createdMs, ...imported, ...from }
-}
-
-/**
- * The stage changes with admission, source errors, new versions, exports and a gate's counters. Agent reports do not
- * change it. The counters change only when the rollout reconciles, which `throttleMs` already limits.
- */
-export function getModelStage(model: Model): string {
-  const { admission, admissionError, latest, rollout, exportQueue, pending, isConfirmed, isFrozen } = model
-  const { step, reason, gates } = rollout?.state ?? {}
-  const recovery = [isConfirmed, isFrozen, pending?.reason, model.history.record.revision]
-  return JSON.stringify([
-    admission?.outcome,
-    admissionError?.reason,
-    latest?.version,
-    step,
-    reason,
-    gates,
-    exportQueue?.states,
-    recovery,
-  ])
 }

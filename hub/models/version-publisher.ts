@@ -5,6 +5,7 @@ import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
 import type { WallClock } from '#lib/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { addVersion } from './admission.ts'
+import { assertBaseIsCurrent } from './imports/replaced-base.ts'
 import type { ManifestsContext } from './version-manifests.ts'
 import type { Model } from './stored-model.ts'
 import type { ModelRegistry } from '../recovery/adoption.ts'
@@ -13,6 +14,7 @@ import type { Deletions } from '../recovery/deletions.ts'
 export interface Publication extends Pick<VersionRecord, 'rounding'> {
   readonly campaign: string
   readonly round: number
+  readonly baseVersion: number
   readonly baseDigest: string
   /** The compiled model file: the base version, with the surveyed column scales if there are any. */
   readonly modelDigest: string
@@ -64,12 +66,14 @@ export class VersionPublisher {
     const published = findPublished(model, publication)
     if (published) return published
     assertHistoryIsComplete(model)
+    assertBaseIsCurrent(model, publication.baseVersion)
     return blobs.hold(async () => {
       const parts = toPublishParts(blobs, publication)
       const file = await blobs.put(await raceAbort(compiler.publish(parts, signal), signal))
       return registry.run(async () => {
         signal.throwIfAborted()
         assertHistoryIsComplete(model)
+        assertBaseIsCurrent(model, publication.baseVersion)
         const origin = {
           ...publication,
           parent: publication.baseDigest,

@@ -1,10 +1,18 @@
 // Applies the decision of lineage.ts to one model: adopt, discard or start a version history.
+import type { ImportEntry } from '#federation/artifact/origin.ts'
+import {
+  findSourceEntry,
+  findVersionWithFile,
+  getPlannedSourceId,
+  mergeImports,
+} from '../models/imports/lineage.ts'
 import { putManifest } from '../models/version-manifests.ts'
 import type { Model } from '../models/stored-model.ts'
 import type { Deletions } from './deletions.ts'
+import { contradictsFirstFile, listImportsOnNodes, recordAdoptedSource } from './imports.ts'
 import type { StoredVersion } from './inventory.ts'
 import { decideLineage, type EarlierRecord, type LineageDecision, type LineageInput } from './lineage.ts'
-import { hasTrainedVersions, isDisputed } from './lost-versions.ts'
+import { hasMutableTag, hasTrainedVersions, isDisputed } from './lost-versions.ts'
 import { setStable, type VersionsContext } from './restore-versions.ts'
 
 /** The model operations that recovery needs. Except for `all`, call them only inside `run`. */
@@ -87,7 +95,7 @@ function buildLineageInput(
     sourceProblem: admission?.outcome === 'Refused' ? admission.message : error?.message,
     exists: model.planSerial > 0,
     reported: { ...reported, ...status },
-    earlier: earlier && toEarlierRecord(earlier),
+    earlier: earlier && { ...toEarlierRecord(earlier), knowsSource: knowsSource(earlier, model) },
     uidsOnNodes: current.flatMap(({ manifest }) => manifest.uid ?? []),
     disputedUid: record.disputedUid,
     isDeleted,
@@ -106,6 +114,29 @@ function toEarlierRecord({ plan, versions, known, signedUid }: Model): EarlierRe
   }
 }
 
+/** An object without a source matches any record. A tag is not read again, because it may have moved. */
+function knowsSource(earlier: Model, { plan, history }: Model): boolean {
+  const sourceId = getPlannedSourceId(plan)
+  if (sourceId === undefined || sourceId === earlier.history.record.rejectedSource?.sourceId) return true
+  const isSameSource = sourceId === getPlannedSourceId(earlier.plan) || findSourceEntry(earlier, sourceId)
+  if (isSameSource && hasMutableTag(plan.storageUri)) return true
+  const { source } = history.record
+  return [plan.digest, source?.digest, source?.origin?.digest].some(
+    (digest) => digest !== undefined && findVersionWithFile(earlier, digest) !== undefined,
+  )
+}
+
+/** Before the adoption, the model published its current source as version 1, which may have been a later version. */
+async function adoptImports(model: Model, imports: readonly ImportEntry[]): Promise<void> {
+  const first = model.versions.find(({ version }) => version === 1)
+  if (first && contradictsFirstFile(imports, first.origin?.digest)) {
+    await model.discardVersion(first)
+    model.history.update({ imports: undefined })
+  }
+  model.history.update({ imports: mergeImports(imports, model.history.record.imports) })
+  recordAdoptedSource(model, model)
+}
+
 async function adoptFromNodes(
   context: AdoptionContext,
   model: Model,
@@ -118,6 +149,7 @@ async function adoptFromNodes(
   const awaited = model.history.record.awaited ?? lowest
   model.isFrozen = true
   await setStable(model, awaited, model.known.reported.refused)
+  await adoptImports(model, listImportsOnNodes(onNodes, uid))
   for (const record of [...model.versions]) {
     await context.blobs.hold(async () => {
       const manifest = await putManifest(context, { ...model.identity, uid }, record)

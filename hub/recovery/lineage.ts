@@ -19,6 +19,8 @@ export interface EarlierRecord extends Spec {
   /** The UID that this record's versions are signed for. */
   readonly uid: string
   readonly trainedDigests: readonly string[]
+  /** Whether the later object's source, or its file, is one of this record's. */
+  readonly knowsSource?: boolean
 }
 
 export interface LineageInput extends Spec {
@@ -130,7 +132,7 @@ function matchesStatus(
 }
 
 function compareSources(input: LineageInput, earlier: EarlierRecord): LineageDecision {
-  if (input.declaredDigest !== '' && input.declaredDigest === earlier.declaredDigest)
+  if (earlier.knowsSource || (input.declaredDigest !== '' && input.declaredDigest === earlier.declaredDigest))
     return { kind: 'adoptRecord' }
   if (input.sourceDigest !== undefined) {
     return input.sourceDigest === earlier.sourceDigest

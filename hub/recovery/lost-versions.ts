@@ -1,4 +1,5 @@
 // Finds lost versions by comparing the hub's record of a model with the EdgeModel's status and the nodes. Pure.
+import type { VersionOrigin } from '#federation/artifact/origin.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { ModelHistory } from '#federation/wire/reports/model-history.ts'
 import type { HistoryRecord } from './history-file.ts'
@@ -11,6 +12,7 @@ export interface KnownHistory {
     readonly version: number
     readonly campaign: string
     readonly createdMs: number
+    readonly origin?: VersionOrigin | undefined
   }[]
   readonly reported: ModelHistory
 }
@@ -32,8 +34,11 @@ export function getHighestVersion({ record, versions }: Omit<KnownHistory, 'repo
   return Math.max(record.highest, versions.at(-1)?.version ?? 0)
 }
 
+/** Whether the model has a version that its first source alone would not give it. Later imports and pushes count. */
 export function hasTrainedVersions({ versions }: Pick<KnownHistory, 'versions'>): boolean {
-  return versions.some(({ campaign }) => campaign !== '')
+  return versions.some(
+    ({ campaign, origin, version }) => campaign !== '' || origin?.type === 'Push' || (origin && version > 1),
+  )
 }
 
 /**
@@ -76,10 +81,26 @@ export function isRecoverable(known: KnownHistory, { manifest, currentOn }: Stor
 export function isDisputed(known: KnownHistory, { manifest, currentOn }: StoredVersion): boolean {
   const { record } = known
   const { uid, version, model } = manifest
-  if (uid === undefined || uid === record.uid || version === 1 || currentOn.size === 0) return false
+  if (uid === undefined || uid === record.uid || currentOn.size === 0) return false
+  if (version === 1 && !isIrreplaceable(record, manifest.origin)) return false
   // If a node has a newer version, the object was deleted and recreated after the hub wrote its record.
   if (hasTrainedVersions(known)) return Date.parse(manifest.created) > (known.versions.at(-1)?.createdMs ?? 0)
   return getHighestVersion(known) <= 1 || record.lost.some(({ digest }) => digest === model.digest)
+}
+
+/** Whether reading the source cannot give this first version again: it was pushed, or its tag has moved since. */
+function isIrreplaceable({ source }: HistoryRecord, origin: VersionOrigin | undefined): boolean {
+  if (!origin || origin.type === 'Push') return origin !== undefined
+  return (
+    hasMutableTag(origin.uri) &&
+    source?.origin?.sourceId === origin.sourceId &&
+    source?.origin?.digest !== origin.digest
+  )
+}
+
+/** Someone else can change the file at such a URI. A ConfigMap is restored or edited together with the EdgeModel. */
+export function hasMutableTag(storageUri = ''): boolean {
+  return storageUri !== '' && !storageUri.startsWith('configmap://')
 }
 
 /** Returns the versions of this model that the nodes store, in ascending order. */

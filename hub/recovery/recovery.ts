@@ -4,6 +4,7 @@ import { createPublicKey } from 'node:crypto'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { Model, PendingRecovery } from '../models/stored-model.ts'
 import { type AdoptionContext, advanceLineage } from './adoption.ts'
+import { recoverImports } from './imports.ts'
 import { Inventory, type StoredVersion } from './inventory.ts'
 import { isRecoverable } from './lost-versions.ts'
 import { compareByPrecedence, findEarlierRecord } from './precedence.ts'
@@ -175,6 +176,7 @@ export class Recovery {
     const { latest } = model
     await applyStatus(context, model)
     model.isConfirmed ||= model.planSerial > 0
+    recoverImports(model, this.inventory.listByModel(model.key))
     await publishSource(context, model)
     await applyNodes(model, this.inventory.listByModel(model.key))
     const { awaited } = model.history.record

@@ -4,8 +4,11 @@ import { detectFormat } from '#federation/artifact/model-format.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { WallClock } from '#lib/clock.ts'
 import { addVersion } from '../models/admission.ts'
+import { listImports } from '../models/imports/lineage.ts'
 import { type ManifestsContext, putManifest } from '../models/version-manifests.ts'
 import type { Model } from '../models/stored-model.ts'
+import type { AdmittedSource } from './history-file.ts'
+import { contradictsFirstFile, recordImports } from './imports.ts'
 import type { StoredVersion } from './inventory.ts'
 import {
   hasVersion,
@@ -100,18 +103,32 @@ async function clearUnconfirmedRejections(model: Model, onNodes: readonly Stored
   model.history.update({ doubtfulRejections: doubtfulRejections.filter(isKept) })
 }
 
-/** Publishes the source file as version 1, unless the status lists a different digest for version 1. */
+/** Publishes the source file as version 1 of a new model, or restores the lost version that was made from it. */
 export async function publishSource(context: VersionsContext, model: Model): Promise<void> {
-  const { source, lost } = model.history.record
-  if (!source || hasVersion(model, 1)) return
-  const listed = lost.find(({ version }) => version === 1)
-  if (getHighestVersion(model.known) > 0 && listed?.digest !== source.digest) return
-  const createdMs = listed?.createdMs ?? context.clock.now()
+  const { source } = model.history.record
+  const place = source && findPlaceOfSource(model, source)
+  if (!place) return
+  const { provenance, ...file } = source
+  const { version, createdMs = context.clock.now() } = place
   const format = await detectFormat(context.blobs.path(source.digest))
-  const described = { version: 1, ...source, ...format, parentDigest: '', createdMs, ...UNTRAINED }
+  const described = { version, ...file, ...format, parentDigest: '', createdMs, ...UNTRAINED, ...provenance }
   await context.blobs.hold(async () => {
     await model.addVersion({ ...described, manifest: await putManifest(context, model.identity, described) })
   })
+}
+
+function findPlaceOfSource(
+  model: Model,
+  { digest, origin }: AdmittedSource,
+): { version: number; createdMs?: number } | undefined {
+  const imports = listImports(model)
+  if (getHighestVersion(model.known) === 0)
+    return contradictsFirstFile(imports, origin?.digest) ? undefined : { version: 1 }
+  const isImported = (version: number): boolean =>
+    version === 1 || imports.some((each) => each.version === version && !each.duplicate)
+  return model.history.record.lost.find(
+    (each) => each.digest === digest && isImported(each.version) && !hasVersion(model, each.version),
+  )
 }
 
 /** Adds an uploaded version. Reuses the node's envelope, so that agents see an unchanged manifest. */
@@ -123,10 +140,18 @@ export async function addStoredVersion(
   const { version, parent = '', created, campaign = '', round = 0 } = stored.manifest
   const { metrics, participants, samples, format } = stored.manifest
   const file = { ...stored.manifest.model, ...(format && { format }) }
-  const origin = { parentDigest: parent, campaign, round, metrics, participants, samples }
+  const { origin, imports, parameterCount } = stored.manifest
+  const from = { parentDigest: parent, campaign, round, metrics, participants, samples, origin, imports }
   await context.blobs.hold(async () => {
     const manifest = await context.blobs.put(stored.envelope)
-    await model.addVersion({ version, ...file, createdMs: Date.parse(created), ...origin, manifest })
+    await model.addVersion({
+      version,
+      ...file,
+      createdMs: Date.parse(created),
+      ...from,
+      parameterCount,
+      manifest,
+    })
   })
   model.history.update({
     recovered: [...(model.history.record.recovered ?? []), version].slice(-MAX_RECOVERED),
@@ -140,21 +165,31 @@ export async function skipAwaited(context: VersionsContext, model: Model, awaite
   const { source } = model.history.record
   const refused = [...new Set([...model.known.reported.refused, awaited])]
   const before = model.versions.findLast(({ version }) => version < awaited && !refused.includes(version))
-  const publish = async () =>
-    source && context.blobs.hold(async () => addVersion(context, model, source, { ...UNTRAINED, parent: '' }))
-  const stable = before ?? (await publish())
-  if (!stable) return
-  await setStable(model, stable.version, refused)
+  const stable = before ?? (source && (await republishSource(context, model, source)))
+  // A model without a source has nothing to wait for: it continues with the next push.
+  if (!stable && model.plan.storageUri !== '') return
+  if (stable) await setStable(model, stable.version, refused)
   model.history.update({ awaited: undefined })
   const { namespace, name } = model.plan
   context.logger.warn(
-    { namespace, name, skipped: awaited, stable: stable.version },
+    { namespace, name, skipped: awaited, stable: stable?.version },
     'skipped recovery of a lost model version',
   )
 }
 
+async function republishSource(
+  context: VersionsContext,
+  model: Model,
+  { digest, size, origin, parameterCount, provenance }: AdmittedSource,
+): Promise<VersionRecord> {
+  const parent = provenance?.parentDigest ?? ''
+  const details = { ...UNTRAINED, ...provenance, parent, origin, parameterCount }
+  return context.blobs.hold(async () => addVersion(context, model, { digest, size }, details))
+}
+
 /** Recomputes the history fields that derive from the versions and the rollout. */
 export async function updateHistory(model: Model): Promise<void> {
+  recordImports(model, [])
   const { history, known, latest } = model
   const { lost, awaited, revision, fingerprint } = history.record
   const now = JSON.stringify([latest?.version, model.rollout?.outcome])

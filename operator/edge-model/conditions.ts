@@ -87,6 +87,7 @@ function evaluateAdmitted({ hub }: Observation): ConditionState {
         message: `${reason}: ${message}; the hub will retry`,
       }
     default:
+      if (reason === 'AwaitingPush') return { status: 'False', reason, message }
       return { status: 'Unknown', reason: 'Admitting', message: 'the hub is reading the model file' }
   }
 }
@@ -162,6 +163,7 @@ export function derivePhase(conditions: ConditionInput[]): string {
   const phases: Record<string, string> = {
     ModelRefused: 'Refused',
     Admitting: 'Admitting',
+    AwaitingPush: 'AwaitingPush',
     HubDataLost: 'Recovering',
     AdoptionRequired: 'Recovering',
     SourceUnreachable: 'Waiting',

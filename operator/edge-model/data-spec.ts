@@ -4,6 +4,7 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { PlannedData } from '#training/data/data.ts'
 import { listNewerSettings } from '#training/data/newer-settings.ts'
+import { listUnsupportedSourceFields } from './source.ts'
 import type { Observation } from './types.ts'
 
 type Input = NonNullable<EdgeModelSpec['inputs']>[number]
@@ -23,9 +24,10 @@ export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inpu
 
 /** Lists the fields that the hub would ignore. It admits a model only once, so an upgrade would not apply them either. */
 export function listUnsupportedSettings({ hub, model }: Pick<Observation, 'hub' | 'model'>): string[] {
-  if (hub.kind !== 'known' || hub.state.supportsLabelSettings) return []
+  const sourceFields = listUnsupportedSourceFields({ hub, model })
+  if (hub.kind !== 'known' || hub.state.supportsLabelSettings) return sourceFields
   const data = serializeDataSpec(model.spec)
-  return data === '' ? [] : listNewerSettings(JSON.parse(data) as PlannedData)
+  return [...sourceFields, ...(data === '' ? [] : listNewerSettings(JSON.parse(data) as PlannedData))]
 }
 
 function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct }: Output): PlannedData {

@@ -12,6 +12,7 @@ import { planRetraining } from './retraining.ts'
 import { buildRolloutPlan } from './rollout-plan.ts'
 import { hasAgentInGracePeriod } from './agent-summary.ts'
 import { isRolloutUnreported } from './staged-rollout.ts'
+import { isImportPending } from './source.ts'
 import { buildStatus } from './status.ts'
 
 /** Phases that need no polling: only an external change can end them. */
@@ -33,9 +34,10 @@ export function decide(observed: Observation): Decision {
   const status = buildStatus(observed, serving, retraining)
   const isChanging =
     observed.hub.kind === 'known' && hasAgentInGracePeriod(observed.hub.state, serving, observed)
-  const isAwaitingHub = [isRolloutUnreported, isExportUnacknowledged, isHubUnconfirmed].some((isPending) =>
-    isPending(observed),
-  )
+  const isAwaitingHub =
+    [isRolloutUnreported, isExportUnacknowledged, isHubUnconfirmed].some((isPending) =>
+      isPending(observed),
+    ) || isImportPending(status)
   const isSettled = !isChanging && !isAwaitingHub && SETTLED_PHASES.includes(status.phase ?? '')
   const requeueMs = Math.min(isSettled ? Infinity : REQUEUE_MS, retraining?.requeueMs ?? Infinity)
   return {
@@ -57,6 +59,17 @@ function selectServingNodes({ spec }: EdgeModel, nodes: readonly NodeView[]): re
   return spec.serving ? selectNodes(spec.serving.nodeSelector, nodes) : []
 }
 
+function buildSourcePlan({ source, promotion }: EdgeModel['spec']) {
+  const { storageUri = '', digest = '', revision, force } = source ?? {}
+  return {
+    storageUri,
+    digest,
+    ...(revision !== undefined && { sourceRevision: revision }),
+    ...(force && { sourceForce: force }),
+    ...(promotion && { promotion }),
+  }
+}
+
 function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: EdgeModelStatus): ModelPlan {
   const rollout = buildRolloutPlan(model, serving)
   const publishing = buildExportPlan(model, status)
@@ -65,8 +78,7 @@ function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: 
     uid: model.uid,
     namespace: model.namespace,
     name: model.name,
-    storageUri: model.spec.source?.storageUri ?? '',
-    digest: model.spec.source?.digest ?? '',
+    ...buildSourcePlan(model.spec),
     servingNodes: serving.map((node) => node.name),
     data: serializeDataSpec(model.spec),
     history: serializeHistory(model, status),

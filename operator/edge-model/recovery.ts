@@ -8,10 +8,11 @@ import {
   type ModelState,
   ModelState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
-import type { ModelHistory } from '#federation/wire/reports/model-history.ts'
+import { ModelHistory } from '#federation/wire/reports/model-history.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
 import type { EdgeModel } from '../runtime/types.ts'
 import { toSortedJson } from '#lib/sorted-json.ts'
+import { findRejectedSource } from './source.ts'
 import type { Observation } from './types.ts'
 
 /** Builds the JSON for ModelPlan.history. */
@@ -22,6 +23,8 @@ export function serializeHistory({ spec }: EdgeModel, status: EdgeModelStatus): 
     uid: history?.uid,
     revision: history?.revision ?? 0,
     highestVersion: history?.highestVersion ?? 0,
+    imports: history?.imports,
+    rejectedSource: findRejectedSource(status),
     versions: versions.map(({ version, digest, createdAt }) => ({
       version,
       digest,
@@ -71,5 +74,15 @@ export function isHubUnconfirmed({ hub }: Observation): boolean {
 export function buildHistoryStatus(history: HistoryState | undefined): Pick<EdgeModelStatus, 'history'> {
   if (!history || history.uid === '') return {}
   const { uid, revision, highestVersion, lostVersions } = history
-  return { history: { uid, revision, highestVersion, ...(lostVersions.length > 0 && { lostVersions }) } }
+  const imports = parseImports(history.imports)
+  const lists = { ...(lostVersions.length > 0 && { lostVersions }), ...(imports && { imports }) }
+  return { history: { uid, revision, highestVersion, ...lists } }
+}
+
+function parseImports(text = 'null'): ModelHistory['imports'] {
+  try {
+    return ModelHistory.shape.imports.safeParse(JSON.parse(text)).data
+  } catch {
+    return undefined
+  }
 }

@@ -2,7 +2,7 @@
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { ModelState, ModelVersion, RolloutState } from '#federation/wire/generated/tributary.ts'
 import { checkAgentMemory } from '../runtime/agent-memory.ts'
-import { buildCommonStatus, type ConditionInput, formatTimestamp } from '../runtime/conditions.ts'
+import { buildCommonStatus, type ConditionInput, formatTimestamp, truncate } from '../runtime/conditions.ts'
 import type { StatusEvent } from '../runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '../runtime/status-events.ts'
 import type { NodeView } from '../runtime/types.ts'
@@ -17,6 +17,7 @@ import { retrainingEvents } from './retraining.ts'
 import type { Retraining } from './retraining.ts'
 import { listHeldNodes } from './rollout-plan.ts'
 import { buildThreadsConditions } from './serving-threads.ts'
+import { buildSourceConditions, buildSourceStatus, sourceEvents } from './source.ts'
 import { summarizeAgents } from './agent-summary.ts'
 import type { AgentSummary, RolloutTarget } from './agent-summary.ts'
 import {
@@ -40,6 +41,7 @@ export function buildStatus(
   const rollout = state && summarizeAgents(state, getRolloutTarget(observed, state, serving), observed)
   const conditions = [
     ...buildConditions(observed, rollout),
+    ...buildSourceConditions(observed, state !== undefined),
     ...buildNameConflictConditions(observed, serving),
     ...buildThreadsConditions(observed, serving),
     ...buildSettingsConditions(observed),
@@ -51,6 +53,7 @@ export function buildStatus(
       ? {
           ...buildHubFields(state, rollout, getStagedRollout(observed)),
           ...buildFormatStatus(observed),
+          ...buildSourceStatus(observed),
           ...buildPersonalizationStatus(observed, state, serving),
         }
       : keepHubFields(model.status)),
@@ -109,6 +112,7 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
       : []
   return [
     ...version,
+    ...sourceEvents(before, after),
     ...recoveryEvents(before, after),
     ...retrainingEvents(before?.retraining, after.retraining),
     ...adoptionEvents(before, after),
@@ -146,7 +150,8 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
     ...conditionEvents(
       before?.conditions?.filter((condition) => condition.type === 'Admitted'),
       after.conditions?.filter(
-        (condition) => condition.type === 'Admitted' && condition.reason !== 'Admitting',
+        (condition) =>
+          condition.type === 'Admitted' && !['Admitting', 'AwaitingPush'].includes(condition.reason),
       ),
       { warnWhenFalse: ['Admitted'] },
     ),
@@ -211,25 +216,21 @@ function buildHubFields(
 }
 
 function toVersionStatus(version: ModelVersion): NonNullable<EdgeModelStatus['versions']>[number] {
-  const trained = version.campaign !== ''
+  const { campaign, round, participants, samples, origin, warning } = version
+  const isTrained = campaign !== ''
+  // A promoted version has the results of the campaign that trained it elsewhere.
+  const hasResults = isTrained || version.parentDigest !== ''
   return {
     version: version.version,
     digest: version.digest,
     ...(version.parentDigest === '' ? {} : { parentDigest: version.parentDigest }),
+    ...(origin && {
+      origin: { type: origin.type, ...(origin.uri && { uri: origin.uri }), digest: origin.digest },
+    }),
+    ...(warning && { warning: truncate(warning, 512) }),
     createdAt: formatTimestamp(version.createdUnixMs),
-    ...(trained
-      ? {
-          federatedRound: version.campaign,
-          round: version.round,
-          participants: version.participants,
-          samples: version.samples,
-        }
-      : {}),
-    ...(trained
-      ? {
-          metrics: toStatusMetrics(version.metrics),
-        }
-      : {}),
+    ...(isTrained && { federatedRound: campaign, round }),
+    ...(hasResults && { participants, samples, metrics: toStatusMetrics(version.metrics) }),
   }
 }
 

@@ -181,7 +181,9 @@ function checkHubFailure({ hub }: Observation): Situation | undefined {
   const { failureReason, failureMessage } = hub.state
   if (failureReason !== 'MergeDiverged')
     return toFailed(
-      failureReason === 'VersionNotFound' ? failureReason : 'TrainingNotPossible',
+      failureReason === 'VersionNotFound' || failureReason === 'BaseReplaced'
+        ? failureReason
+        : 'TrainingNotPossible',
       failureMessage,
     )
   return toFailed(failureReason, failureMessage + formatSuspect(hub.state))

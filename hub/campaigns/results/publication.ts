@@ -18,6 +18,7 @@ export function buildPublication(campaign: Campaign, number: number, published: 
   return {
     campaign: uid,
     round: number,
+    baseVersion: start.baseVersion,
     baseDigest: start.baseDigest,
     modelDigest: start.model?.digest ?? start.baseDigest,
     compilationDigest: start.graphs.manifest.digest,

@@ -52,7 +52,8 @@ export function findSourceEntry(model: Lineage, sourceId: string): ImportEntry |
 
 /** Returns the newest version that has this file, as supplied or as published. The version may be pruned or lost. */
 export function findVersionWithFile(model: Lineage, digest: string): number | undefined {
-  const files = [...model.lineage, ...model.history.record.lost, ...listImports(model)]
+  const supplied = model.lineage.map(({ version, origin }) => ({ version, digest: origin?.digest }))
+  const files = [...model.lineage, ...supplied, ...model.history.record.lost, ...listImports(model)]
   const numbers = files.flatMap((each) => (each.digest === digest ? (each.version ?? []) : []))
   return numbers.length === 0 ? undefined : numbers.reduce((a, b) => Math.max(a, b))
 }

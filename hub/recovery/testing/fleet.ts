@@ -188,12 +188,15 @@ export class TestFleet {
   }
 
   async writeStatus(): Promise<void> {
-    const { history, versions, rollout } = await this.state()
+    const { history, versions, rollout, source } = await this.state()
     this.history = {
       ...this.history,
       uid: history?.uid,
       revision: history?.revision ?? 0,
       highestVersion: history?.highestVersion ?? 0,
+      imports: JSON.parse(history?.imports ?? '[]') as ModelHistory['imports'],
+      rejectedSource:
+        source?.reason === 'SourceRejected' ? { sourceId: source.id, message: source.message } : undefined,
       versions: versions.map(({ version, digest, createdUnixMs }) => ({
         version,
         digest,

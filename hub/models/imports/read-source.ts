@@ -1,0 +1,64 @@
+// Brings the file that spec.source names into the blob store.
+import { toPublicUri } from '#federation/artifact/origin.ts'
+import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
+import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
+import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { ModelSource } from '../source.ts'
+import type { Model } from '../stored-model.ts'
+import type { ImportRequest } from './importer.ts'
+import { getPlannedSourceId } from './lineage.ts'
+import { findPromotedVersion, parsePromotionUri } from './promotion.ts'
+
+export interface ReadContext {
+  readonly blobs: BlobStore
+  readonly source: ModelSource
+  /** Returns the active model with this `<namespace>/<name>`. */
+  readonly findModel: (key: string) => Model | undefined
+  /** Aborted if the model is deleted or gets another source. */
+  readonly signal: AbortSignal
+}
+
+type SourceFile = Pick<ImportRequest, 'file' | 'origin' | 'provenance'>
+
+/** The file is pinned while `use` runs. Neither pauses blob garbage collection, since both can be slow. */
+export async function withSourceFile<T>(
+  plan: CheckedModelPlan,
+  context: ReadContext,
+  use: (source: SourceFile) => Promise<T>,
+): Promise<T> {
+  let release = (): void => undefined
+  try {
+    const source = await readSource(plan, context, (blob) => (release = context.blobs.pin(blob)))
+    const { digest } = source.file
+    if (plan.digest !== '' && digest !== plan.digest) {
+      const found = `the file at ${toPublicUri(plan.storageUri)} has digest ${digest}`
+      const message = `${found}; expected ${plan.digest}, which spec.source.digest names`
+      throw new ModelRejectedError('DigestMismatch', message)
+    }
+    return await use(source)
+  } finally {
+    release()
+  }
+}
+
+async function readSource(
+  plan: CheckedModelPlan,
+  { blobs, source, findModel, signal }: ReadContext,
+  pin: (blob: BlobReference) => void,
+): Promise<SourceFile> {
+  const { storageUri, namespace } = plan
+  const origin = { uri: toPublicUri(storageUri), sourceId: getPlannedSourceId(plan) }
+  const promoted = parsePromotionUri(storageUri, namespace)
+  if (promoted) {
+    const version = findPromotedVersion(promoted, namespace, findModel)
+    const { digest, size, parentDigest, metrics, participants, samples } = version
+    pin(version)
+    const provenance = { parentDigest, metrics, participants, samples }
+    return { file: { digest, size }, origin: { type: 'Promotion', ...origin }, provenance }
+  }
+  const file = await blobs.write(async (write) => {
+    for await (const chunk of source.load({ storageUri, namespace, digest: plan.digest, signal }))
+      await write(chunk)
+  }, pin)
+  return { file, origin: { type: 'Source', ...origin } }
+}
