@@ -1,6 +1,7 @@
 // Test certificates: a CA-signed certificate for the hub, and a self-signed one for an edge controller.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
+import { isIP } from 'node:net'
 
 import {
   BasicConstraintsExtension,
@@ -38,7 +39,9 @@ export async function testCertificate(serverName: string = HUB_SERVER_NAME): Pro
     issuer: authority.subject,
     signingKey: authorityKeys.privateKey,
     publicKey: serverKeys.publicKey,
-    extensions: [new SubjectAlternativeNameExtension([{ type: 'dns', value: serverName }])],
+    extensions: [
+      new SubjectAlternativeNameExtension([{ type: isIP(serverName) ? 'ip' : 'dns', value: serverName }]),
+    ],
   })
   return {
     authority: authority.toString('pem'),
@@ -56,7 +59,9 @@ export async function selfSignedCertificate(
     ...VALIDITY,
     name: `CN=${serverName}`,
     keys,
-    extensions: [new SubjectAlternativeNameExtension([{ type: 'dns', value: serverName }])],
+    extensions: [
+      new SubjectAlternativeNameExtension([{ type: isIP(serverName) ? 'ip' : 'dns', value: serverName }]),
+    ],
   })
   const pem = certificate.toString('pem')
   return { authority: pem, certificate: pem, key: await toPem(keys.privateKey) }
