@@ -3,17 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Registry } from 'prom-client'
 import { createKubeClient } from '#operator/kube/client.ts'
 import { isConflict } from '#operator/kube/errors.ts'
-import { loadUserKubeConfig, getNamespace } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { edgeModels, type EdgeModelResource } from '#operator/runtime/custom-resources.ts'
+import { type ConnectionFlags, loadConnection, USER_AGENT } from '../cluster/connection.ts'
 import { planChange, type Action, type ActionFlags } from './patch.ts'
 import { describeRollout } from './status.ts'
-import type { WatchFlags } from '../watch/watch.ts'
-
-interface ConnectionFlags extends WatchFlags {
-  as?: string
-  asGroup?: string[]
-}
 
 export interface ChangeFlags extends ConnectionFlags, ActionFlags {}
 
@@ -26,26 +20,11 @@ export interface StatusFlags extends ConnectionFlags {
 const POLL_MS = 1_000
 const MAX_ATTEMPTS = 5
 
-/** Adds impersonation headers to every request, because the Kubernetes client cannot impersonate groups. */
-function impersonate(config: ReturnType<typeof loadUserKubeConfig>, { as, asGroup }: ConnectionFlags): void {
-  if (as === undefined && !asGroup) return
-  // The API server ignores an empty user and would apply the caller's own permissions.
-  if (!as) throw new Error('--as must name a user; --as-group also requires it')
-  const headers = { 'Impersonate-User': as, ...(asGroup && { 'Impersonate-Group': asGroup }) }
-  const applyCredentials = config.applyToHTTPSOptions.bind(config)
-  config.applyToHTTPSOptions = async (options) => {
-    await applyCredentials(options)
-    options.headers = Object.assign({}, options.headers, headers)
-  }
-}
-
 function connect(name: string, flags: ConnectionFlags) {
-  const { context, kubeconfig: file, namespace } = flags
-  const config = loadUserKubeConfig({ ...(file && { file }), ...(context && { context }) })
-  impersonate(config, flags)
+  const { config, namespace } = loadConnection(flags)
   const metrics = createKubeMetrics(new Registry())
-  const client = createKubeClient(config, { metrics, userAgent: 'kubectl-tributary' })
-  const ref = { namespace: namespace ?? getNamespace(config), name }
+  const client = createKubeClient(config, { metrics, userAgent: USER_AGENT })
+  const ref = { namespace, name }
   const read = async (): Promise<EdgeModelResource> => {
     const model = await client.get(edgeModels, ref)
     if (!model) throw new Error(`EdgeModel ${name} not found in namespace ${ref.namespace}`)

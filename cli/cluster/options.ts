@@ -1,0 +1,37 @@
+// The arguments that commands for an EdgeModel on a cluster share.
+import { type Command, InvalidArgumentError } from 'commander'
+
+const UNIT_SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600 }
+
+export function addModelArguments(command: Command): Command {
+  return command
+    .argument('<name>', 'name of the EdgeModel')
+    .option('-n, --namespace <name>', "namespace (default: the context's namespace)", stripLeadingEquals)
+    .option('--context <name>', 'kubeconfig context to use')
+    .option('--kubeconfig <file>', 'kubeconfig file to use instead of KUBECONFIG or ~/.kube/config')
+    .option('--as <user>', 'user or service account to impersonate')
+    .option('--as-group <group>', 'group to impersonate, with --as; can be repeated', appendValue)
+}
+
+/** kubectl accepts `-n=plant` for `-n plant`. */
+export function stripLeadingEquals(text: string): string {
+  return text.replace(/^=/, '')
+}
+
+function appendValue(value: string, earlier: string[] = []): string[] {
+  return [...earlier, value]
+}
+
+export function parseVersion(text: string): number {
+  if (!/^v?[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError('Expected a version, such as 4 or v4.')
+  return Number(text.replace('v', ''))
+}
+
+export function parseDuration(argument: string): number {
+  const text = stripLeadingEquals(argument)
+  if (text === '0') return 0
+  const [, count, unit = ''] = /^(\d{1,6})([smh])$/.exec(text) ?? []
+  const seconds = UNIT_SECONDS[unit]
+  if (!seconds) throw new InvalidArgumentError('Expected a duration, such as 90s, 10m or 2h.')
+  return Number(count) * seconds
+}
