@@ -156,11 +156,14 @@ export function readProxy(hub: { host: string; port: number }, environment: Envi
 
 const PUBLIC_KEY = /-----BEGIN PUBLIC KEY-----[^-]+-----END PUBLIC KEY-----/g
 
-export function readPublicKeys(pem: string): KeyObject[] {
+export function readPublicKeys(
+  pem: string,
+  origin = 'environment: TRIBUTARY_SIGNING_PUBLIC_KEY',
+): KeyObject[] {
   const keys = (pem.match(PUBLIC_KEY) ?? []).map(readKey)
   const validKeys = keys.filter((key) => key?.asymmetricKeyType === 'ed25519') as KeyObject[]
   if (validKeys.length > 0 && validKeys.length === keys.length) return validKeys
-  throw new SettingsError('environment: TRIBUTARY_SIGNING_PUBLIC_KEY: expected Ed25519 public keys in PEM')
+  throw new SettingsError(`${origin}: expected Ed25519 public keys in PEM`)
 }
 
 function readKey(pem: string): KeyObject | undefined {

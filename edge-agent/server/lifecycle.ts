@@ -6,6 +6,7 @@ import { join } from 'node:path'
 
 import { Hono } from 'hono'
 import type { Logger } from 'pino'
+import type { Registry } from 'prom-client'
 
 import { CrashJournal } from '#lib/process/crash-journal.ts'
 import { memoryKills, memoryLimit } from '#lib/process/memory.ts'
@@ -25,6 +26,7 @@ import { IsolatedLoader } from './runtime/loader.ts'
 import { MediaDecoder } from './media/decoder.ts'
 import { AgentMetrics } from './monitoring/metrics.ts'
 import { ModelStore } from './store/store.ts'
+import type { ModelName } from './store/verify.ts'
 import { createInferenceApi } from './http/api.ts'
 import { openPort, type Port } from './http/listener.ts'
 import { RequestBudget } from './http/request-budget.ts'
@@ -47,6 +49,12 @@ export interface ServerOptions {
   readonly tlsFolder?: string | undefined
   /** Directory with the token files `inference`, `feedback` or both. If unset, authentication is disabled. */
   readonly tokensFolder?: string | undefined
+  /** A model without which the server is not ready. */
+  readonly required?: ModelName
+  /** Holds further metrics for /metrics. */
+  readonly registry?: Registry
+  /** How long requests in progress may take to finish at shutdown. */
+  readonly drainMs?: number
   readonly onListening?: (port: number) => void
   /** Module that imports worker.ts. */
   readonly threadEntry: URL
@@ -104,6 +112,7 @@ export async function withServer<Outcome>(
   ]
   let started = false
   catalog.expect(await store.models())
+  if (options.required) catalog.require(options.required)
   const port = await listen(options, context, () => started)
   try {
     await restoreModels(context)
@@ -114,7 +123,7 @@ export async function withServer<Outcome>(
     signal.removeEventListener('abort', onAbort)
     await close()
     for (const task of tasks) task.stop()
-    port.close()
+    await port.close(options.drainMs)
     await saveDrift().catch((error: unknown) =>
       log.warn({ error: String(error) }, 'failed to persist drift counts'),
     )
@@ -217,7 +226,7 @@ async function listen(
   const { softwareVersion, tokensFolder, log } = options
   const { catalog, shadow, silence, drift, budget, decoder } = context
   const tokens = tokensFolder === undefined ? undefined : await BearerTokens.open(tokensFolder, log)
-  const metrics = new AgentMetrics(catalog, silence)
+  const metrics = new AgentMetrics(catalog, silence, options.registry)
   const app = new Hono()
   app.get('/healthz', (c) => c.text('ok'))
   app.get('/metrics', async (c) => c.body(await metrics.text(), 200, { 'content-type': metrics.contentType }))
@@ -245,9 +254,9 @@ async function listen(
   const reloading = createPeriodicTask(reloadSecrets, SECRETS_INTERVAL_MS, options)
   reloading.start()
   options.onListening?.(port.number)
-  const close = () => {
+  const close = async (drainMs?: number) => {
     reloading.stop()
-    port.close()
+    await port.close(drainMs)
   }
   return { close }
 }

@@ -9,7 +9,7 @@ import { bodyLimit } from 'hono/body-limit'
 import { sleep } from '#lib/sleep.ts'
 import { DownloadError, blobFile, isBlobComplete } from '#federation/wire/blob-files.ts'
 
-import { type InstallerContext, BlobPendingError } from './install/install-version.ts'
+import { type InstallerContext, type InstallTarget, BlobPendingError } from './install/install-version.ts'
 import {
   HUB_SEEN_PARAM,
   MAXIMUM_MESSAGE_BYTES,
@@ -67,7 +67,7 @@ function createSyncApp(context: ServerContext): Hono {
 /** Installs models from the blobs in the download directory. Returns which blobs are still missing. */
 export async function syncOnce(
   context: ServerContext,
-  desired: DesiredState,
+  desired: Pick<DesiredState, 'failures'> & { readonly models: readonly InstallTarget[] },
   signal: AbortSignal,
 ): Promise<SyncResult> {
   const missing: SyncResult['missing'] = []

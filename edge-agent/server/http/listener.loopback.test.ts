@@ -192,7 +192,7 @@ it.each<Files>([{ 'tls.crt': '', 'tls.key': '' }, { 'tls.key': null }, { 'tls.cr
     await write(files)
     await port.reloadCertificate()
     expect(await requestStatus(port.number, '/')).toBe(200)
-    port.close()
+    await port.close()
   },
 )
 
@@ -213,6 +213,6 @@ it.each([false, true])(
     const [oldest, ...others] = [await sendRequest(), await sendRequest(), await sendRequest()]
     expect(await text(oldest)).toMatch(/200 OK.*503 Service Unavailable.*too many connections/s)
     for (const socket of others) expect(await text(socket.end())).toMatch(/^HTTP\/1.1 200 OK.*ok$/s)
-    close()
+    await close()
   },
 )

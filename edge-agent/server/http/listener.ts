@@ -24,6 +24,7 @@ const TIMEOUTS = {
 }
 /** Timeout for a client that stops reading its response. */
 const INACTIVITY_MS = 60_000
+const DRAIN_INTERVAL_MS = 20
 const MAX_PEM_BYTES = 1024 * 1024
 
 export interface PortOptions {
@@ -41,7 +42,8 @@ export interface Port {
   readonly number: number
   /** Reloads the certificate for new connections. If the new one is invalid, logs why and keeps the old one. */
   readonly reloadCertificate: () => Promise<void>
-  readonly close: () => void
+  /** Stops accepting connections, and waits up to `drainMs` for the requests in progress. */
+  readonly close: (drainMs?: number) => Promise<void>
 }
 
 export async function openPort(app: Hono, options: PortOptions): Promise<Port> {
@@ -59,7 +61,17 @@ export async function openPort(app: Hono, options: PortOptions): Promise<Port> {
   })
   await once(server.listen({ port, ...(host !== undefined && { host }) }), 'listening')
   server.on('error', (error) => log.error({ error: String(error) }, 'failed to accept a connection'))
-  return { number: (server.address() as AddressInfo).port, reloadCertificate, close: () => server.close() }
+  const close = async (drainMs = 0) => await closeServer(server, drainMs)
+  return { number: (server.address() as AddressInfo).port, reloadCertificate, close }
+}
+
+async function closeServer(server: Server, drainMs: number): Promise<void> {
+  server.close()
+  if (drainMs === 0) return
+  // A keep-alive connection that was busy would otherwise stay open after its response.
+  const closing = setInterval(() => server.closeIdleConnections(), DRAIN_INTERVAL_MS)
+  await once(server, 'close', { signal: AbortSignal.timeout(drainMs) }).catch(() => undefined)
+  clearInterval(closing)
 }
 
 async function createHttpsServer(

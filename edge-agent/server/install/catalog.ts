@@ -73,6 +73,11 @@ export class Catalog {
     this.#matches.clear()
   }
 
+  /** The server is not ready until this model has a live version. */
+  require(model: ModelName): void {
+    this.#entry(model)
+  }
+
   /** Makes this version active. Returns the previous one, which the caller must retire. */
   activate(serving: ActiveModel): ActiveModel | undefined {
     const entry = this.#entry(serving.manifest)

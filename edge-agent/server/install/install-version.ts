@@ -40,6 +40,8 @@ export interface InstallTarget extends ModelIdentity {
   readonly upcoming?: { blobs: BlobReference[] } | undefined
   /** Threads on which a prediction is computed. If absent, 1. */
   readonly threads?: number | undefined
+  /** Skips the downgrade check, for a caller that rejects replays itself. The fetcher cannot set it. */
+  readonly mayDowngrade?: boolean
 }
 
 /** The blob has not been downloaded yet. The fetcher downloads it and then syncs again. */
@@ -70,7 +72,7 @@ export async function installVersion(
   const { manifest, envelope } = await fetchVerifiedManifest(context, model, signal)
   const last = (await findInstalledManifest(context, model)) ?? (await store.removed.findLast(model))
   catalog.updateDetails(model, { floorUnixMs: last ? Date.parse(last.created) : 0 })
-  assertNoDowngrade(last, manifest)
+  if (!model.mayDowngrade) assertNoDowngrade(last, manifest)
   await applyRolloutRules(context, manifest, model.rules)
   const serving = catalog.serving(model)
   if (await refreshManifestIfLoaded(context, serving, { manifest, envelope })) return

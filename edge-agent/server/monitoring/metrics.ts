@@ -5,12 +5,13 @@ import { HubSilence } from './hub-silence.ts'
 import type { ModelName } from '../store/verify.ts'
 
 export class AgentMetrics {
-  readonly #registry = new Registry()
+  readonly #registry: Registry
   readonly #requests: Counter<'namespace' | 'name' | 'status'>
   readonly #rejections: Counter<'reason'>
   readonly #seconds: Histogram<'namespace' | 'name'>
 
-  constructor(catalog: Catalog, silence = new HubSilence()) {
+  constructor(catalog: Catalog, silence = new HubSilence(), registry = new Registry()) {
+    this.#registry = registry
     const registers = [this.#registry]
     collectDefaultMetrics({ register: this.#registry })
     this.#requests = new Counter({
