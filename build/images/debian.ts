@@ -1,6 +1,7 @@
 // Downloads and unpacks Debian packages of any architecture without changing the host's package state.
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { withLockWaiting } from '../common/lock.ts'
 import { stateFolder } from '../common/paths.ts'
 import { run } from '../common/run.ts'
 import type { Architecture } from './platform.ts'
@@ -18,6 +19,13 @@ export async function unpackPackages(
   names: readonly string[],
   architecture: Architecture,
 ): Promise<UnpackedPackages> {
+  // Tests that run in parallel share the cache and apt's package lists.
+  const file = path.join(stateFolder, `debian-${architecture}.lock`)
+  const lock = { file, what: `unpacking ${names.join(' ')}`, limitMs: 4 * timeoutMs }
+  return await withLockWaiting(lock, async () => await unpack(names, architecture))
+}
+
+async function unpack(names: readonly string[], architecture: Architecture): Promise<UnpackedPackages> {
   const dir = path.join(stateFolder, 'debian', architecture, [...names].sort().join('+'))
   const files = path.join(dir, 'files')
   const stamp = path.join(dir, 'unpacked.json')
