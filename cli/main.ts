@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // CLI entry point. Workers and the edge program (`tributary edge`) also start here, so all share one bundle.
 import { EDGE_ROLES } from '#edge-agent/roles.ts'
+import { STANDALONE_ROLES } from '#edge-agent/standalone/roles.ts'
 import { runOwnRole } from '#lib/process/role.ts'
 import { HUB_ROLES } from '#hub/roles.ts'
 import { SIMULATION_ROLES } from '#simulation/roles.ts'
@@ -19,7 +20,7 @@ async function runEdge(args: readonly string[]): Promise<void> {
   await runEdgeProgram(args, dependencies)
 }
 
-await runOwnRole({ ...EDGE_ROLES, ...HUB_ROLES, ...SIMULATION_ROLES }, async () => {
+await runOwnRole({ ...EDGE_ROLES, ...STANDALONE_ROLES, ...HUB_ROLES, ...SIMULATION_ROLES }, async () => {
   const [command, ...args] = process.argv.slice(2)
   await (command === 'edge' ? runEdge(args) : createProgram(dependencies).parseAsync())
 })

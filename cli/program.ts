@@ -5,21 +5,31 @@ import { createCheckCommand } from './check/command.ts'
 import { createDataCommand } from './data/command.ts'
 import { createModelCommand } from './model/command.ts'
 import { createNewCommand } from './new/command.ts'
+import { createPullCommand } from './pull/command.ts'
+import { createPushCommand } from './push/command.ts'
 import { createRolloutCommand } from './rollout/command.ts'
 import { createRunCommand } from './run/command.ts'
+import { createServeCommand } from './serve/command.ts'
 import { createSimulateCommand } from './simulate/command.ts'
 import type { Dependencies } from './dependencies.ts'
+import { createVersionsCommand } from './versions/command.ts'
 import { createWatchCommand } from './watch/command.ts'
 
 export function createProgram(dependencies: Dependencies): Command {
   const program = new Command('tributary')
     .description('Federated learning as a Kubernetes resource, locally or on a cluster')
     .version(packageDescription.version)
+    // Leaves `pull --version` to the subcommand.
+    .enablePositionalOptions()
   program.addCommand(createNewCommand())
   program.addCommand(createRunCommand(dependencies))
   program.addCommand(createSimulateCommand(dependencies))
   program.addCommand(createWatchCommand(dependencies))
   program.addCommand(createRolloutCommand())
+  program.addCommand(createPushCommand())
+  program.addCommand(createPullCommand())
+  program.addCommand(createVersionsCommand())
+  program.addCommand(createServeCommand(dependencies))
   program.addCommand(createCheckCommand())
   program.addCommand(createModelCommand())
   program.addCommand(createDataCommand())

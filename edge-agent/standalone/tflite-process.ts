@@ -1,0 +1,10 @@
+// Converts a TensorFlow Lite file to ONNX in place. It runs in a child process, which limits its memory and time.
+import { readFile, writeFile } from 'node:fs/promises'
+
+import { serveParent } from '#lib/process/serve-parent.ts'
+import { toOnnx } from '#training/tflite/import.ts'
+
+await serveParent(async (work) => {
+  const path = work as string
+  await writeFile(path, toOnnx(await readFile(path)))
+})
