@@ -5,6 +5,8 @@ import { stringify } from 'yaml'
 import { CertificateAuthority, generateServiceAccountKey, type PemPair } from './certificates.ts'
 import { toolPath } from '#build/tools/tools.ts'
 
+const FRONT_PROXY = 'front-proxy-client'
+
 export interface EtcdAddresses {
   readonly dataFolder: string
   readonly clientUrl: string
@@ -53,6 +55,14 @@ export function apiServerCommand(settings: ApiServerSettings): string[] {
     `--service-account-key-file=${file('service-account.key')}`,
     `--service-account-signing-key-file=${file('service-account.key')}`,
     '--service-account-issuer=https://kubernetes.default.svc',
+    // The aggregation layer, as kubeadm and K3s configure it.
+    `--requestheader-client-ca-file=${file('front-proxy-ca.crt')}`,
+    `--requestheader-allowed-names=${FRONT_PROXY}`,
+    '--requestheader-username-headers=X-Remote-User',
+    '--requestheader-group-headers=X-Remote-Group',
+    '--requestheader-extra-headers-prefix=X-Remote-Extra-',
+    `--proxy-client-cert-file=${file('front-proxy.crt')}`,
+    `--proxy-client-key-file=${file('front-proxy.key')}`,
     `--audit-log-path=${settings.auditLog}`,
     `--audit-policy-file=${file('audit-policy.yaml')}`,
     '--audit-log-maxsize=100',
@@ -80,6 +90,9 @@ export async function writeCredentials(folder: string, addresses: readonly strin
   await writePair(folder, 'ca', { certificate: authority.certificate, key: authority.keyPem })
   await writePair(folder, 'api-server', server)
   await writePair(folder, 'admin', admin)
+  const proxyAuthority = await CertificateAuthority.create('front-proxy-ca')
+  await writeFile(path.join(folder, 'front-proxy-ca.crt'), proxyAuthority.certificate)
+  await writePair(folder, 'front-proxy', await proxyAuthority.user(FRONT_PROXY, []))
   await secret('service-account.key', generateServiceAccountKey())
   await writeFile(path.join(folder, 'audit-policy.yaml'), auditPolicy)
   return { authority, admin }

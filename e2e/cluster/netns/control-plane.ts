@@ -131,6 +131,8 @@ function clusterApiServer(layout: NetnsLayout, block: AddressBlock, etcdUrl: str
       '--authorization-mode=Node,RBAC',
       '--enable-admission-plugins=NodeRestriction',
       '--allow-privileged=true',
+      // The host runs no kube-proxy, so it reaches pods but not Services.
+      '--enable-aggregator-routing=true',
       `--kubelet-certificate-authority=${file('ca.crt')}`,
       `--kubelet-client-certificate=${file('kubelet-client.crt')}`,
       `--kubelet-client-key=${file('kubelet-client.key')}`,
