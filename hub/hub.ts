@@ -7,6 +7,8 @@ import { Collectors, type ProfileKey } from './fleet/collectors.ts'
 import { toCampaignChange, toModelChange, toProfileChange, createControlService } from './api/control.ts'
 import { AgentStreams } from './fleet/agent-streams.ts'
 import { createDistributionService } from './api/distribution.ts'
+import { Pushes } from './api/subresources/pushes.ts'
+import { createSubresourcesService } from './api/subresources/service.ts'
 import { Fleet } from './fleet/fleet.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
@@ -43,6 +45,7 @@ import {
   DistributionService,
   ParticipationService,
   RecoveryService,
+  SubresourcesService,
 } from '#federation/wire/generated/tributary.ts'
 
 export async function runHub(options: HubOptions): Promise<RunningHub> {
@@ -82,6 +85,7 @@ class Hub {
   readonly #fleet: Fleet
   readonly #models: Models
   readonly #campaigns: Campaigns
+  readonly #pushes: Pushes
   readonly #mirrors = new Mirrors(() => this.#campaigns.all())
 
   static async open(options: HubOptions): Promise<Hub> {
@@ -96,6 +100,7 @@ class Hub {
       await hub.#models.load()
       await hub.#campaigns.load()
     })
+    await hub.#pushes.load()
     hub.#sweep()
     return hub
   }
@@ -138,6 +143,7 @@ class Hub {
         this.#campaigns.modelChanged(model.plan.uid)
       },
     })
+    this.#pushes = new Pushes(directory, { blobs: this.#blobs, models: this.#models, clock, logger, sweep })
     const baseVersion = (uid: string, wanted: number): BaseVersion | undefined =>
       this.#models.baseVersion(uid, wanted)
     const shared = { spares: this.#spares, clock, logger, metrics: this.#metrics }
@@ -174,6 +180,7 @@ class Hub {
   async stop(): Promise<void> {
     this.#changes.stop()
     this.#agents.stop()
+    await this.#pushes.stop()
     await this.#campaigns.stop()
     await this.#models.stop()
     await this.#fleet.stop()
@@ -200,12 +207,19 @@ class Hub {
     }
     const uploads = { ...distribution, blobs: this.#blobs, idleMs: this.#options.idleMs ?? DEFAULT_IDLE_MS }
     const aggregation = { ...shared, campaigns, tokenKeys, agentUsername }
+    const files = {
+      ...control,
+      blobs: this.#blobs,
+      pushes: this.#pushes,
+      signingKey: this.#options.signingKey,
+    }
     return [
       { definition: AggregationService, implementation: aggregationService(aggregation) },
       { definition: CollectionService, implementation: createCollectionService(collection) },
       { definition: ControlService, implementation: createControlService(control), bypassesLimit: true },
       { definition: DistributionService, implementation: createDistributionService(distribution) },
       { definition: RecoveryService, implementation: createRecoveryService(uploads) },
+      { definition: SubresourcesService, implementation: createSubresourcesService(files) },
       { definition: ParticipationService, implementation: participationService({ ...shared, campaigns }) },
     ]
   }

@@ -971,6 +971,26 @@ export interface ActuatorReport_IgnoredEntry {
   value: number;
 }
 
+export interface SubresourceRequest {
+  modelUid: string;
+  /** such as push */
+  subresource: string;
+  user: string;
+  /** the query of the user's request */
+  parameters: { [key: string]: string };
+  body: Buffer;
+}
+
+export interface SubresourceRequest_ParametersEntry {
+  key: string;
+  value: string;
+}
+
+export interface SubresourceResponse {
+  contentType: string;
+  body: Buffer;
+}
+
 export interface WatchRequest {
 }
 
@@ -9525,6 +9545,254 @@ export const ActuatorReport_IgnoredEntry: MessageFns<ActuatorReport_IgnoredEntry
     const message = createBaseActuatorReport_IgnoredEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseSubresourceRequest(): SubresourceRequest {
+  return { modelUid: "", subresource: "", user: "", parameters: {}, body: Buffer.alloc(0) };
+}
+
+export const SubresourceRequest: MessageFns<SubresourceRequest> = {
+  encode(message: SubresourceRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.modelUid !== "") {
+      writer.uint32(10).string(message.modelUid);
+    }
+    if (message.subresource !== "") {
+      writer.uint32(18).string(message.subresource);
+    }
+    if (message.user !== "") {
+      writer.uint32(26).string(message.user);
+    }
+    globalThis.Object.entries(message.parameters).forEach(([key, value]: [string, string]) => {
+      SubresourceRequest_ParametersEntry.encode({ key: key as any, value }, writer.uint32(34).fork()).join();
+    });
+    if (message.body.length !== 0) {
+      writer.uint32(42).bytes(message.body);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SubresourceRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSubresourceRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.modelUid = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.subresource = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.user = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            const entry4 = SubresourceRequest_ParametersEntry.decode(reader, reader.uint32());
+            if (entry4.value !== undefined) {
+              message.parameters[entry4.key] = entry4.value;
+            }
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.body = Buffer.from(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SubresourceRequest>): SubresourceRequest {
+    return SubresourceRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SubresourceRequest>): SubresourceRequest {
+    const message = createBaseSubresourceRequest();
+    message.modelUid = object.modelUid ?? "";
+    message.subresource = object.subresource ?? "";
+    message.user = object.user ?? "";
+    message.parameters = (globalThis.Object.entries(object.parameters ?? {}) as [string, string][]).reduce(
+      (acc: { [key: string]: string }, [key, value]: [string, string]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.String(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.body = object.body ?? Buffer.alloc(0);
+    return message;
+  },
+};
+
+function createBaseSubresourceRequest_ParametersEntry(): SubresourceRequest_ParametersEntry {
+  return { key: "", value: "" };
+}
+
+export const SubresourceRequest_ParametersEntry: MessageFns<SubresourceRequest_ParametersEntry> = {
+  encode(message: SubresourceRequest_ParametersEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SubresourceRequest_ParametersEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSubresourceRequest_ParametersEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SubresourceRequest_ParametersEntry>): SubresourceRequest_ParametersEntry {
+    return SubresourceRequest_ParametersEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SubresourceRequest_ParametersEntry>): SubresourceRequest_ParametersEntry {
+    const message = createBaseSubresourceRequest_ParametersEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? "";
+    return message;
+  },
+};
+
+function createBaseSubresourceResponse(): SubresourceResponse {
+  return { contentType: "", body: Buffer.alloc(0) };
+}
+
+export const SubresourceResponse: MessageFns<SubresourceResponse> = {
+  encode(message: SubresourceResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.contentType !== "") {
+      writer.uint32(10).string(message.contentType);
+    }
+    if (message.body.length !== 0) {
+      writer.uint32(18).bytes(message.body);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SubresourceResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSubresourceResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.contentType = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.body = Buffer.from(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SubresourceResponse>): SubresourceResponse {
+    return SubresourceResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SubresourceResponse>): SubresourceResponse {
+    const message = createBaseSubresourceResponse();
+    message.contentType = object.contentType ?? "";
+    message.body = object.body ?? Buffer.alloc(0);
     return message;
   },
 };
@@ -18289,6 +18557,51 @@ export interface ControlClient extends Client {
 export const ControlClient = makeGenericClientConstructor(ControlService, "tributary.v1alpha1.Control") as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): ControlClient;
   service: typeof ControlService;
+  serviceName: string;
+};
+
+/** Carries requests of the aggregated API (federation/wire/subresources.ts) from the operator, which has authorized them. */
+export type SubresourcesService = typeof SubresourcesService;
+export const SubresourcesService = {
+  call: {
+    path: "/tributary.v1alpha1.Subresources/Call" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SubresourceRequest): Buffer => Buffer.from(SubresourceRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SubresourceRequest => SubresourceRequest.decode(value),
+    responseSerialize: (value: SubresourceResponse): Buffer => Buffer.from(SubresourceResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SubresourceResponse => SubresourceResponse.decode(value),
+  },
+} as const;
+
+export interface SubresourcesServer extends UntypedServiceImplementation {
+  call: handleUnaryCall<SubresourceRequest, SubresourceResponse>;
+}
+
+export interface SubresourcesClient extends Client {
+  call(
+    request: SubresourceRequest,
+    callback: (error: ServiceError | null, response: SubresourceResponse) => void,
+  ): ClientUnaryCall;
+  call(
+    request: SubresourceRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SubresourceResponse) => void,
+  ): ClientUnaryCall;
+  call(
+    request: SubresourceRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SubresourceResponse) => void,
+  ): ClientUnaryCall;
+}
+
+export const SubresourcesClient = makeGenericClientConstructor(
+  SubresourcesService,
+  "tributary.v1alpha1.Subresources",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): SubresourcesClient;
+  service: typeof SubresourcesService;
   serviceName: string;
 };
 

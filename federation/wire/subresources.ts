@@ -1,0 +1,98 @@
+// The aggregated API behind `kubectl tributary push`, `pull` and `versions`: its names, limits and JSON documents.
+import { z } from 'zod'
+
+export const API_GROUP = 'subresources.tributary.dev'
+export const API_VERSION = 'v1alpha1'
+export const API_PATH = `/apis/${API_GROUP}/${API_VERSION}`
+export const API_SERVICE_NAME = `${API_VERSION}.${API_GROUP}`
+
+/** The subresources of `edgemodels`. Discovery, authorization and the chart's user roles derive from this table. */
+export const SUBRESOURCES = {
+  push: { verb: 'create', kind: 'EdgeModelPush', role: 'edit' },
+  pull: { verb: 'get', kind: 'EdgeModelPull', role: 'edit' },
+  versions: { verb: 'get', kind: 'EdgeModelVersionList', role: 'view' },
+} as const
+export type Subresource = keyof typeof SUBRESOURCES
+
+export function isSubresource(name: string): name is Subresource {
+  return Object.hasOwn(SUBRESOURCES, name)
+}
+
+/** The largest body of a file transfer. nginx, which often fronts an API server, allows this much by default. */
+export const MAX_TRANSFER_BYTES = 1024 * 1024
+
+const count = z.int().min(0)
+
+/** The response to each request of a push. The client repeats `uid` and `after` in its later requests. */
+export const PushState = z.object({
+  uid: z.string(),
+  /** The model's highest version when the push began. A later version with this file is the result of the push. */
+  after: count,
+  /** The offset that the hub expects next. */
+  received: count,
+  result: z
+    .discriminatedUnion('outcome', [
+      z.object({
+        outcome: z.enum(['Published', 'Unchanged']),
+        version: count,
+        warning: z.string().optional(),
+      }),
+      z.object({ outcome: z.literal('Rejected'), reason: z.string(), message: z.string() }),
+    ])
+    .optional(),
+})
+export type PushState = z.infer<typeof PushState>
+export type PushResult = NonNullable<PushState['result']>
+
+/** The response to a pull that names no file. */
+export const SignedVersion = z.object({
+  uid: z.string(),
+  /** The UID in the manifest. It differs from `uid` after a restore. */
+  signedUid: z.string(),
+  version: count,
+  /** The DSSE envelope, in base64. */
+  manifest: z.base64(),
+  /** PEM. */
+  publicKey: z.string(),
+  tfliteOmission: z.string().optional(),
+})
+export type SignedVersion = z.infer<typeof SignedVersion>
+
+export const VersionSummary = z.looseObject({
+  version: count,
+  digest: z.string(),
+  created: z.string(),
+  /** Stable, RollingOut, Rejected, Pruned or Lost. */
+  states: z.array(z.string()),
+  /** The nodes whose agents last reported this version. `names` has the first few. */
+  nodes: z.object({ count, names: z.array(z.string()) }),
+  /** The remaining fields are absent for a lost version. */
+  size: count.optional(),
+  formats: z.array(z.string()).optional(),
+  origin: z
+    .looseObject({
+      /** Source, Push, Promotion or Training. */
+      type: z.string(),
+      uri: z.string().optional(),
+      digest: z.string().optional(),
+      /** The FederatedRound's name, while it exists. */
+      campaign: z.string().optional(),
+      campaignUid: z.string().optional(),
+      round: count.optional(),
+    })
+    .optional(),
+  /** `version` is absent if the parent belongs to another model. */
+  parent: z.object({ digest: z.string(), version: count.optional() }).optional(),
+  metrics: z.record(z.string(), z.number().nullable()).optional(),
+  participants: count.optional(),
+  samples: count.optional(),
+})
+export type VersionSummary = z.infer<typeof VersionSummary>
+
+/** Newest first. If `before` is set, there are older versions: pass it as a parameter to get them. */
+export const VersionPage = z.object({
+  uid: z.string(),
+  items: z.array(VersionSummary),
+  before: count.optional(),
+})
+export type VersionPage = z.infer<typeof VersionPage>
