@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { App } from 'cdk8s'
 import { stringify } from 'yaml'
 import { AgentChart } from './agent.ts'
+import { ApiChart, IS_API_ENABLED } from './api.ts'
 import { definitionTemplates } from './crds.ts'
 import { HubChart } from './hub.ts'
 import { laterDefaultsTemplate } from './later-defaults.ts'
@@ -40,6 +41,7 @@ function workloadTemplates(): Record<string, string> {
   return {
     'rbac.yaml': new RbacChart(app, 'rbac').templates(),
     'operator.yaml': new OperatorChart(app, 'operator').templates(),
+    'api.yaml': `{{- if ${IS_API_ENABLED} }}\n${new ApiChart(app, 'api').templates()}{{- end }}\n`,
     'hub.yaml': new HubChart(app, 'hub').templates(),
     'network-policies.yaml': `{{- if .Values.networkPolicy.enabled }}\n${new NetworkPolicyChart(app, 'policies').templates()}{{- end }}\n`,
     'agent.yaml': `{{- if .Values.agent.enabled }}\n${new AgentChart(app, 'agent').templates()}{{- end }}\n`,

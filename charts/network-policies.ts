@@ -1,6 +1,7 @@
 // Optional NetworkPolicies for the operator and the hub. Agents and collectors on the host network are exempt.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
+import { API_PORT, IS_API_ENABLED } from './api.ts'
 import { HEALTH_PORT, HUB_PORT, metadata, selectorLabels } from './common.ts'
 import { block, blockFrom, items, onlyIf } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
@@ -26,7 +27,8 @@ export class NetworkPolicyChart extends TemplateChart {
   constructor(scope: Construct, id: string) {
     super(scope, id)
     this.addPolicy('operator', {
-      ingress: [metrics],
+      // No selector matches the API server. The operator authenticates it by its certificate.
+      ingress: [metrics, onlyIf(IS_API_ENABLED, { ports: [tcp(API_PORT)] })],
       egress: [...clusterServices, { to: podPeers('hub'), ports: [tcp(HUB_PORT)] }],
     })
     this.addPolicy('hub', {

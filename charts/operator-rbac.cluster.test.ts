@@ -41,6 +41,7 @@ describe("operator with the chart's RBAC rules", () => {
       // No hub runs here: the operator must start and report status without a hub.
       TRIBUTARY_HUB_ADDRESS: '127.0.0.1:9',
       TRIBUTARY_HEALTH_PORT: '0',
+      TRIBUTARY_API_PORT: '0',
       KUBECONFIG: await server.kubeconfigFor(ACCOUNT, ['system:authenticated', 'system:serviceaccounts']),
     })
     operator = await startOperator(environment, { ...createHarness(), registry: new Registry() })
@@ -71,6 +72,7 @@ describe("operator with the chart's RBAC rules", () => {
     const { metadata } = (await read('deployment tributary-operator')) as { metadata: { uid?: string } }
     for (const name of [
       'secret tributary-hub-tls',
+      'secret tributary-api-tls',
       'secret tributary-signing-key',
       'configmap tributary-trust',
       'lease tributary-operator',

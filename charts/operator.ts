@@ -2,6 +2,7 @@
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { operatorProtection } from './agent-protection.ts'
+import { apiVariable, operatorApiPort } from './api.ts'
 import { action, plain, text } from './helm.ts'
 import {
   fromPod,
@@ -22,6 +23,8 @@ import {
   variable,
 } from './common.ts'
 import { TemplateChart } from './template-chart.ts'
+
+const ENVIRONMENT = '/spec/template/spec/containers/0/env'
 
 const environment: k8s.EnvVar[] = [
   fromPod('POD_NAME', 'metadata.name'),
@@ -80,6 +83,7 @@ export class OperatorChart extends TemplateChart {
       },
     })
     this.fill(deployment, { '/spec/replicas': plain('operator.replicas'), ...podValues('operator') })
-    this.append(deployment, operatorProtection)
+    const variables = [...(operatorProtection[ENVIRONMENT] ?? []), apiVariable]
+    this.append(deployment, { ...operatorProtection, ...operatorApiPort, [ENVIRONMENT]: variables })
   }
 }

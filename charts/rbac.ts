@@ -3,6 +3,8 @@ import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { GROUP } from '#crds/common/names.ts'
 import { KINDS } from '#crds/definition.ts'
+import { API_GROUP, SUBRESOURCES } from '#federation/wire/subresources.ts'
+import { API_TLS_SECRET } from '#operator/api/names.ts'
 import { AGENT_ACCESS_SECRET } from '#operator/device-profile/agent-access.ts'
 import { IS_PROTECTED } from './agent-protection.ts'
 import {
@@ -54,7 +56,12 @@ const { hubTls, signingKey, trust, deletedCampaigns, lease } = CREATED_BY_OPERAT
 const operatorRules: Rule[] = [
   // RBAC cannot restrict an ordinary create request to one resource name.
   { apiGroups: [''], resources: ['secrets', 'configmaps'], verbs: ['create'] },
-  { apiGroups: [''], resources: ['secrets'], resourceNames: [hubTls, signingKey], verbs: ['get'] },
+  {
+    apiGroups: [''],
+    resources: ['secrets'],
+    resourceNames: [hubTls, signingKey, API_TLS_SECRET],
+    verbs: ['get'],
+  },
   {
     apiGroups: [''],
     resources: ['configmaps'],
@@ -100,6 +107,13 @@ const userRoles = [
   { name: 'deviceprofile-edit', aggregateTo: [], resources: [PROFILES], verbs: [...READ, ...WRITE] },
 ]
 
+/** `tributary-edit` also gets the rules of `tributary-view`, because it may be bound on its own. */
+function listSubresourceRules(userRole: string): Rule[] {
+  return Object.entries(SUBRESOURCES)
+    .filter(([, { role }]) => role === userRole || userRole === 'edit')
+    .map(([name, { verb }]) => ({ apiGroups: [API_GROUP], resources: [`${MODELS}/${name}`], verbs: [verb] }))
+}
+
 export class RbacChart extends TemplateChart {
   constructor(scope: Construct, id: string) {
     super(scope, id)
@@ -120,7 +134,7 @@ export class RbacChart extends TemplateChart {
         name: `tributary-${name}`,
         labels: { ...labels('operator'), ...Object.fromEntries(aggregation) },
       },
-      rules: [{ apiGroups: [GROUP], resources, verbs }],
+      rules: [{ apiGroups: [GROUP], resources, verbs }, ...listSubresourceRules(name)],
     })
   }
 

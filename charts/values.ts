@@ -241,6 +241,17 @@ export const Values = z.strictObject({
     .default('info')
     .describe('Log level of the operator and the hub.'),
   operator: Operator,
+  api: z
+    .strictObject({
+      enabled: z
+        .boolean()
+        .default(true)
+        .describe(
+          "If true, the operator serves and registers it. The API server must reach the operator's pods on port 10250.",
+        ),
+    })
+    .prefault({})
+    .describe('The aggregated API behind `kubectl tributary push`, `pull` and `versions`.'),
   hub: Hub,
   agent: Agent,
   training: Training,

@@ -58,6 +58,8 @@ const OperatorSettings = z.object({
   TRIBUTARY_COLLECTOR: z.string().default('{}').transform(parseJson).pipe(CollectorSettings),
   /** The chart's `trainers.allowed`, as JSON. */
   TRIBUTARY_ALLOWED_TRAINERS: z.string().default('[]').transform(parseJson).pipe(z.array(AllowedTrainer)),
+  /** Port of the aggregated API, on the pod and on its Service. Absent: the API is off. */
+  TRIBUTARY_API_PORT: port.optional(),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),
   TRIBUTARY_TOKEN_FILE: z.string().default('/var/run/secrets/tributary/token'),
   TRIBUTARY_REQUEST_TIMEOUT_SECONDS: seconds.default(60),

@@ -3,9 +3,11 @@ import { hostname } from 'node:os'
 import type { Registry } from 'prom-client'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { tokenFromFile } from '#federation/wire/token.ts'
-import { ensureTrust } from './bootstrap/trust.ts'
+import { type RunningApi, startApi } from './api/start.ts'
+import { ensureApiCertificates, ensureTrust } from './bootstrap/trust.ts'
 import type { PodSettings } from './federated-round/training-pod/training-pod.ts'
 import { createControlClient } from './hub-client/hub-client.ts'
+import { createSubresourceClient } from './hub-client/subresource-client.ts'
 import { diagnoseHub } from './runtime/system-pods.ts'
 import { createKubeClient } from './kube/client.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
@@ -53,21 +55,18 @@ export async function startOperator(
   })
   // Set once the caches have started, which is before the first hub call.
   const known: { caches?: Caches } = {}
-  const hub = createControlClient(
-    {
-      diagnose: () => known.caches && diagnoseHub(known.caches.ownPods, known.caches.nodes),
-      endpoint: {
-        ...resolveHubAddress(environment),
-        authority: trust.hubAuthority,
-        readToken: tokenFromFile(environment.TRIBUTARY_TOKEN_FILE),
-      },
-      random,
-      onStreamError: (message) => {
-        log.warn({ message }, 'lost the stream of changes from the hub; reconnecting')
-      },
+  const connection = {
+    diagnose: () => known.caches && diagnoseHub(known.caches.ownPods, known.caches.nodes),
+    endpoint: {
+      ...resolveHubAddress(environment),
+      authority: trust.hubAuthority,
+      readToken: tokenFromFile(environment.TRIBUTARY_TOKEN_FILE),
     },
-    () => clock.now(),
-  )
+  }
+  const onStreamError = (message: string): void => {
+    log.warn({ message }, 'lost the stream of changes from the hub; reconnecting')
+  }
+  const hub = createControlClient({ ...connection, random, onStreamError }, () => clock.now())
   const options: OperatorOptions = {
     client,
     hub,
@@ -83,15 +82,35 @@ export async function startOperator(
     agentLimitBytes: environment.TRIBUTARY_AGENT_RESOURCES,
     allowedTrainers: environment.TRIBUTARY_ALLOWED_TRAINERS,
   }
+  const api = await startApiIfEnabled(environment, options, connection)
   const watches = startCaches(options)
   known.caches = watches.caches
-  return runElection(options, watches, { environment, ownerReferences: trust.owner })
+  return runElection(options, watches, { environment, ownerReferences: trust.owner, api })
+}
+
+async function startApiIfEnabled(
+  environment: OperatorEnvironment,
+  { client, clock, log, installation }: OperatorOptions,
+  connection: Parameters<typeof createSubresourceClient>[0],
+): Promise<RunningApi | undefined> {
+  const { TRIBUTARY_API_PORT: port, POD_NAMESPACE: namespace, POD_NAME: pod } = environment
+  if (port === undefined) return undefined
+  const trust = { client, namespace, deployment: environment.TRIBUTARY_DEPLOYMENT_NAME, now: clock.now() }
+  const certificates = await ensureApiCertificates(trust, installation.ownerReferences)
+  const hub = createSubresourceClient(connection, () => clock.now())
+  return startApi({ client, clock, log, namespace, pod, port, certificates, hub })
+}
+
+interface ElectionContext {
+  environment: OperatorEnvironment
+  ownerReferences: OwnerReference[]
+  api: RunningApi | undefined
 }
 
 async function runElection(
   options: OperatorOptions,
   watches: OperatorCaches,
-  { environment, ownerReferences }: { environment: OperatorEnvironment; ownerReferences: OwnerReference[] },
+  { environment, ownerReferences, api }: ElectionContext,
 ): Promise<RunningOperator> {
   const { client, clock, random, log, metrics, registry } = options
   const synced = () =>
@@ -130,6 +149,7 @@ async function runElection(
   return {
     lost: lost.promise,
     stop: async () => {
+      await api?.stop()
       await leading?.then((running) => running.stop()).catch(() => undefined)
       await election.stop()
       await watches.stop()

@@ -77,6 +77,12 @@ operator:
     # Annotations of the service account.
     annotations: {}
 
+# The aggregated API behind `kubectl tributary push`, `pull` and `versions`.
+api:
+  # If true, the operator serves and registers it. The API server must reach the operator's pods on port
+  # 10250.
+  enabled: true
+
 # The hub, which receives and merges updates, and stores and distributes model versions.
 hub:
   # Required. The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843.

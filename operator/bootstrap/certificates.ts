@@ -1,11 +1,11 @@
-// Generates the hub's CA and TLS certificate. A fixed server name makes the certificate valid at any address.
+// Generates a CA and a TLS server certificate. The hub's has a fixed server name, so it is valid at any address.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
 import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
 
-export interface HubCertificates {
-  /** CA certificate (PEM) that edge nodes trust. */
+export interface ServerCertificates {
+  /** CA certificate (PEM) that clients trust. */
   authority: string
   certificate: string
   key: string
@@ -16,14 +16,21 @@ const TEN_YEARS_MS = 3650 * 24 * 3600 * 1000
 /** Certificates are backdated because the clocks of edge nodes may be behind. */
 const BACKDATED_MS = 24 * 3600 * 1000
 
-/** Creates a CA, signs the hub's certificate with it, and discards the CA's private key. */
-export async function createHubCertificates(now: number): Promise<HubCertificates> {
+export function createHubCertificates(now: number): Promise<ServerCertificates> {
+  return createServerCertificates({ name: HUB_SERVER_NAME, host: HUB_SERVER_NAME }, now)
+}
+
+/** Creates a CA, signs the server's certificate with it, and discards the CA's private key. */
+export async function createServerCertificates(
+  { name, host }: { name: string; host: string },
+  now: number,
+): Promise<ServerCertificates> {
   x509.cryptoProvider.set(webcrypto as never)
   const validity = { notBefore: new Date(now - BACKDATED_MS), notAfter: new Date(now + TEN_YEARS_MS) }
   const authorityKeys = await generateKeys()
   const authority = await x509.X509CertificateGenerator.createSelfSigned({
     ...validity,
-    name: 'CN=tributary-hub-ca',
+    name: `CN=${name}-ca`,
     keys: authorityKeys,
     signingAlgorithm: ALGORITHM,
     extensions: [
@@ -35,7 +42,7 @@ export async function createHubCertificates(now: number): Promise<HubCertificate
   const keys = await generateKeys()
   const certificate = await x509.X509CertificateGenerator.create({
     ...validity,
-    subject: `CN=${HUB_SERVER_NAME}`,
+    subject: `CN=${name}`,
     issuer: authority.subject,
     publicKey: keys.publicKey,
     signingKey: authorityKeys.privateKey,
@@ -44,7 +51,7 @@ export async function createHubCertificates(now: number): Promise<HubCertificate
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      new x509.SubjectAlternativeNameExtension([{ type: 'dns', value: HUB_SERVER_NAME }]),
+      new x509.SubjectAlternativeNameExtension([{ type: 'dns', value: host }]),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
       await x509.AuthorityKeyIdentifierExtension.create(authorityKeys.publicKey),
     ],

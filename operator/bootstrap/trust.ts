@@ -1,12 +1,13 @@
 // Creates the hub's certificate and the model signing key. Publishes their public parts to agents in a ConfigMap. The
-// operator's Deployment owns all three objects, so an uninstall removes them.
+// operator's Deployment owns all these objects, so an uninstall removes them.
 import { generateKeyPairSync } from 'node:crypto'
 import type { KubeClient } from '../kube/api.ts'
 import { isConflict } from '../kube/errors.ts'
 import { configMaps, deployments, secrets } from '../kube/resources.ts'
 import type { Secret } from '../kube/resources.ts'
 import type { OwnerReference } from '../kube/types.ts'
-import { createHubCertificates } from './certificates.ts'
+import { API_NAME, API_TLS_SECRET } from '../api/names.ts'
+import { createHubCertificates, createServerCertificates, type ServerCertificates } from './certificates.ts'
 
 export const HUB_TLS_SECRET = 'tributary-hub-tls'
 export const SIGNING_SECRET = 'tributary-signing-key'
@@ -32,14 +33,9 @@ export interface TrustOptions {
 /** Reads the existing objects and creates the missing ones. Never replaces a key. */
 export async function ensureTrust(options: TrustOptions): Promise<Trust> {
   const owner = await fetchOwnerReferences(options)
-  const tls = await ensureSecret(options, owner, HUB_TLS_SECRET, async () => {
-    const certificates = await createHubCertificates(options.now)
-    return {
-      'ca.crt': certificates.authority,
-      'tls.crt': certificates.certificate,
-      'tls.key': certificates.key,
-    }
-  })
+  const tls = await ensureSecret(options, owner, HUB_TLS_SECRET, async () =>
+    toEntries(await createHubCertificates(options.now)),
+  )
   const signing = await ensureSecret(options, owner, SIGNING_SECRET, () => {
     const pair = generateKeyPairSync('ed25519', {
       privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
@@ -54,6 +50,23 @@ export async function ensureTrust(options: TrustOptions): Promise<Trust> {
   }
   await ensureTrustConfigMap(options, owner, trust)
   return trust
+}
+
+/** The certificate of the aggregated API. The API server verifies the name of its Service. */
+export async function ensureApiCertificates(
+  options: TrustOptions,
+  owner: OwnerReference[],
+): Promise<ServerCertificates> {
+  const names = { name: API_NAME, host: `${API_NAME}.${options.namespace}.svc` }
+  const secret = await ensureSecret(options, owner, API_TLS_SECRET, async () =>
+    toEntries(await createServerCertificates(names, options.now)),
+  )
+  const read = (key: string): string => readSecretEntry(secret, key)
+  return { authority: read('ca.crt'), certificate: read('tls.crt'), key: read('tls.key') }
+}
+
+function toEntries({ authority, certificate, key }: ServerCertificates): Record<string, string> {
+  return { 'ca.crt': authority, 'tls.crt': certificate, 'tls.key': key }
 }
 
 async function fetchOwnerReferences({

@@ -11,6 +11,7 @@ export interface TransportRequest {
   method: string
   /** Path and query, relative to the server's address. */
   path: string
+  /** Bytes are sent as they are, and any other value as JSON. */
   body?: { contentType: string; value: unknown } | undefined
   /** Timeout for the whole response. For a stream, it covers only the headers. */
   timeoutMs: number
@@ -131,7 +132,7 @@ function sendRequest(
   options: https.RequestOptions,
   request: TransportRequest,
 ): Promise<http.IncomingMessage> {
-  const payload = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body.value))
+  const payload = request.body === undefined ? undefined : encodeBody(request.body.value)
   const headers: http.OutgoingHttpHeaders = { ...(options.headers as http.OutgoingHttpHeaders) }
   if (request.body && payload) {
     headers['content-type'] = request.body.contentType
@@ -144,6 +145,10 @@ function sendRequest(
     outgoing.on('error', reject)
     outgoing.end(payload)
   })
+}
+
+function encodeBody(value: unknown): Uint8Array {
+  return value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value))
 }
 
 async function readBody(response: http.IncomingMessage, maxBytes: number): Promise<Buffer> {

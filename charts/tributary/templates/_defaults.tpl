@@ -7,6 +7,8 @@ operator:
     retryPeriodSeconds: 2
   requestTimeoutSeconds: 60
   priorityClassName: ""
+api:
+  enabled: true
 hub:
   allowedSources:
     - "*"

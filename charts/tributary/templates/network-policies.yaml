@@ -33,6 +33,11 @@ spec:
         - protocol: TCP
           port: 8080
     {{- end }}
+    {{- if .Values.api.enabled }}
+    - ports:
+        - protocol: TCP
+          port: 10250
+    {{- end }}
   egress:
     {{- with (include "tributary.apiServerRule" . | fromYaml) }}
     -

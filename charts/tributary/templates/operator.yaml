@@ -84,6 +84,10 @@ spec:
             - name: TRIBUTARY_AGENT_TOKENS_FOLDER
               value: /etc/tributary/agent-tokens
             {{- end }}
+            {{- if .Values.api.enabled }}
+            - name: TRIBUTARY_API_PORT
+              value: "10250"
+            {{- end }}
           image: {{ include "tributary.image" (list .Values.image.operator .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.operator.pullPolicy }}
           livenessProbe:
@@ -96,6 +100,10 @@ spec:
           ports:
             - containerPort: 8080
               name: health
+            {{- if .Values.api.enabled }}
+            - name: api
+              containerPort: 10250
+            {{- end }}
           readinessProbe:
             httpGet:
               path: /readyz

@@ -240,6 +240,7 @@ rules:
     resourceNames:
       - tributary-hub-tls
       - tributary-signing-key
+      - tributary-api-tls
     resources:
       - secrets
     verbs:
@@ -324,6 +325,12 @@ rules:
       - get
       - list
       - watch
+  - apiGroups:
+      - subresources.tributary.dev
+    resources:
+      - edgemodels/versions
+    verbs:
+      - get
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -353,6 +360,24 @@ rules:
       - patch
       - delete
       - deletecollection
+  - apiGroups:
+      - subresources.tributary.dev
+    resources:
+      - edgemodels/push
+    verbs:
+      - create
+  - apiGroups:
+      - subresources.tributary.dev
+    resources:
+      - edgemodels/pull
+    verbs:
+      - get
+  - apiGroups:
+      - subresources.tributary.dev
+    resources:
+      - edgemodels/versions
+    verbs:
+      - get
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

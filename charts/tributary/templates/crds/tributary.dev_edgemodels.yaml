@@ -85,10 +85,10 @@ spec:
                       type: string
                       maxLength: 2048
                       x-kubernetes-validations:
-                        - rule: self.matches(r'^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*)$')
-                          message: must be configmap://NAME/KEY or https://HOST/PATH
-                          messageExpression: "'\"' + self + '\": must be configmap://NAME/KEY or https://HOST/PATH'"
-                      description: "Location of the first version: configmap://NAME/KEY for a ConfigMap in the same namespace (below 1 MiB), or https://HOST/PATH."
+                        - rule: self.matches(r'^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*|oci:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)+(:[a-zA-Z0-9_][-._a-zA-Z0-9]*|(:[a-zA-Z0-9_][-._a-zA-Z0-9]*)?@sha256:[0-9a-f]{64})|s3:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/.*[^/]|hf:\/\/[a-zA-Z0-9_][-._a-zA-Z0-9]*\/[a-zA-Z0-9_][-._a-zA-Z0-9]*(:[^\s/:]+)?\/.*[^/]|edgemodel:\/\/([-a-z0-9]+\/)?[-a-z0-9.]+:[1-9][0-9]{0,8})$')
+                          message: must be configmap://NAME/KEY or https://HOST/PATH or oci://HOST/REPOSITORY:TAG (or @DIGEST) or s3://BUCKET/KEY or hf://OWNER/REPO[:REVISION]/PATH or edgemodel://[NAMESPACE/]NAME:VERSION
+                          messageExpression: "'\"' + self + '\": must be configmap://NAME/KEY or https://HOST/PATH or oci://HOST/REPOSITORY:TAG (or @DIGEST) or s3://BUCKET/KEY or hf://OWNER/REPO[:REVISION]/PATH or edgemodel://[NAMESPACE/]NAME:VERSION'"
+                      description: "Location of the file: configmap://NAME/KEY (same namespace, below 1 MiB), https://HOST/PATH, oci://HOST/REPOSITORY:TAG or @DIGEST, s3://BUCKET/KEY, hf://OWNER/REPO[:REVISION]/PATH, or edgemodel://[NAMESPACE/]NAME:VERSION for a version of another EdgeModel. docs/guides/sources.md describes credentials."
                     digest:
                       description: Expected digest of the file, sha256:HEX. Required for https.
                       type: string
@@ -97,6 +97,14 @@ spec:
                         - rule: self.matches(r'^sha256:[0-9a-f]{64}$')
                           message: "must be sha256: followed by 64 lower-case hexadecimal digits"
                           messageExpression: "'\"' + self + '\": must be sha256: followed by 64 lower-case hexadecimal digits'"
+                    revision:
+                      description: Set a number that you have not used before to read the source again, after its tag has moved or its content has changed.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                    force:
+                      description: Makes a version even if the file is already in the lineage. It does so once; change revision to repeat it.
+                      type: boolean
                   required:
                     - storageUri
                   x-kubernetes-validations:
@@ -104,7 +112,25 @@ spec:
                       message: an https storageUri requires a digest, sha256:HEX of the file
                       messageExpression: "'\"' + self.storageUri + '\": an https storageUri requires a digest, sha256:HEX of the file'"
                       fieldPath: .digest
-                  description: A single ONNX file with embedded float32 parameters and standard operators only, or a safetensors file for a container trainer. The format is detected from the content. Immutable.
+                  description: A single ONNX file with embedded float32 parameters and standard operators only, a float TensorFlow Lite file, or a safetensors file for a container trainer. The format is detected from the content. A change makes the next version. If unset, the model waits for a push.
+                promotion:
+                  type: object
+                  properties:
+                    allowedNamespaces:
+                      maxItems: 100
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be the name of a namespace
+                            messageExpression: "'\"' + self + '\": must be the name of a namespace'"
+                      x-kubernetes-list-type: set
+                      description: Namespaces whose EdgeModels may copy any version of this model.
+                  required:
+                    - allowedNamespaces
+                  description: Who may name a version of this model as an edgemodel:// source. If unset, only EdgeModels in the same namespace.
                 inputs:
                   minItems: 1
                   maxItems: 1
@@ -1019,12 +1045,7 @@ spec:
                       message: "adopt and discard name the same UID: remove one"
                       fieldPath: .discard
                   description: Resolves `HubDataLost` and `AdoptionRequired`. Each field names its target, so it is safe to leave in Git.
-              required:
-                - source
               x-kubernetes-validations:
-                - rule: self.source == oldSelf.source
-                  message: "source cannot be changed: create another EdgeModel"
-                  fieldPath: .source
                 - rule: "has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs && self.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : []) == oldSelf.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : [])))"
                   message: "inputs cannot be changed: create another EdgeModel"
                   fieldPath: .inputs
@@ -1059,7 +1080,7 @@ spec:
                   type: string
                   maxLength: 32
                 parameterCount:
-                  description: Number of trainable parameters.
+                  description: Number of trainable parameters of the stable version, or of the latest one without spec.rollout.
                   type: integer
                   minimum: 0
                 format:
@@ -1089,6 +1110,29 @@ spec:
                         description: Digest of the version that training started from.
                         type: string
                         maxLength: 71
+                      origin:
+                        type: object
+                        properties:
+                          type:
+                            type: string
+                            maxLength: 32
+                            description: Source, Push or Promotion.
+                          uri:
+                            description: The storageUri, with its tag or branch resolved, and without its query.
+                            type: string
+                            maxLength: 2048
+                          digest:
+                            type: string
+                            maxLength: 71
+                            description: sha256 of the file as it was supplied.
+                        required:
+                          - type
+                          - digest
+                        description: Where an imported version comes from. Absent for a trained one, and if 0.2.0 or older stored it.
+                      warning:
+                        description: What an imported file lacks that a campaign would have learned.
+                        type: string
+                        maxLength: 512
                       createdAt:
                         type: string
                         format: date-time
@@ -1110,7 +1154,7 @@ spec:
                         type: integer
                         minimum: 0
                       metrics:
-                        description: Federated evaluation of this version.
+                        description: Federated evaluation of this version. A promoted version keeps its metrics.
                         type: object
                         additionalProperties:
                           type: number
@@ -1194,6 +1238,24 @@ spec:
                     - personalized
                     - global
                   description: "The models that nodes serve, as last reported. Present if a campaign has personalization.serve: Personalized."
+                source:
+                  type: object
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 32
+                      description: Hash of the spec.source that this status describes.
+                    digest:
+                      description: Digest of the file that the source resolved to.
+                      type: string
+                      maxLength: 71
+                    version:
+                      description: The version that has this file.
+                      type: integer
+                      minimum: 1
+                  required:
+                    - id
+                  description: What spec.source resolved to. The condition SourceImported has the details.
                 history:
                   type: object
                   properties:
@@ -1216,6 +1278,28 @@ spec:
                       items:
                         type: integer
                         minimum: 1
+                    imports:
+                      maxItems: 50
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          sourceId:
+                            description: Hash of the spec.source. Absent for a push.
+                            type: string
+                            maxLength: 32
+                          digest:
+                            description: sha256 of the file. Absent if it was not read.
+                            type: string
+                            maxLength: 71
+                          version:
+                            description: The version that has the file.
+                            type: integer
+                            minimum: 1
+                          duplicate:
+                            description: True if that version existed before.
+                            type: boolean
+                      description: The first and the latest imports, so that a hub that has lost its volume does not repeat one.
                   required:
                     - uid
                     - revision
