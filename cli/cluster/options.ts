@@ -1,5 +1,5 @@
 // The arguments that commands for an EdgeModel on a cluster share.
-import { type Command, InvalidArgumentError } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 
 const UNIT_SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600 }
 
@@ -34,4 +34,11 @@ export function parseDuration(argument: string): number {
   const seconds = UNIT_SECONDS[unit]
   if (!seconds) throw new InvalidArgumentError('Expected a duration, such as 90s, 10m or 2h.')
   return Number(count) * seconds
+}
+
+export function addTimeoutOption(command: Command): Command {
+  const description = 'how long to wait without progress, such as 90s or 10m; 0 waits forever'
+  return command.addOption(
+    new Option('-t, --timeout <duration>', description).argParser(parseDuration).default(600, '10m'),
+  )
 }

@@ -1,0 +1,67 @@
+// Verifies what the cluster says about a version, and picks the file to download from the signed manifest alone.
+import { createPublicKey, type KeyObject } from 'node:crypto'
+import { EnvelopeError, keyId } from '#federation/artifact/dsse.ts'
+import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
+import type { SignedVersion } from '#federation/wire/subresources.ts'
+
+export type Format = 'onnx' | 'safetensors' | 'tflite'
+
+export interface Download {
+  readonly file: 'model' | 'tflite'
+  readonly digest: string
+  readonly size: number
+  readonly format: Format
+  /** The file is ONNX, and the output is its weights. */
+  readonly extractsWeights: boolean
+}
+
+/** @param source names the key in the error */
+export function parsePublicKey(pem: string, source: string): KeyObject {
+  try {
+    const key = createPublicKey(pem)
+    if (key.asymmetricKeyType === 'ed25519') return key
+  } catch {
+    // OpenSSL's message does not help.
+  }
+  throw new Error(`${source} is not an Ed25519 public key in PEM format`)
+}
+
+/** One key signs all models, so the signature alone does not show that this is the requested version. */
+export function verifyVersion(
+  signed: SignedVersion,
+  key: KeyObject,
+  wanted: { namespace: string; name: string; version: number | undefined },
+): ModelVersionManifest {
+  const manifest = verifySignature(signed, key)
+  const describe = ({ namespace, name, version = signed.version }: typeof wanted, uid?: string): string =>
+    `version ${version} of ${namespace}/${name} (UID ${uid ?? signed.signedUid})`
+  const [found, expected] = [describe(manifest, manifest.uid), describe(wanted)]
+  if (found !== expected) throw new Error(`the signed manifest is for ${found}; expected ${expected}`)
+  return manifest
+}
+
+function verifySignature({ manifest, version }: SignedVersion, key: KeyObject): ModelVersionManifest {
+  try {
+    return verifyManifest(Buffer.from(manifest, 'base64'), [key])
+  } catch (error) {
+    if (!(error instanceof EnvelopeError)) throw error
+    throw new Error(`version ${version} failed verification with key ${keyId(key)}: ${error.message}`, {
+      cause: error,
+    })
+  }
+}
+
+/** @param omission why the version has no TensorFlow Lite form */
+export function chooseDownload(
+  { version, model, tflite, format: own }: ModelVersionManifest,
+  format: Format = own ?? 'onnx',
+  omission = 'only models that start from a .tflite file have one',
+): Download {
+  if (format === 'tflite') {
+    if (tflite) return { file: 'tflite', ...tflite, format, extractsWeights: false }
+    throw new Error(`version ${version} has no TensorFlow Lite form: ${omission}`)
+  }
+  if (format === 'onnx' && own !== undefined)
+    throw new Error(`version ${version} has only weights and no graph; use --format ${own}`)
+  return { file: 'model', ...model, format, extractsWeights: format === 'safetensors' && own === undefined }
+}

@@ -1,0 +1,45 @@
+// Formats a lineage as a table.
+import type { VersionSummary } from '#federation/wire/subresources.ts'
+import { alignColumns } from '../output/table.ts'
+
+const NONE = '-'
+const MAX_METRICS = 3
+
+export function formatVersions(items: readonly VersionSummary[], isWide: boolean): string {
+  const header = ['VERSION', 'STATE', 'NODES', 'PARENT', 'ORIGIN', 'METRICS']
+  const rows = items.map((item) => {
+    const { version, states, nodes, created, digest, formats = [] } = item
+    const cells = [`v${version}`, states.join(), String(nodes.count), formatParent(item), formatOrigin(item)]
+    const wide = [
+      created.replace(/\.\d+Z$/, 'Z'),
+      formats.join(),
+      digest,
+      formatList(nodes.names, nodes.count),
+    ]
+    return [...cells, formatMetrics(item, isWide), ...(isWide ? wide : [])].map((cell) => cell || NONE)
+  })
+  return alignColumns([isWide ? [...header, 'CREATED', 'FORMATS', 'DIGEST', 'NODE NAMES'] : header, ...rows])
+}
+
+function formatParent({ parent }: VersionSummary): string {
+  if (!parent) return ''
+  return parent.version === undefined ? parent.digest.slice(0, 'sha256:'.length + 12) : `v${parent.version}`
+}
+
+function formatOrigin({ origin }: VersionSummary): string {
+  if (!origin) return ''
+  const { type, uri, campaign, round } = origin
+  const training = round === undefined ? undefined : `${campaign ?? '(deleted campaign)'}, round ${round}`
+  return [type, uri ?? training ?? []].flat().join(' ')
+}
+
+function formatMetrics({ metrics = {} }: VersionSummary, isWide: boolean): string {
+  const all = Object.entries(metrics).map(
+    ([name, value]) => `${name}=${Number((value ?? NaN).toPrecision(4))}`,
+  )
+  return formatList(isWide ? all : all.slice(0, MAX_METRICS), all.length)
+}
+
+function formatList(shown: readonly string[], total: number): string {
+  return shown.join() + (total > shown.length ? ` +${total - shown.length} more` : '')
+}
