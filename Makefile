@@ -112,6 +112,9 @@ package: deps ## Build the self-contained npm package of the tributary CLI into 
 release: deps ## Build the release into dist/release: chart, images, CLI and SBOM
 	node build/release/main.ts
 
+publish: deps ## Build the release and push its images and chart: REGISTRY=host/path [CA_FILE=ca.pem] [PLAIN_HTTP=1] [FROM=dist/release]
+	@node build/release/publish/main.ts --registry='$(REGISTRY)' --ca-file='$(CA_FILE)' --plain-http='$(PLAIN_HTTP)' --from='$(FROM)'
+
 images: deps ## Build both container images for this machine's cluster
 	node build/images/build.ts
 

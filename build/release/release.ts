@@ -16,7 +16,7 @@ import { generateSbom, type Commit } from './sbom.ts'
 import { buildNpmPackage } from './npm-package.ts'
 
 const { version } = packageDescription
-const architectures = ['amd64', 'arm64'] as const
+export const architectures = ['amd64', 'arm64'] as const
 
 export const releaseFiles = {
   chart: `tributary-chart-${version}.tgz`,
@@ -60,8 +60,8 @@ async function readCleanCommit(): Promise<Commit> {
 }
 
 /** Equivalent to `helm package`, but reproducible: Helm writes timestamps into the archive. */
-export async function packChart(file: string): Promise<void> {
-  const source = [`--directory=${path.join(checkoutFolder, 'charts')}`, 'tributary']
+export async function packChart(file: string, parent = path.join(checkoutFolder, 'charts')): Promise<void> {
+  const source = [`--directory=${parent}`, 'tributary']
   const compressed = ['--use-compress-program=gzip --no-name', `--file=${file}`]
   await run('tar', ['--create', ...compressed, ...REPRODUCIBLE_TAR_FLAGS, ...source])
 }
