@@ -17,8 +17,9 @@ const HUB_DIRECTORY = '/var/lib/tributary-hub'
 const IMAGE_USER = 65532
 
 export interface Release {
-  /** A chart directory or archive. */
+  /** A chart directory, archive or oci:// reference. */
   readonly chart: string
+  readonly helmFlags?: readonly string[]
   /** The image tag. Defaults to the tag in the chart. */
   readonly tag?: string
   /** If true, running agents are not upgraded. */
@@ -48,7 +49,7 @@ export async function installRelease(cluster: Cluster, release: Release): Promis
     ...release.values,
   }
   await clearInterruptedInstall(cluster)
-  const args = ['upgrade', '--install', 'tributary', release.chart]
+  const args = ['upgrade', '--install', 'tributary', release.chart, ...(release.helmFlags ?? [])]
   await run(
     toolPath('helm'),
     [

@@ -7,6 +7,8 @@ export const sandboxImage = 'docker.io/tributary/pause:dev'
 export const containerdSocket = '/run/containerd/containerd.sock'
 /** Pods that use this runtime handler load the Vulkan driver from their node's `driverFolder`. */
 export const gpuRuntime = { handler: 'vulkan', driverFolder: '/srv/vulkan' }
+/** containerd trusts the CA in HOST/ca.crt under this directory when it pulls from HOST. */
+export const registryHostsFolder = '/var/lib/containerd/certs.d'
 const cniPlugins = '/usr/lib/cni'
 
 export interface ContainerdSettings {
@@ -33,6 +35,9 @@ disabled_plugins = [
   sandbox_image = "${sandboxImage}"
   disable_apparmor = true
   restrict_oom_score_adj = true
+
+[plugins."io.containerd.grpc.v1.cri".registry]
+  config_path = "${registryHostsFolder}"
 
 [plugins."io.containerd.grpc.v1.cri".cni]
   bin_dir = "${cniPlugins}"
