@@ -139,7 +139,9 @@ export const EdgeModelStatus = z
       .int()
       .min(0)
       .optional()
-      .describe('Number of trainable parameters of the current version.'),
+      .describe(
+        'Number of trainable parameters of the stable version, or of the latest one without spec.rollout.',
+      ),
     format: z
       .string()
       .max(32)

@@ -62,7 +62,11 @@ export const SourceStatus = z
 export const OriginStatus = z
   .object({
     type: z.string().max(32).describe('Source, Push or Promotion.'),
-    uri: z.string().max(2048).optional().describe('The storageUri, without its query.'),
+    uri: z
+      .string()
+      .max(2048)
+      .optional()
+      .describe('The storageUri, with its tag or branch resolved, and without its query.'),
     digest: z.string().max(71).describe('sha256 of the file as it was supplied.'),
   })
   .describe(

@@ -1170,7 +1170,7 @@ spec:
                   type: string
                   maxLength: 32
                 parameterCount:
-                  description: Number of trainable parameters of the current version.
+                  description: Number of trainable parameters of the stable version, or of the latest one without spec.rollout.
                   type: integer
                   minimum: 0
                 format:
@@ -1209,7 +1209,7 @@ spec:
                             maxLength: 32
                             description: Source, Push or Promotion.
                           uri:
-                            description: The storageUri, without its query.
+                            description: The storageUri, with its tag or branch resolved, and without its query.
                             type: string
                             maxLength: 2048
                           digest:

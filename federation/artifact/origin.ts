@@ -5,10 +5,12 @@ import { computeDigest } from '#lib/digest.ts'
 const digest = z.string().regex(/^sha256:[0-9a-f]{64}$/, 'is not sha256:<64 hex>')
 const sourceId = z.string().min(1).max(32)
 
+export const MAX_URI_LENGTH = 2048
+
 export const VersionOrigin = z.object({
   type: z.enum(['Source', 'Push', 'Promotion']),
-  /** The storageUri without credentials, query and fragment. Absent for a push. */
-  uri: z.string().max(2048).optional(),
+  /** The storageUri, with its tag or branch resolved, and without credentials or query. Absent for a push. */
+  uri: z.string().max(MAX_URI_LENGTH).optional(),
   /** Digest of the user's file. The version's digest differs if admission has rewritten the file. */
   digest,
   /** Identifies the spec.source that named the file. Absent for a push. */

@@ -50,10 +50,12 @@ export function findSourceEntry(model: Lineage, sourceId: string): ImportEntry |
   return listImports(model).findLast((each) => each.sourceId === sourceId)
 }
 
-/** Returns the newest version that has this file, as supplied or as published. The version may be pruned or lost. */
+/** Returns the newest version that has this file, as supplied or in a published form. The version may be pruned or lost. */
 export function findVersionWithFile(model: Lineage, digest: string): number | undefined {
-  const supplied = model.lineage.map(({ version, origin }) => ({ version, digest: origin?.digest }))
-  const files = [...model.lineage, ...supplied, ...model.history.record.lost, ...listImports(model)]
+  const otherForms = model.lineage.flatMap(({ version, origin, tflite }) =>
+    [origin, tflite].map((file) => ({ version, digest: file?.digest })),
+  )
+  const files = [...model.lineage, ...otherForms, ...model.history.record.lost, ...listImports(model)]
   const numbers = files.flatMap((each) => (each.digest === digest ? (each.version ?? []) : []))
   return numbers.length === 0 ? undefined : numbers.reduce((a, b) => Math.max(a, b))
 }

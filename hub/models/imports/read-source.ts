@@ -1,5 +1,5 @@
 // Brings the file that spec.source names into the blob store.
-import { toPublicUri } from '#federation/artifact/origin.ts'
+import { MAX_URI_LENGTH, toPublicUri } from '#federation/artifact/origin.ts'
 import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
@@ -56,8 +56,12 @@ async function readSource(
     const provenance = { parentDigest, metrics, participants, samples }
     return { file: { digest, size }, origin: { type: 'Promotion', ...origin }, provenance }
   }
+  // The resolved reference names the same bytes after a tag has moved.
+  const onResolved = (reference: string): void => {
+    origin.uri = toPublicUri(reference).slice(0, MAX_URI_LENGTH)
+  }
   const file = await blobs.write(async (write) => {
-    for await (const chunk of source.load({ storageUri, namespace, digest: plan.digest, signal }))
+    for await (const chunk of source.load({ storageUri, namespace, digest: plan.digest, signal, onResolved }))
       await write(chunk)
   }, pin)
   return { file, origin: { type: 'Source', ...origin } }
