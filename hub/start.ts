@@ -102,9 +102,9 @@ function configureModelSource(environment: HubEnvironment, client: KubeClient, f
   })
 }
 
-function configureExporter(dir: string | undefined, { send, clock }: HubProcess): Exporter | undefined {
+function configureExporter(dir: string | undefined, { send, clock, log }: HubProcess): Exporter | undefined {
   if (dir === undefined) return undefined
-  return createExporter({ credentials: mountedCredentials(dir), send, now: () => clock.now() })
+  return createExporter({ credentials: mountedCredentials(dir), send, now: () => clock.now(), logger: log })
 }
 
 /** Returns undefined unless the review confirms a service account token whose audience is the hub. */

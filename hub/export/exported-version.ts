@@ -1,16 +1,10 @@
-// Types shared by the exporters. Files are streamed from disk.
-import { open } from 'node:fs/promises'
-import type { Writable } from 'node:stream'
+// Types shared by the exporters.
+import type { KeyObject } from 'node:crypto'
 import type { Reason } from '#crds/reasons.ts'
 import type { HasFormat } from '#federation/artifact/model-format.ts'
-import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { sendFile } from '#federation/wire/transfer/send-file.ts'
-
-/** Content-addressed bytes that can be written to a stream. */
-export interface Content extends BlobReference {
-  readonly write: (outgoing: Writable) => Promise<void>
-}
+import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { type Content, fileContent } from '#federation/storage/content.ts'
 
 export interface ExportedVersion extends HasFormat {
   /** Namespace and name of the EdgeModel. */
@@ -20,42 +14,75 @@ export interface ExportedVersion extends HasFormat {
   readonly createdMs: number
   /** The model file. */
   readonly model: Content
+  /** The TensorFlow Lite form, if the version has one. */
+  readonly tflite?: Content | undefined
   /** The signed manifest. */
   readonly manifest: Content
 }
 
-/** Uploads any missing parts and returns the version's address at the destination. Throws ExportError. */
-export type Exporter = (storageUri: string, exported: ExportedVersion, signal: AbortSignal) => Promise<string>
+export function toExportedVersion(
+  { namespace, name }: Pick<ExportedVersion, 'namespace' | 'name'>,
+  record: VersionRecord,
+  blobs: BlobStore,
+): ExportedVersion {
+  const { version, createdMs, format, manifest, tflite } = record
+  const read = (file: BlobReference): Content => fileContent(blobs.path(file.digest), file)
+  const files = { model: read(record), manifest: read(manifest), tflite: tflite && read(tflite) }
+  return { namespace, name, version, createdMs, format, ...files }
+}
+
+export interface PointerOptions {
+  readonly signingKey: KeyObject
+  /** The highest sequence number that the hub has recorded for this destination, or 0. */
+  readonly lastSequence: number
+  /** If false, a valid pointer to a higher version is left alone. */
+  readonly mayLower: boolean
+  /** If given, the pointer is lowered only from one of these versions. Anything else would not be a rollback. */
+  readonly lineage?: readonly { readonly version: number; readonly digest: string }[]
+}
+
+/** Both methods are idempotent. */
+export interface Exporter {
+  /** Uploads any missing parts and returns the version's address at the destination. */
+  exportVersion(storageUri: string, exported: ExportedVersion, signal: AbortSignal): Promise<string>
+  /** Makes the pointer name this version, after uploading any missing parts. Returns the pointer's sequence number. */
+  movePointer(
+    storageUri: string,
+    exported: ExportedVersion,
+    options: PointerOptions,
+    signal: AbortSignal,
+  ): Promise<number>
+}
+
+/** One EdgeModel's repository, or its prefix in a bucket. */
+export interface Destination {
+  /** Returns the version's address. Never replaces a different model. */
+  putVersion(exported: ExportedVersion): Promise<string>
+  readPointer(): Promise<StoredPointer | undefined>
+  /** Returns false if the server can tell that the pointer is no longer `previous`. */
+  writePointer(envelope: Buffer, previous: StoredPointer | undefined): Promise<boolean>
+}
+
+export interface StoredPointer {
+  /** Not verified. */
+  readonly envelope: Buffer
+  readonly etag?: string | undefined
+}
 
 /** An export failure, with the reason to show in the `Published` condition. */
 export class ExportError extends Error {
   override name = 'ExportError'
   readonly reason: Reason
 
-  constructor(reason: Reason, message: string) {
-    super(message)
+  constructor(reason: Reason, message: string, options?: ErrorOptions) {
+    super(message, options)
     this.reason = reason
   }
 }
 
-export function bytesContent(bytes: Uint8Array): Content {
-  return {
-    digest: computeDigest(bytes),
-    size: bytes.byteLength,
-    write: async (outgoing) => {
-      outgoing.write(bytes)
-      return Promise.resolve()
-    },
-  }
-}
-
-export function fileContent(path: string, { digest, size }: BlobReference): Content {
-  return {
-    digest,
-    size,
-    write: async (outgoing) => {
-      await using file = await open(path)
-      await sendFile(file, { start: 0, end: size }, outgoing)
-    },
-  }
+export function toExportError(error: unknown): ExportError {
+  if (error instanceof ExportError) return error
+  const { message, code } = error as Partial<NodeJS.ErrnoException>
+  // A connection that fails on several addresses throws an AggregateError with an empty message.
+  return new ExportError('PublishFailed', [message, code, String(error)].find((text) => text) ?? '')
 }

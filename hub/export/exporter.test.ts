@@ -1,9 +1,9 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { computeDigest } from '#lib/digest.ts'
 import type { Send } from '#federation/storage/http/client.ts'
-import { bytesContent, type ExportedVersion } from './exported-version.ts'
-import type { Bucket, Credentials } from './credentials.ts'
-import { createExporter } from './exporter.ts'
+import { bytesContent } from '#federation/storage/content.ts'
+import type { ExportedVersion } from './exported-version.ts'
+import { createTestExporter, type TestExporterOptions } from './testing/real-exporter.ts'
 import { fakeBucket, fakeRegistry, type FakeServer } from './testing/fake-servers.ts'
 
 const MODEL = Buffer.from('the model')
@@ -17,22 +17,22 @@ function aVersion(changes: { version?: number; model?: Buffer; signed?: Buffer }
   return { namespace: 'city', name: 'digits', version, createdMs: NOW, ...contents }
 }
 
-const BUCKET: Bucket = {
-  ...{ endpoint: 'https://s3.example', region: 'eu-1', sessionToken: undefined },
-  ...{ accessKeyId: 'key', secretAccessKey: 'secret' },
-}
-
-const credentials: Credentials = {
-  registry: async (host) => {
-    const origin = `https://${host}`
-    return Promise.resolve({ origin, login: LOGIN, isAllowed: (url) => url.startsWith(`${origin}/`) })
+const SECRETS = {
+  dockerConfig: JSON.stringify({ auths: { 'registry.example': { auth: LOGIN } } }),
+  variables: {
+    ...{ AWS_ENDPOINT_URL: 'https://s3.example', AWS_REGION: 'eu-1' },
+    ...{ AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'secret' },
   },
-  bucket: async () => Promise.resolve(BUCKET),
 }
 
-async function exportVersion(to: Send, uri: string, version = aVersion()): Promise<string> {
-  const copy = createExporter({ credentials, send: to, now: () => NOW })
-  return copy(uri, version, new AbortController().signal)
+async function exportVersion(
+  send: Send,
+  uri: string,
+  version = aVersion(),
+  options: TestExporterOptions = {},
+): Promise<string> {
+  const exporter = createTestExporter({ ...SECRETS, send, now: () => NOW, ...options })
+  return exporter.exportVersion(uri, version, new AbortController().signal)
 }
 
 const read = ({ objects }: FakeServer, path: string): unknown =>
@@ -47,6 +47,8 @@ interface Manifest {
 interface Index {
   manifests: { digest: string; artifactType?: string }[]
 }
+
+const isWrite = (request: string): boolean => request.startsWith('PUT')
 
 const REPOSITORY = '/v2/models/city/digits'
 const REGISTRY = 'oci://registry.example/models'
@@ -69,7 +71,38 @@ describe('export to a registry', () => {
     ) as Manifest
     expect(signature.subject?.digest).toBe(subject)
     expect(registry.objects.get(`${REPOSITORY}/blobs/${signature.layers[0]?.digest ?? ''}`)).toEqual(SIGNED)
-    expect(registry.requests.at(-1)).toBe(`PUT ${REPOSITORY}/manifests/v5`)
+    expect(registry.requests.findLast(isWrite)).toBe(`PUT ${REPOSITORY}/manifests/v5`)
+  })
+
+  it('builds the same artifact as release 0.2.0', async () => {
+    const registry = fakeRegistry()
+    await exportVersion(registry.send, REGISTRY)
+    expect(computeDigest(registry.objects.get(`${REPOSITORY}/manifests/v5`) ?? MODEL)).toBe(
+      'sha256:93ed5010b3a17cb84bb6746e863db786c76d9b3392a92a923cf245784f5c09f4',
+    )
+  })
+
+  it('leaves a tag to another hub that pushed it during the upload', async () => {
+    const registry = fakeRegistry()
+    const racing: Send = async (url, request) => {
+      if (url.includes('/referrers/'))
+        await exportVersion(registry.send, REGISTRY, aVersion({ model: Buffer.from('another') }))
+      return registry.send(url, request)
+    }
+    await expect(exportVersion(racing, REGISTRY)).rejects.toMatchObject({ reason: 'VersionTaken' })
+    const { layers } = read(registry, `${REPOSITORY}/manifests/v5`) as Manifest
+    expect(layers[0]?.digest).toBe(computeDigest(Buffer.from('another')))
+  })
+
+  it('does not contact the storage backend to which the registry redirects for a blob', async () => {
+    const registry = fakeRegistry()
+    const send: Send = async (url, request) => {
+      const response = await registry.send(url, request)
+      if (!url.includes('/blobs/sha256') || response.status !== 200) return response
+      return { ...response, status: 307, headers: { location: 'https://backend.example/data' } }
+    }
+    await exportVersion(send, REGISTRY)
+    expect(await exportVersion(send, REGISTRY, aVersion({ version: 6 }))).toMatch(/:v6$/)
   })
 
   it('names a safetensors file and its format', async () => {
@@ -136,7 +169,7 @@ describe('export to a registry', () => {
   })
 
   it('explains how to fix a missing push permission', async () => {
-    const { send } = fakeRegistry({ challenge: 'Basic realm="x"', authorization: 'Basic other' })
+    const send: Send = async () => Promise.resolve({ status: 403, headers: {}, body: Buffer.alloc(0) })
     await expect(exportVersion(send, REGISTRY)).rejects.toMatchObject({
       reason: 'PublishDenied',
       message: expect.stringContaining(
@@ -175,7 +208,7 @@ describe('export to a bucket', () => {
       [`${PREFIX}/model.onnx`]: MODEL,
       [`${PREFIX}/manifest.dsse.json`]: SIGNED,
     })
-    expect(server.requests.at(-1)).toBe(`PUT ${PREFIX}/model.onnx`)
+    expect(server.requests.findLast(isWrite)).toBe(`PUT ${PREFIX}/model.onnx`)
   })
 
   it('uploads a version only if the bucket has no model under that version', async () => {
@@ -210,6 +243,48 @@ describe('export to a bucket', () => {
     })
   })
 
+  it('exports to a server that rejects conditional writes, and warns', async () => {
+    const server = fakeBucket()
+    const send: Send = async (url, request) =>
+      request.headers?.['if-none-match'] === undefined
+        ? server.send(url, request)
+        : { status: 501, headers: {}, body: Buffer.from('<Code>NotImplemented</Code>') }
+    const warn = vi.fn()
+    await exportVersion(send, 's3://models/prod', aVersion(), { logger: { warn } })
+    expect(server.objects.get(`${PREFIX}/model.onnx`)).toEqual(MODEL)
+    expect(warn.mock.calls).toEqual([
+      [{ bucket: 'models' }, expect.stringContaining('lacks conditional writes')],
+    ])
+  })
+
+  it('notices that it was overwritten on a server that ignores conditions', async () => {
+    const server = fakeBucket()
+    const send: Send = async (url, request) => {
+      const response = await server.send(url, request)
+      if (request.method !== 'PUT' || !url.endsWith('.onnx')) return response
+      server.objects.delete(`${PREFIX}/model.onnx`)
+      await exportVersion(server.send, 's3://models/prod', aVersion({ model: Buffer.from('another') }))
+      return response
+    }
+    await expect(exportVersion(send, 's3://models/prod')).rejects.toMatchObject({ reason: 'VersionTaken' })
+  })
+
+  it('does not follow a redirect to a server that the Secret does not name', async () => {
+    const seen: string[] = []
+    const send: Send = async (url) => {
+      seen.push(new URL(url).host)
+      return Promise.resolve({
+        status: 307,
+        headers: { location: 'https://other.example/x' },
+        body: Buffer.alloc(0),
+      })
+    }
+    await expect(exportVersion(send, 's3://models')).rejects.toThrow(
+      'directs the hub to https://other.example: make it',
+    )
+    expect(seen).toEqual(['s3.example'])
+  })
+
   it('names the required permissions when access is denied', async () => {
     const send: Send = async () => Promise.resolve({ status: 403, headers: {}, body: Buffer.alloc(0) })
     await expect(exportVersion(send, 's3://models')).rejects.toMatchObject({
@@ -217,4 +292,30 @@ describe('export to a bucket', () => {
       message: expect.stringContaining('need s3:GetObject, s3:PutObject and s3:ListBucket') as unknown,
     })
   })
+})
+
+it.each<[string, TestExporterOptions, string]>([
+  [
+    REGISTRY,
+    { dockerConfig: '{"auths":{}}' },
+    'hub.publish.registrySecret has no entry for registry.example: add',
+  ],
+  [
+    REGISTRY,
+    { dockerConfig: 'password' },
+    'is not of type dockerconfigjson: create it with kubectl create secret',
+  ],
+  ['s3://models', { variables: {} }, 'needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'],
+  [
+    's3://models',
+    { variables: { AWS_ENDPOINT_URL: 's3.example:9000' } },
+    'AWS_ENDPOINT_URL must be a URL that starts with https://',
+  ],
+])('reports unusable credentials for %s without a request (%j)', async (uri, secrets, message) => {
+  const server = fakeBucket()
+  await expect(exportVersion(server.send, uri, aVersion(), secrets)).rejects.toMatchObject({
+    reason: 'CredentialsMissing',
+    message: expect.stringContaining(message) as unknown,
+  })
+  expect(server.requests).toEqual([])
 })

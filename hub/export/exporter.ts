@@ -1,37 +1,102 @@
-// Exports a version to an OCI registry (oci://) or an S3 bucket (s3://). Each EdgeModel gets its own path, so users
-// cannot overwrite each other's models with the hub's credentials. Only configured servers are contacted.
-import type { Send } from '#federation/storage/http/client.ts'
-import { ExportError, type Exporter } from './exported-version.ts'
-import type { Credentials } from './credentials.ts'
-import { getModelFileName } from '#federation/artifact/model-format.ts'
-import { OciRepository } from './oci-repository.ts'
-import { exportToBucket } from './to-bucket.ts'
-import { exportToRegistry } from './to-registry.ts'
+// Exports to an OCI registry (oci://) or an S3 bucket (s3://). Each EdgeModel gets its own path, so users cannot
+// overwrite each other's models with the hub's credentials. Only configured servers are contacted, even on a redirect.
+import { Readable } from 'node:stream'
+import type { Logger } from 'pino'
+import { parseLocation, type StorageLocation } from '#federation/storage/export-layout.ts'
+import type { Fetch, Send } from '#federation/storage/http/client.ts'
+import { findEntry, isListed } from '#federation/storage/oci/docker-config.ts'
+import { OciRepository } from '#federation/storage/oci/repository.ts'
+import { S3Bucket } from '#federation/storage/s3/bucket.ts'
+import { isBucketServer } from '#federation/storage/s3/settings.ts'
+import { type Credentials, REGISTRY_SECRET, S3_SECRET } from './credentials.ts'
+import { type Destination, type ExportedVersion, ExportError, type Exporter } from './exported-version.ts'
+import { movePointer } from './move-pointer.ts'
+import { withRemedy } from './remedies.ts'
+import { bucketDestination } from './to-bucket.ts'
+import { registryDestination } from './to-registry.ts'
 
 export interface ExporterOptions {
   readonly credentials: Credentials
   readonly send: Send
   readonly now: () => number
+  readonly logger: Pick<Logger, 'warn'>
 }
 
 /** The total time allowed for all requests of one export. */
 const TIMEOUT_MS = 3_600_000
 
-export function createExporter({ credentials, send, now }: ExporterOptions): Exporter {
-  return async (storageUri, exported, stopped) => {
+export function createExporter(options: ExporterOptions): Exporter {
+  async function withDestination<Result>(
+    storageUri: string,
+    { namespace, name }: ExportedVersion,
+    stopped: AbortSignal,
+    work: (destination: Destination) => Promise<Result>,
+  ): Promise<Result> {
+    const location = parseLocation(`${storageUri}/${namespace}/${name}`)
+    if (!location) throw new ExportError('PublishFailed', 'storageUri must start with oci:// or s3://')
     const signal = AbortSignal.any([stopped, AbortSignal.timeout(TIMEOUT_MS)])
-    const [, scheme, host = '', path = ''] = /^(oci|s3):\/\/([^/]+)\/?(.*)$/.exec(storageUri) ?? []
-    const modelPath = [path, exported.namespace, exported.name].filter((part) => part !== '').join('/')
-    if (scheme === 'oci') {
-      const registry = await credentials.registry(host, modelPath)
-      await exportToRegistry(new OciRepository(registry, modelPath, { send, signal }), exported)
-      return `${host}/${modelPath}:v${exported.version}`
+    try {
+      return await work(
+        await (location.scheme === 'oci' ? openRegistry : openBucket)(options, location, signal),
+      )
+    } catch (error) {
+      throw withRemedy(error, location)
     }
-    if (scheme === 's3') {
-      const prefix = `${host}/${modelPath}/${exported.version}`
-      await exportToBucket({ bucket: await credentials.bucket(), send, signal, now }, prefix, exported)
-      return `s3://${prefix}/${getModelFileName(exported)}`
-    }
-    throw new ExportError('PublishFailed', 'storageUri must start with oci:// or s3://')
+  }
+  return {
+    exportVersion: async (storageUri, exported, signal) =>
+      withDestination(storageUri, exported, signal, async (destination) => destination.putVersion(exported)),
+    movePointer: async (storageUri, exported, pointing, signal) =>
+      withDestination(storageUri, exported, signal, async (destination) =>
+        movePointer(destination, exported, { ...pointing, now: options.now }),
+      ),
+  }
+}
+
+async function openRegistry(
+  { credentials, send }: ExporterOptions,
+  { host, segments }: StorageLocation,
+  signal: AbortSignal,
+): Promise<Destination> {
+  const [config, name] = [await credentials.registries(), segments.join('/')]
+  if (!findEntry(config, host, name)) {
+    const remedy = 'add one (without a user for anonymous access)'
+    throw new ExportError('CredentialsMissing', `${REGISTRY_SECRET} has no entry for ${host}: ${remedy}`)
+  }
+  const remedy = `add an entry for it to ${REGISTRY_SECRET}, without a user unless it needs one`
+  const fetch = restrict(send, (url) => isListed(config, url), remedy)
+  const repository = new OciRepository({ host, name, fetch, config, push: true })
+  return registryDestination({ repository, signal }, `${host}/${name}`)
+}
+
+async function openBucket(
+  { credentials, send, now, logger }: ExporterOptions,
+  { host: name, segments }: StorageLocation,
+  signal: AbortSignal,
+): Promise<Destination> {
+  const settings = await credentials.s3()
+  if (!settings.keys)
+    throw new ExportError(
+      'CredentialsMissing',
+      `${S3_SECRET} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`,
+    )
+  const remedy = `make it the AWS_ENDPOINT_URL in ${S3_SECRET}`
+  const fetch = restrict(send, (url) => isBucketServer(settings, name, url), remedy)
+  const onUnconditional = (): void =>
+    logger.warn({ bucket: name }, 'the S3 server lacks conditional writes; only one hub may export to a path')
+  const bucket = new S3Bucket({ name, settings, fetch, now, onUnconditional })
+  return bucketDestination({ bucket, prefix: segments.join('/'), signal }, `s3://${name}`)
+}
+
+/** The hub reads only small responses from a destination, so they can be buffered. */
+function restrict(send: Send, isAllowed: (url: string) => boolean, remedy: string): Fetch {
+  return async (url, request) => {
+    if (!isAllowed(url))
+      throw new ExportError(
+        'CredentialsMissing',
+        `the server directs the hub to ${new URL(url).origin}: ${remedy}`,
+      )
+    const response = await send(url, request)
+    return { ...response, url, body: Readable.from([response.body]) }
   }
 }

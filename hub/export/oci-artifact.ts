@@ -2,11 +2,12 @@
 // manifest is attached as a referrer, so tools that copy the artifact can find the manifest too.
 import { MANIFEST_PAYLOAD_TYPE } from '#federation/artifact/manifest.ts'
 import { getModelFileName } from '#federation/artifact/model-format.ts'
+import { POINTER_PAYLOAD_TYPE } from '#federation/artifact/pointer.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
-import { bytesContent, type Content, type ExportedVersion } from './exported-version.ts'
-import { IMAGE_MANIFEST } from './oci-repository.ts'
-
-export const SIGNED_MANIFEST_FILE = 'manifest.dsse.json'
+import { bytesContent, type Content, jsonContent } from '#federation/storage/content.ts'
+import { POINTER_FILE, SIGNED_MANIFEST_FILE, TFLITE_FILE } from '#federation/storage/export-layout.ts'
+import { IMAGE_MANIFEST } from '#federation/storage/oci/repository.ts'
+import type { ExportedVersion } from './exported-version.ts'
 
 const MODEL = 'application/vnd.cncf.model.manifest.v1+json'
 const CONFIG = 'application/vnd.cncf.model.config.v1+json'
@@ -29,27 +30,32 @@ export interface Descriptor extends BlobReference {
 }
 
 export function buildModelArtifact(exported: ExportedVersion): Artifact {
-  const { name, version, createdMs, model, format = 'onnx' } = exported
+  const { name, version, createdMs, model, tflite, format = 'onnx' } = exported
+  const files = [
+    { file: getModelFileName(exported), content: model },
+    ...(tflite ? [{ file: TFLITE_FILE, content: tflite }] : []),
+  ]
   const created = new Date(createdMs).toISOString()
   const config = jsonContent({
     descriptor: { createdAt: created, name, version: `v${version}` },
     config: { format },
-    modelfs: { type: 'layers', diffIds: [model.digest] },
+    modelfs: { type: 'layers', diffIds: files.map(({ content }) => content.digest) },
   })
-  const file = getModelFileName(exported)
-  const names = { [TITLE]: file, 'org.cncf.model.filepath': file }
   const manifest = jsonContent({
     schemaVersion: 2,
     mediaType: IMAGE_MANIFEST,
     artifactType: MODEL,
     config: toDescriptor(config, CONFIG),
-    layers: [{ ...toDescriptor(model, WEIGHTS), annotations: names }],
+    layers: files.map(({ file, content }) => ({
+      ...toDescriptor(content, WEIGHTS),
+      annotations: { [TITLE]: file, 'org.cncf.model.filepath': file },
+    })),
     annotations: {
       'org.opencontainers.image.created': created,
       'org.opencontainers.image.version': `v${version}`,
     },
   })
-  return { manifest, blobs: [model, config] }
+  return { manifest, blobs: [...files.map(({ content }) => content), config] }
 }
 
 export function buildSignatureArtifact(
@@ -68,14 +74,23 @@ export function buildSignatureArtifact(
   return { manifest, blobs: [signed, config] }
 }
 
+export function buildPointerArtifact(envelope: Buffer): Artifact {
+  const [config, pointer] = [jsonContent({}), bytesContent(envelope)]
+  const embedded = { data: envelope.toString('base64'), annotations: { [TITLE]: POINTER_FILE } }
+  const manifest = jsonContent({
+    schemaVersion: 2,
+    mediaType: IMAGE_MANIFEST,
+    artifactType: POINTER_PAYLOAD_TYPE,
+    config: toDescriptor(config, EMPTY),
+    layers: [{ ...toDescriptor(pointer, ENVELOPE), ...embedded }],
+  })
+  return { manifest, blobs: [pointer, config] }
+}
+
 export function toReferrerEntry({ manifest }: Artifact): Descriptor {
   return { ...toDescriptor(manifest, IMAGE_MANIFEST), artifactType: MANIFEST_PAYLOAD_TYPE }
 }
 
 function toDescriptor({ digest, size }: BlobReference, mediaType: string): Descriptor {
   return { mediaType, digest, size }
-}
-
-export function jsonContent(value: unknown): Content {
-  return bytesContent(Buffer.from(JSON.stringify(value)))
 }

@@ -1,17 +1,26 @@
 // Exports a version to the EdgeModel's repository under the tag vN. The tag is pushed last, so a tagged version is
-// always complete. A tag that points to a different model is never overwritten.
+// always complete. A tag that points to a different model is not overwritten. Registries have no conditional writes, so
+// the tag is checked again just before it is pushed, and read back afterwards.
 import { z } from 'zod'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
-import { computeDigest } from '#lib/digest.ts'
-import { type ExportedVersion, ExportError } from './exported-version.ts'
+import { jsonContent } from '#federation/storage/content.ts'
+import { extractPointer, POINTER_TAG } from '#federation/storage/export-layout.ts'
+import { IMAGE_INDEX, IMAGE_MANIFEST, type OciRepository } from '#federation/storage/oci/repository.ts'
+import { parseResponse } from '#federation/storage/oci/responses.ts'
+import { computeDigest, digestHex } from '#lib/digest.ts'
+import { type Destination, type ExportedVersion, ExportError } from './exported-version.ts'
 import {
   type Artifact,
-  jsonContent,
   buildModelArtifact,
+  buildPointerArtifact,
   buildSignatureArtifact,
   toReferrerEntry,
 } from './oci-artifact.ts'
-import { IMAGE_INDEX, IMAGE_MANIFEST, parseResponse, type OciRepository } from './oci-repository.ts'
+
+interface Context {
+  readonly repository: OciRepository
+  readonly signal: AbortSignal
+}
 
 const Manifest = z.object({ layers: z.array(z.object({ digest: z.string() })).default([]) })
 const Index = z.looseObject({
@@ -19,58 +28,103 @@ const Index = z.looseObject({
   manifests: z.array(z.looseObject({ digest: z.string() })),
 })
 
-export async function exportToRegistry(repository: OciRepository, exported: ExportedVersion): Promise<void> {
-  const tag = `v${exported.version}`
-  const existing = await findTaggedModel(repository, tag, exported)
-  if (existing) return pushSignature(repository, exported, existing)
-  const model = buildModelArtifact(exported)
-  await pushUntagged(repository, model)
-  await pushSignature(repository, exported, model.manifest)
-  await repository.putManifest(tag, model.manifest, IMAGE_MANIFEST)
+/** `address` is the repository's. */
+export function registryDestination(context: Context, address: string): Destination {
+  return {
+    putVersion: async (exported) => {
+      await putVersion(context, exported)
+      return `${address}:v${exported.version}`
+    },
+    readPointer: async () => {
+      const manifest = await context.repository.getManifest(POINTER_TAG, context.signal)
+      const envelope = manifest && extractPointer(manifest)
+      if (manifest && !envelope) throw tagTaken(POINTER_TAG)
+      return envelope && { envelope }
+    },
+    writePointer: async (envelope) => {
+      await push(context, buildPointerArtifact(envelope), POINTER_TAG)
+      return true
+    },
+  }
 }
 
+async function putVersion(context: Context, exported: ExportedVersion): Promise<void> {
+  const tag = `v${exported.version}`
+  const existing = await findTaggedModel(context, tag, exported)
+  if (existing) return pushSignature(context, exported, existing)
+  const model = buildModelArtifact(exported)
+  await push(context, model, model.manifest.digest)
+  await pushSignature(context, exported, model.manifest)
+  if (await findTaggedModel(context, tag, exported)) return
+  await context.repository.putManifest(tag, model.manifest, IMAGE_MANIFEST, context.signal)
+  await findTaggedModel(context, tag, exported)
+}
+
+/** Throws if the tag points to a different model. */
 async function findTaggedModel(
-  repository: OciRepository,
+  { repository, signal }: Context,
   tag: string,
   { model }: ExportedVersion,
 ): Promise<BlobReference | undefined> {
-  const bytes = await repository.getManifest(tag)
+  const bytes = await repository.getManifest(tag, signal)
   if (!bytes) return undefined
-  const { layers } = parseResponse(Manifest, bytes)
-  if (layers.some(({ digest }) => digest === model.digest))
-    return { digest: computeDigest(bytes), size: bytes.byteLength }
+  if (!parseResponse(Manifest, bytes).layers.some(({ digest }) => digest === model.digest))
+    throw tagTaken(tag)
+  return { digest: computeDigest(bytes), size: bytes.byteLength }
+}
+
+function tagTaken(tag: string): ExportError {
   const remedy = 'delete the tag, or change the storageUri'
-  throw new ExportError('VersionTaken', `tag ${tag} already points to different content: ${remedy}`)
+  return new ExportError('VersionTaken', `tag ${tag} already points to different content: ${remedy}`)
 }
 
-async function pushUntagged(repository: OciRepository, { manifest, blobs }: Artifact): Promise<void> {
-  for (const blob of blobs) await repository.push(blob)
-  await repository.putManifest(manifest.digest, manifest, IMAGE_MANIFEST)
+async function push(
+  { repository, signal }: Context,
+  { manifest, blobs }: Artifact,
+  reference: string,
+): Promise<void> {
+  for (const blob of blobs) await repository.pushBlob(blob, signal)
+  await repository.putManifest(reference, manifest, IMAGE_MANIFEST, signal)
 }
 
-/** Without a referrers API, the client must maintain the referrers index itself, under a fallback tag. */
+/**
+ * A registry without the referrers API does not know that the signature belongs to the model. The client must maintain
+ * the referrers index under a fallback tag, and garbage collection spares the signature only if it has a tag too.
+ */
 async function pushSignature(
-  repository: OciRepository,
+  context: Context,
   exported: ExportedVersion,
   model: BlobReference,
 ): Promise<void> {
+  const { repository, signal } = context
   const signature = buildSignatureArtifact(exported, model)
-  const list = await repository.getReferrers(model.digest)
-  if (list && hasReferrer(list, signature)) return
-  const tag = model.digest.replace(':', '-')
-  const tagged = list ? undefined : await repository.getManifest(tag)
-  if (tagged && hasReferrer(tagged, signature)) return
-  await pushUntagged(repository, signature)
-  if (list) return
-  const index = tagged ? parseIndex(tagged) : { schemaVersion: 2, mediaType: IMAGE_INDEX, manifests: [] }
-  const manifests = [...index.manifests, toReferrerEntry(signature)]
-  await repository.putManifest(tag, jsonContent({ ...index, manifests }), IMAGE_INDEX)
+  const { digest } = signature.manifest
+  const referrers = await repository.getReferrers(model.digest, signal)
+  if (referrers) {
+    if (!hasManifest(parseResponse(Index, referrers), digest)) await push(context, signature, digest)
+    return
+  }
+  const ownTag = `signature-v${exported.version}-${digestHex(digest).slice(0, 12)}`
+  if (!(await repository.getManifest(ownTag, signal))) await push(context, signature, ownTag)
+  const fallbackTag = model.digest.replace(':', '-')
+  const tagged = await repository.getManifest(fallbackTag, signal)
+  const empty = { schemaVersion: 2, mediaType: IMAGE_INDEX, manifests: [] }
+  const index = tagged ? parseResponse(Index, tagged) : empty
+  if (hasManifest(index, digest)) return
+  const manifests = [...(await keepExisting(context, index.manifests)), toReferrerEntry(signature)]
+  await repository.putManifest(fallbackTag, jsonContent({ ...index, manifests }), IMAGE_INDEX, signal)
 }
 
-function hasReferrer(index: Buffer, { manifest }: Artifact): boolean {
-  return parseIndex(index).manifests.some(({ digest }) => digest === manifest.digest)
+function hasManifest({ manifests }: { manifests: readonly { digest: string }[] }, digest: string): boolean {
+  return manifests.some((each) => each.digest === digest)
 }
 
-function parseIndex(bytes: Buffer): z.infer<typeof Index> {
-  return parseResponse(Index, bytes)
+/** The registry would reject an index that lists a referrer which garbage collection has deleted. */
+async function keepExisting<Entry extends { digest: string }>(
+  { repository, signal }: Context,
+  entries: readonly Entry[],
+): Promise<Entry[]> {
+  const kept: Entry[] = []
+  for (const entry of entries) if (await repository.getManifest(entry.digest, signal)) kept.push(entry)
+  return kept
 }

@@ -21,7 +21,12 @@ export async function startBackgroundTasks(model: Model, context: TasksContext):
   const { clock, logger, blobs, compiler, exporter, onChange } = context
   const renew: RolloutContext['renew'] = async (record, floorMs) =>
     renewManifest(context, model, { record, floorMs })
-  model.rollout = await Rollout.load(model, { onChange, clock, logger, renew })
+  const onDecided: RolloutContext['onChange'] = (changed, nodes) => {
+    onChange(changed, nodes)
+    // The pointer follows a rollback, which changes no plan.
+    model.exportQueue?.poke()
+  }
+  model.rollout = await Rollout.load(model, { onChange: onDecided, clock, logger, renew })
   model.rejectedAtStart = model.rollout.outcome?.refused ?? []
   model.deltas = new ModelDeltas(model, {
     blobs,
@@ -32,6 +37,7 @@ export async function startBackgroundTasks(model: Model, context: TasksContext):
   model.exportQueue = await ExportQueue.load(model, {
     blobs,
     exporter,
+    signingKey: context.signingKey,
     clock,
     logger,
     onChange: () => onChange(model, []),

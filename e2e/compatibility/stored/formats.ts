@@ -53,10 +53,15 @@ async function openExports(load: Load, directory: string, rolledOut: number, onC
     versions: [{ version: 2, ...FILE, manifest: FILE }],
     deleted: new AbortController(),
   }
-  const exporter = async (uri: string): Promise<string> =>
+  const exportVersion = async (uri: string): Promise<string> =>
     uri.startsWith('oci')
       ? Promise.resolve('registry.example/city/traffic:v2')
       : Promise.reject(new Error('away'))
+  // Up to 0.2.0 the exporter is a function.
+  const exporter = Object.assign(exportVersion, {
+    exportVersion,
+    movePointer: async () => Promise.resolve(1),
+  })
   const [blobs, clock] = [{ path: () => '' }, { now: () => 0, after: () => ignore }]
   const context = { blobs, clock, exporter, onChange, logger: { info: ignore, warn: ignore, error: ignore } }
   return { model, publishing: await ExportQueue.load(model as never, context as never) }
