@@ -12,6 +12,7 @@ import { REPRODUCIBLE_TAR_FLAGS } from '../images/buildah.ts'
 import { images, type ImageName } from '../images/bundle.ts'
 import type { Architecture } from '../images/platform.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
+import { buildArchive } from './archive/archive.ts'
 import { generateSbom, type Commit } from './sbom.ts'
 import { buildNpmPackage } from './npm-package.ts'
 
@@ -36,6 +37,7 @@ export async function buildRelease(folder: string, progress: Progress): Promise<
   const into = (name: string): string => path.join(folder, name)
   for (const architecture of architectures) {
     await buildImages(architecture, progress)
+    await buildArchive(folder, architecture, progress)
     for (const image of images) {
       await copyFile(imageArchive(image, architecture), into(releaseFiles.image(image, architecture)))
     }

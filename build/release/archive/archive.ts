@@ -1,0 +1,80 @@
+// Builds the archive for devices without Kubernetes. It runs from any directory and needs only glibc and a shell.
+import { globSync } from 'node:fs'
+import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import packageDescription from '../../../package.json' with { type: 'json' }
+import type { Progress } from '../../common/progress.ts'
+import { run } from '../../common/run.ts'
+import { ensurePackages } from '../../common/system-packages.ts'
+import { copyOnnxRuntime, ensureNodeBinary, unpackBasePackages } from '../../images/base-layer.ts'
+import { REPRODUCIBLE_TAR_FLAGS } from '../../images/buildah.ts'
+import { bundleCli } from '../../images/bundle.ts'
+import { addKernels } from '../../images/native-kernels.ts'
+import { copyInto } from '../../images/npm-modules.ts'
+import { type Architecture, toNodeArchitecture } from '../../images/platform.ts'
+import { copySharp } from '../../images/sharp.ts'
+import { writeLicenses } from './licenses.ts'
+import { measureRequirements } from './requirements.ts'
+
+/** Small root file systems often have no C++ runtime. */
+const GCC_LIBRARIES = ['libstdc++.so.6', 'libgcc_s.so.1']
+const UNIT = 'tributary-serve.service'
+const TAR_TIMEOUT_MS = 10 * 60_000
+
+function getArchiveName(architecture: Architecture): string {
+  return `tributary-${packageDescription.version}-linux-${toNodeArchitecture(architecture)}.tar.gz`
+}
+
+/** Builds the archive in `folder` and returns its path. Its only top-level directory is `tributary`. */
+export async function buildArchive(
+  folder: string,
+  architecture: Architecture,
+  progress: Progress,
+): Promise<string> {
+  const archive = path.join(folder, getArchiveName(architecture))
+  const step = progress.begin(path.basename(archive))
+  const staged = await mkdtemp(path.join(folder, 'archive-'))
+  try {
+    await stageArchive(path.join(staged, 'tributary'), architecture, progress)
+    const compressed = ['--use-compress-program=gzip --no-name', `--file=${archive}`]
+    const source = [`--directory=${staged}`, 'tributary']
+    await run('tar', ['--create', ...compressed, ...REPRODUCIBLE_TAR_FLAGS, ...source], {
+      timeoutMs: TAR_TIMEOUT_MS,
+    })
+    step.end()
+    return archive
+  } catch (error) {
+    step.fail()
+    throw error
+  } finally {
+    await rm(staged, { recursive: true, force: true })
+  }
+}
+
+/** Writes the archive's contents to `root`. */
+export async function stageArchive(
+  root: string,
+  architecture: Architecture,
+  progress: Progress,
+): Promise<void> {
+  await ensurePackages([{ file: '/usr/bin/readelf', package: 'binutils' }], progress)
+  const into = (...parts: string[]): string => path.join(root, ...parts)
+  const program = into('program')
+  await bundleCli(program)
+  await copyOnnxRuntime(path.join(program, 'node_modules'), architecture)
+  await copySharp(program, architecture)
+  await addKernels(program, architecture, progress)
+  await copyInto(await ensureNodeBinary(architecture), into('libexec/node'))
+  await copyInto(path.join(import.meta.dirname, 'tributary.sh'), into('bin/tributary'))
+  for (const file of ['libexec/node', 'bin/tributary']) await chmod(into(file), 0o755)
+  const { files: cwd } = await unpackBasePackages(architecture)
+  for (const file of globSync(
+    GCC_LIBRARIES.map((name) => `{usr/,}lib/*/${name}`),
+    { cwd },
+  ))
+    await copyInto(path.join(cwd, file), into('lib', path.basename(file)))
+  await copyInto(path.join(import.meta.dirname, UNIT), into('share', UNIT))
+  await writeLicenses(into('share/licenses'))
+  const { glibc, libraries } = await measureRequirements(root)
+  await writeFile(into('share/requirements.txt'), `glibc ${glibc} or newer: ${libraries.join(' ')}\n`)
+}
