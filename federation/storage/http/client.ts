@@ -5,7 +5,7 @@ import { type ClientRequest, type IncomingHttpHeaders, request as plainRequest }
 import { Agent, request } from 'node:https'
 import type { LookupFunction } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
-import { getCACertificates } from 'node:tls'
+import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls'
 import { exchange, abortOnStall } from '#federation/wire/transfer/http.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
@@ -82,6 +82,18 @@ interface OpenOptions {
   readonly signal: AbortSignal
 }
 
+/** By the list of default CAs, which Node.js replaces when it changes. */
+const secureContexts = new WeakMap<readonly string[], SecureContext>()
+
+/** Parsing hundreds of CAs blocks the event loop for far longer than a request takes, so it is done once. */
+function getSecureContext(): SecureContext {
+  const defaults = getCACertificates('default')
+  const context =
+    secureContexts.get(defaults) ?? createSecureContext({ ca: [...defaults, ...getCACertificates('system')] })
+  secureContexts.set(defaults, context)
+  return context
+}
+
 function openRequest(
   environment: Environment,
   url: string,
@@ -93,7 +105,7 @@ function openRequest(
   if (protocol === 'http:') return plainRequest(url, { ...options, headers, lookup: resolve })
   const proxy = proxyFor({ host: hostname, port: Number(port || 443) }, environment)
   const agent = new Agent({
-    ca: [...getCACertificates('default'), ...getCACertificates('system')],
+    secureContext: getSecureContext(),
     ...(proxy ? { proxyEnv: { HTTPS_PROXY: proxy.href } } : { lookup: resolve }),
   })
   return request(url, { ...options, agent, headers })
