@@ -69,6 +69,7 @@ export async function startS3Server(options: S3ServerOptions = {}): Promise<Test
     remove: async () => {
       await server.kill()
       await rm(dir, { recursive: true })
+      for (const socket of listSockets(flags)) await rm(socket, { force: true })
     },
   }
 }
@@ -92,4 +93,12 @@ async function buildFlags(
   const internal = ['master', 'volume', 'filer'].flatMap((part) => [`${part}.port`, `${part}.port.grpc`])
   for (const name of [...internal, 's3.port.grpc']) flags[name] = await findStablePort()
   return Object.entries(flags).map(([name, value]) => `-${name}=${String(value)}`)
+}
+
+/** SeaweedFS creates a socket in /tmp for each gRPC port, whatever TMPDIR says. */
+function listSockets(flags: readonly string[]): string[] {
+  return flags.flatMap((flag) => {
+    const [, part, port] = /^-(\w+)\.port\.grpc=(\d+)$/.exec(flag) ?? []
+    return part && port ? `/tmp/seaweedfs-${part}-grpc-${port}.sock` : []
+  })
 }

@@ -33,7 +33,10 @@ export async function startTokenServer(
       const anonymous = name.startsWith('public/') ? ['pull'] : []
       return { type, name, actions: isUser ? actions.split(',') : anonymous }
     })
-    void signToken(signer, access).then((token) => response.end(JSON.stringify({ token })))
+    signToken(signer, access).then(
+      (token) => response.end(JSON.stringify({ token })),
+      () => response.writeHead(500).end(),
+    )
   })
   await once(server.listen(0, address), 'listening')
   const origin = `https://${address}:${(server.address() as AddressInfo).port}`

@@ -56,12 +56,12 @@ const hub = (options: TestExporterOptions = {}) =>
 const toConfig = (auths: object): string => JSON.stringify({ auths })
 
 describe.each([
-  { kind: 'registry', getUri: (path = 'models') => `oci://${registry.host}/${path}` },
-  { kind: 'bucket', getUri: (path = 'models') => `s3://${path}` },
+  { kind: 'registry', getUri: (path: string) => `oci://${registry.host}/${path}` },
+  { kind: 'bucket', getUri: (path: string) => `s3://${path}` },
 ])('an export to a $kind', ({ getUri }) => {
   const point = async (version: ExportedVersion, options: Partial<PointerOptions> = {}, exporter = hub()) =>
     exporter.movePointer(
-      getUri(),
+      getUri('models'),
       version,
       { signingKey: KEYS.privateKey, lastSequence: 0, mayLower: true, ...options },
       signal,
@@ -74,7 +74,7 @@ describe.each([
   }
 
   async function read(name: string, key = KEYS.publicKey) {
-    const exported = open(`${getUri()}/city/${name}`, {
+    const exported = open(`${getUri('models')}/city/${name}`, {
       ...s3.variables,
       DOCKER_CONFIG: registry.dockerConfigDir,
     })
@@ -136,7 +136,7 @@ describe.each([
     await hub().movePointer(getUri('public'), aVersion('open', 1), options, signal)
     expect(await open(`${getUri('public')}/city/open`, {}).readPointer(signal)).toBeInstanceOf(Buffer)
     expect(await open(`${getUri('public')}/city/none`, {}).readPointer(signal)).toBeUndefined()
-    await expect(open(`${getUri()}/city/open`, {}).readPointer(signal)).rejects.toMatchObject({
+    await expect(open(`${getUri('models')}/city/open`, {}).readPointer(signal)).rejects.toMatchObject({
       kind: 'Unauthenticated',
     })
   })
@@ -157,6 +157,23 @@ describe('a registry', () => {
       readFile(join(dir, file), 'utf8'),
     )
     expect(await Promise.all(files)).toEqual(['model 5', 'the tflite form', 'manifest of model 5'])
+  })
+
+  it('gets a new signature after garbage collection took the untagged one of an earlier release', async () => {
+    const { host, dockerConfig } = plainRegistry
+    // The second version takes the shared tag away from the first version's signature.
+    const send: Send = async (url, request) =>
+      createSend({})(request.method === 'PUT' ? url.replace(/signature-v.*/, 'shared') : url, request)
+    for (const version of [1, 2])
+      await hub({ dockerConfig, send }).exportVersion(`oci://${host}`, aVersion('old', version), signal)
+    await plainRegistry.collectGarbage()
+    const resigned = { ...aVersion('old', 1), manifest: content('signed again') }
+    const address = await hub({ dockerConfig }).exportVersion(`oci://${host}`, resigned, signal)
+    expect(
+      JSON.parse(await plainRegistry.oras(['discover', '--format', 'json', address], dir)),
+    ).toMatchObject({
+      manifests: [{ artifactType: 'application/vnd.tributary.model-version+json' }],
+    })
   })
 
   it('is reached over plain HTTP only if the Secret says so', async () => {
