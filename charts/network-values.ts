@@ -42,7 +42,14 @@ export const AllowedSources = z
   .max(256)
   .default([ALL_SOURCES])
   .describe(
-    'HTTPS sources that an EdgeModel may use: `https://host[:port][/path]` allows that path and everything below it, `https://*.example.com` all subdomains, `*` everything. Empty: ConfigMaps only. Link-local addresses are always denied.',
+    'URLs that the hub may request for the source of an EdgeModel, whatever its scheme, including redirects and token services: `https://host[:port][/path]` allows that path and everything below it, `https://*.example.com` all subdomains, `*` every HTTPS URL. Plain HTTP needs an `http://` entry. Empty: no downloads. Link-local addresses are always denied.',
+  )
+
+export const SourceSecrets = z
+  .boolean()
+  .default(true)
+  .describe(
+    'If true, the hub may read the Secrets tributary-source-https, -registry, -s3 and -huggingface in any namespace, and uses them for the sources of that namespace. If false, all downloads are anonymous.',
   )
 
 const secret = (what: string) => z.string().max(253).default('').describe(`${what} Empty: none.`)
@@ -53,7 +60,7 @@ export const Publish = z
       'Secret of type kubernetes.io/dockerconfigjson with an entry for each registry that an oci:// storageUri may use. An entry without a user means anonymous access; an http:// prefix disables TLS.',
     ),
     s3Secret: secret(
-      'Secret for all s3:// storageUris, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, AWS_REGION (us-east-1) and AWS_ENDPOINT_URL (for S3-compatible servers).',
+      'Secret for all s3:// storageUris, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, AWS_REGION or AWS_DEFAULT_REGION (us-east-1), AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL (for S3-compatible servers) and AWS_S3_ADDRESSING_STYLE.',
     ),
   })
   .prefault({})

@@ -121,8 +121,8 @@ hub:
     # may use. An entry without a user means anonymous access; an http:// prefix disables TLS. Empty: none.
     registrySecret: ""
     # Secret for all s3:// storageUris, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally
-    # AWS_SESSION_TOKEN, AWS_REGION (us-east-1) and AWS_ENDPOINT_URL (for S3-compatible servers). Empty:
-    # none.
+    # AWS_SESSION_TOKEN, AWS_REGION or AWS_DEFAULT_REGION (us-east-1), AWS_ENDPOINT_URL_S3 or
+    # AWS_ENDPOINT_URL (for S3-compatible servers) and AWS_S3_ADDRESSING_STYLE. Empty: none.
     s3Secret: ""
   # How long nodes keep serving a model whose EdgeModel disappeared without the hub seeing a deletion, such
   # as after a restore. Its versions stay on the hub.

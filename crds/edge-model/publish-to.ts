@@ -23,4 +23,6 @@ export const PublishTo = z
   .min(1)
   .max(4)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['storageUri'] })
-  .describe('Destinations to which each version and its signature are exported after rollout.')
+  .describe(
+    'Destinations to which each version and its signature are exported after rollout, with a signed pointer to the current version.',
+  )

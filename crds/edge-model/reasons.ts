@@ -193,12 +193,13 @@ export const MODEL_REASONS = {
   },
   PublishDenied: {
     conditions: ['Published'],
-    meaning: 'The hub is authenticated but has no write permission. Grant it to its user.',
+    meaning:
+      'The server rejects the credentials, or they lack the permission to write. The message says which.',
   },
   VersionTaken: {
     conditions: ['Published'],
     meaning:
-      'The target name is taken, for example by a version of an earlier EdgeModel with this name. The hub never overwrites: delete it, or change `storageUri`.',
+      'The target name is taken, or the pointer names a later version that the hub lacks, for example one of an earlier EdgeModel with this name. The hub never overwrites either: delete it, or change `storageUri`.',
   },
   PublishFailed: {
     conditions: ['Published'],

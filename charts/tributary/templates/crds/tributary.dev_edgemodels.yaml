@@ -1011,7 +1011,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - storageUri
-                  description: Destinations to which each version and its signature are exported after rollout.
+                  description: Destinations to which each version and its signature are exported after rollout, with a signed pointer to the current version.
                 recovery:
                   type: object
                   properties:
