@@ -208,7 +208,7 @@ const rules = [
   ...layered('hub-campaigns-layers', 'hub/campaigns', ['zones/', TOP_LEVEL_FILE]),
   ...layered('training-layers', 'training', [
     '(choice|configuration|errors|manifest|random)\\.ts$',
-    ...['graph/', 'onnx/', 'data/', 'operators/', 'compiler/', 'runtime/', 'index\\.ts$', 'zoo/'],
+    ...['graph/', 'onnx/', 'data/', 'tflite/', 'operators/', 'compiler/', 'runtime/', 'index\\.ts$', 'zoo/'],
   ]),
   ...layered('datasets-layers', 'datasets', [
     'media/',
