@@ -9,12 +9,14 @@ import { isSafetensors } from '#lib/safetensors/header.ts'
 import { type ExternalDataRef, inlineExternalData } from '#training/onnx/external-data.ts'
 import { type Model, ModelError, readModel } from '#training/index.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
+import { isTflite } from '#training/tflite/file/model.ts'
+import { importTflite } from '#training/tflite/import.ts'
 
 export async function readModelFile(file: string): Promise<Model> {
   return readModel(await readModelBytes(file))
 }
 
-/** Returns an ONNX model as a single file, with its external data inlined. */
+/** Returns an ONNX model as a single file, with its external data inlined. A .tflite file is imported. */
 export async function readModelBytes(file: string): Promise<Uint8Array> {
   const bytes = await readAnyModelBytes(file)
   if (!isSafetensors(bytes)) return bytes
@@ -28,7 +30,10 @@ export async function readModelBytes(file: string): Promise<Uint8Array> {
 export async function readAnyModelBytes(file: string): Promise<Uint8Array> {
   const bytes = await readBounded(file, DEFAULT_LIMITS.bytes)
   if (detectFormat(bytes) === 'safetensors') return bytes
-  return inlineExternalData(bytes, (place) => readExternalData(file, place))
+  if (!isTflite(bytes)) return inlineExternalData(bytes, (place) => readExternalData(file, place))
+  const { onnx, notes } = importTflite(bytes)
+  for (const note of notes) process.stderr.write(`TensorFlow Lite import: ${note}\n`)
+  return onnx
 }
 
 /** The model is untrusted, so external data is read only from regular files inside the model's directory. */

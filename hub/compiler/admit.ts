@@ -5,6 +5,8 @@ import { isFloatDtype } from '#lib/safetensors/floats.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { prepareForServing } from '#training/data/data.ts'
 import { assertLoadable, assertServable, countParameters, ModelError } from '#training/index.ts'
+import { withTfliteForm } from '#training/tflite/form.ts'
+import { toOnnx } from '#training/tflite/import.ts'
 import type { CompilerJob, CompilerResults } from './jobs.ts'
 import type { WriteOutput } from './output.ts'
 import { countElements } from './tensors/describe.ts'
@@ -38,7 +40,13 @@ async function rewriteForServing(
   data: string,
   output: WriteOutput,
 ): Promise<OutputFile | undefined> {
-  return data === '' ? undefined : output(prepareForServing(await readFile(path), data))
+  const source = await readFile(path)
+  const onnx = toOnnx(source, data)
+  // Explains an invalid file, unless the data settings do.
+  if (data === '') assertLoadable(onnx)
+  // An ONNX file's own claim to a .tflite form is never trusted: it may have been edited since.
+  const version = withTfliteForm(prepareForServing(onnx, data))
+  return version === source ? undefined : output(version)
 }
 
 /** Admission checks only that nodes can serve the model. Compilation reports whether a campaign can train it. */

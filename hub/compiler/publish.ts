@@ -5,6 +5,7 @@ import { isTensorDescriptor, TensorDescriptor } from '#federation/trainer/descri
 import { withAnomalyThreshold } from '#training/data/anomaly-score.ts'
 import { withClassThreshold } from '#training/data/data.ts'
 import { publishModel, readManifest } from '#training/index.ts'
+import { withTfliteForm } from '#training/tflite/form.ts'
 import type { WriteOutput } from './output.ts'
 import { readTensorFile } from './tensors/read.ts'
 import { writeParameters } from './tensors/write.ts'
@@ -13,11 +14,12 @@ export async function publish(parts: PublishParts, output: WriteOutput): Promise
   const descriptor: unknown = JSON.parse(await readFile(parts.manifest, 'utf8'))
   const parameters = await readFile(parts.parameters)
   if (isTensorDescriptor(descriptor)) {
+    // Only the bytes of weights change, so the recipe of a .tflite form stays valid.
     const file = readTensorFile(await readFile(parts.model))
     return output(writeParameters(file, TensorDescriptor.parse(descriptor), parameters))
   }
   const manifest = readManifest(descriptor)
   const published = await publishModel(await readFile(parts.model), manifest, parameters)
   const described = manifest.loss.type === 'Model' ? withClassThreshold(published) : published
-  return output(withAnomalyThreshold(described, parts.anomalyThreshold))
+  return output(withTfliteForm(withAnomalyThreshold(described, parts.anomalyThreshold)))
 }
