@@ -27,6 +27,7 @@ describe('the differences from the current version', () => {
   it.each<[Partial<typeof CURRENT> | Signature, string[]]>([
     [{ inputs: [tensor('x', [-1, -1])] }, []],
     [{ inputs: [tensor('x')] }, []],
+    [{ outputs: [{ ...tensor('y'), type: undefined }, tensor('z', [1])] }, []],
     [{ outputs: [tensor('y', [1, 2]), tensor('z', [-1])] }, []],
     [{ description: { ...CURRENT.description, threshold: 0.7 } }, []],
     [{ inputs: [tensor('x', [1, 3])] }, ['input "x" is float32 [1, 3] instead of float32 [any, 3]']],

@@ -32,7 +32,8 @@ function compareTensors(
     const after = byName.get(before.name)
     const label = `${role} ${format(before.name)}`
     if (!after) return `${label} is missing`
-    const fits = after.type === before.type && fitsShape(role, before.shape, after.shape)
+    const isSameType = after.type === undefined || before.type === undefined || after.type === before.type
+    const fits = isSameType && fitsShape(role, before.shape, after.shape)
     return fits ? [] : `${label} is ${formatType(after)} instead of ${formatType(before)}`
   })
   const added = next.filter(({ name }) => !known.has(name))
@@ -69,7 +70,7 @@ function compareDescriptions(current: DataDescription, next: DataDescription): s
   })
 }
 
-function formatType({ type, shape }: TensorSignature): string {
+function formatType({ type = 'a tensor', shape }: TensorSignature): string {
   const sizes = shape?.map((size) => (size < 0 ? 'any' : size))
   return sizes ? `${type} ${shorten(`[${sizes.join(', ')}]`)}` : `${type} of any shape`
 }

@@ -6,7 +6,8 @@ import { readSafetensorsFile } from '../tensors/safetensors-file.ts'
 
 export interface TensorSignature {
   readonly name: string
-  readonly type: string
+  /** Undefined if the file leaves the type of an output to the runtime. */
+  readonly type: string | undefined
   /** -1 for a size that may vary. Undefined if the file declares no shape. */
   readonly shape: readonly number[] | undefined
 }
@@ -44,8 +45,7 @@ export function readSafetensorsSignature(bytes: Buffer): Signature {
 }
 
 function toTensorSignature({ name, type }: ValueInfoProto): TensorSignature {
-  if (type?.value.case !== 'tensorType')
-    return { name, type: type?.value.case ?? 'unknown', shape: undefined }
+  if (type?.value.case !== 'tensorType') return { name, type: type?.value.case, shape: undefined }
   const { elemType, shape } = type.value.value
   const typeName = (DataType[elemType] ?? String(elemType)).toLowerCase()
   const sizes = shape?.dim.map(({ value }) => (value.case === 'dimValue' ? Number(value.value) : -1))
