@@ -60,6 +60,9 @@ describe('a changed source', () => {
     const source = await changeSource(fleet, TAG, bytes)
     expect([source?.reason, (await fleet.state()).phase]).toEqual([reason, Phase.READY])
     expect(source?.message).toMatch(message)
+    await expect
+      .poll(async () => (await fleet.scenario.blob(computeDigest(bytes ?? file(7)))).status)
+      .toBe(404)
     await fleet.waitUntilServing(await fleet.train())
     expect(served()[0]).toEqual([1, 2, 3])
     expect(await changeSource(fleet, `${TAG}2`, file(7))).toMatchObject({ reason: 'Imported', version: 4 })

@@ -17,6 +17,7 @@ import { withSourceFile } from './read-source.ts'
 
 export interface SourceTasksContext extends PublisherContext, Pick<AdmissionContext, 'source' | 'logger'> {
   readonly recovery: Pick<Recovery, 'reconcile' | 'getActiveModel'>
+  readonly sweep: () => void
 }
 
 type TaskContext = SourceTasksContext & AdmissionContext
@@ -47,6 +48,8 @@ export class SourceTasks {
     const work = model.admission ? importSource(model, sourceId, context) : admitModel(model, context)
     const done = work.finally(() => {
       this.#tasks.delete(model)
+      // A file that was rejected, rewritten or already known would otherwise stay until something is deleted.
+      if (!model.deleted.signal.aborted) this.#context.sweep()
       this.sync(model)
     })
     this.#tasks.set(model, { sourceId, cancel, done })
