@@ -62,6 +62,11 @@ export const RELIABILITY: Page = {
         'duplicates. Five short campaigns then have one failure each: on one node, or on all for the ' +
         'image, which is missing and has the pull policy `Never`.',
     },
+    imports: {
+      text:
+        'Pretrained ResNet-18 reaches four nodes, and their answers are compared with PyTorch’s. The hub is ' +
+        'killed during a second push. The operator is then stopped, and the aggregated API is turned off.',
+    },
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
     upgrade: { text: 'A campaign runs while Helm upgrades the cluster from 0.1.0 to the current release.' },
     'older-agents': { text: 'The current operator and hub roll out and pin versions on 0.1.0 agents.' },
@@ -97,6 +102,23 @@ export const RELIABILITY: Page = {
       text:
         '`make release` runs twice and must produce identical files, which are then installed on a cluster ' +
         'without a registry.',
+    },
+    standalone: {
+      text:
+        '[`tributary serve`](../guides/standalone.md) runs from the release’s archives and follows a real registry. ' +
+        'The x64 archive runs in a root file system with only glibc and BusyBox, where it is also killed at random ' +
+        'times while it downloads and installs versions of 20 MB.',
+    },
+    publish: {
+      text:
+        '`make publish` pushes a release to a real registry with TLS and tokens. Helm installs the chart from ' +
+        'there without image values, and the nodes, which are all x64, pull the images.',
+    },
+    arm64: {
+      text:
+        'The ARM64 build runs under QEMU’s user mode as two processors. The npm package first runs as one node ' +
+        'of a mixed fleet, with compressed updates and deltas. It then runs one round of two examples alone, hub ' +
+        'included. Trained weights may differ from x64’s by rounding; codecs and merging may not.',
     },
     idle: {
       text:
