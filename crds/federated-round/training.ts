@@ -64,7 +64,7 @@ export const Training = z
       .max(64)
       .default(1)
       .describe(
-        'CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. With gradientClipping, too little memory, or trainable BatchNormalization on a table they parallelize individual operators instead, which gains less. The same thread count gives bit-identical results.',
+        'CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. With gradientClipping, too little memory, or trainable BatchNormalization on a table they parallelize individual operators instead, which gains less. The same thread count gives bit-identical results on the same kind of processor; x64 and ARM64 round differently.',
       ),
     device: Device.optional().describe(
       'Accelerator to train on. GPU: nodes without a working GPU fail. Auto: each node benchmarks both and uses the faster. Request a GPU with template.resources and template.runtimeClassName. Default: CPU.',

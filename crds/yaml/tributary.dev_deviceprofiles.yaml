@@ -50,6 +50,11 @@ spec:
                 named after it"
               messageExpression: "'\"' + self.metadata.name + '\": metadata.name must have at most 63 characters when
                 sensors is set: directories on the nodes are named after it'"
+            - rule: "!has(self.spec.microcontrollers) || size(self.metadata.name) <= 63"
+              message: "metadata.name must have at most 63 characters when microcontrollers is set: directories on the nodes
+                are named after it"
+              messageExpression: "'\"' + self.metadata.name + '\": metadata.name must have at most 63 characters when
+                microcontrollers is set: directories on the nodes are named after it'"
           properties:
             apiVersion:
               type: string
@@ -1312,6 +1317,113 @@ spec:
                       - rule: "!has(self.repeatSeconds) || has(self.failSafe)"
                         message: "requires failSafe: single predictions are not repeated"
                         fieldPath: .repeatSeconds
+                microcontrollers:
+                  type: object
+                  properties:
+                    models:
+                      minItems: 1
+                      maxItems: 4
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                message: "must be a name: lower-case letters, digits, - and ."
+                                messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                            description: EdgeModel in the same namespace, with a .tflite source. The nodes must serve it, and the chart
+                              value agent.tfliteDownloads must list it.
+                          mqtt:
+                            type: object
+                            properties:
+                              address:
+                                type: string
+                                maxLength: 300
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^(mqtts?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?|wss?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?(\/[-A-Za-z0-9._~%/]*)?)$')
+                                    message: must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS; for WebSockets wss://HOST:PORT/PATH or
+                                      ws://HOST:PORT/PATH
+                                    messageExpression: "'\"' + self + '\": must be mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS; for
+                                      WebSockets wss://HOST:PORT/PATH or ws://HOST:PORT/PATH'"
+                                description: "Address of the broker. Default ports: 8883 for mqtts, 1883 for mqtt, 443 for wss and 80 for ws."
+                              topic:
+                                type: string
+                                maxLength: 256
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([^+#{}]|[{]node[}])+$')
+                                    message: "must be a topic without +, # and placeholders other than {node}"
+                                    messageExpression: "'\"' + self + '\": must be a topic without +, # and placeholders other than {node}'"
+                                description: Topic of the retained message. {node} expands to the node name; nodes that share a broker need
+                                  it.
+                              clientId:
+                                description: MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each
+                                  sensor on each node needs its own; actuators can share one. If unset,
+                                  generated from the node, DeviceProfile and connection.
+                                type: string
+                                maxLength: 128
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([-A-Za-z0-9_.:@/]|[{]node[}])+$')
+                                    message: "must be letters, digits, - _ . : @ / and {node}"
+                                    messageExpression: "'\"' + self + '\": must be letters, digits, - _ . : @ / and {node}'"
+                              secretRef:
+                                type: object
+                                properties:
+                                  name:
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                        message: "must be a name: lower-case letters, digits, - and ."
+                                        messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                                    description: Name of the Secret.
+                                required:
+                                  - name
+                                description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
+                                  cameras, tls.crt and tls.key. Mounted only into collectors.
+                            required:
+                              - address
+                              - topic
+                            description: Where the version, size and digest are announced.
+                        required:
+                          - name
+                          - mqtt
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      x-kubernetes-validations:
+                        - rule: self.all(a, self.exists_one(b, b.mqtt.address == a.mqtt.address && b.mqtt.topic == a.mqtt.topic))
+                          message: "each model needs its own topic: a topic retains only one message"
+                      description: Models to offer. Each node offers the version that it serves.
+                    coapPort:
+                      description: UDP port on each node for CoAP block transfer, usually 5683.
+                      type: integer
+                      minimum: 1024
+                      maximum: 65535
+                    httpPort:
+                      description: TCP port on each node for HTTP range requests.
+                      type: integer
+                      minimum: 1024
+                      maximum: 65535
+                    address:
+                      description: Address to listen on and to announce, such as the one that each node has in its device network.
+                        Requires the chart value collector.hostNetwork. If unset, nodes listen on all
+                        interfaces and announce the node's address.
+                      type: string
+                      maxLength: 45
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:.]+)$')
+                          message: must be an IPv4 or IPv6 address
+                          messageExpression: "'\"' + self + '\": must be an IPv4 or IPv6 address'"
+                  required:
+                    - models
+                  x-kubernetes-validations:
+                    - rule: has(self.coapPort) || has(self.httpPort)
+                      message: set coapPort, httpPort or both
+                  description: Offers the .tflite form of models to devices. Downloads are neither authenticated nor encrypted;
+                    devices verify the signature.
                 link:
                   type: object
                   properties:
@@ -1399,6 +1511,29 @@ spec:
                   additionalProperties:
                     type: integer
                     minimum: 0
+                offeredVersions:
+                  description: Versions that the connected collectors announce to microcontrollers.
+                  maxItems: 50
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      model:
+                        type: string
+                        maxLength: 253
+                        description: Name of the EdgeModel.
+                      version:
+                        type: integer
+                        minimum: 1
+                        description: The announced version.
+                      nodes:
+                        type: integer
+                        minimum: 1
+                        description: Nodes that announce it.
+                    required:
+                      - model
+                      - version
+                      - nodes
                 conditions:
                   description: Conditions; docs/reference/api.md lists the types and reasons.
                   maxItems: 16

@@ -1153,7 +1153,8 @@ spec:
                       description: "CPU threads per training pod; template.resources should request as many CPUs. If a step is long
                         enough, threads split the batch. With gradientClipping, too little memory, or
                         trainable BatchNormalization on a table they parallelize individual operators instead,
-                        which gains less. The same thread count gives bit-identical results. Default: 1."
+                        which gains less. The same thread count gives bit-identical results on the same kind
+                        of processor; x64 and ARM64 round differently. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 64

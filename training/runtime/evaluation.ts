@@ -1,4 +1,4 @@
-/* Runs the evaluation graph over a set of samples. The same inputs give the same results. */
+/* Runs the evaluation graph over a set of samples. The same inputs give the same results on one processor. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
 import {

@@ -1,4 +1,4 @@
-// Runs one round of local training and derives the update and the next client state. Bit-for-bit deterministic.
+// Runs one round of local training and derives the update and the next client state. Deterministic per processor.
 import { nextClientControl, nextDynamicGradient } from '#training/runtime/client-state.ts'
 import type { Constants, LocalTrainer, TrainRequest, TrainResult, TrainingManifest } from '#training/index.ts'
 import { clearRanges, localRanges } from '#training/compiler/personalization.ts'

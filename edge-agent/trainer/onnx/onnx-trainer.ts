@@ -1,4 +1,4 @@
-// Trains and evaluates with ONNX Runtime in the training thread. The same job gives bit-identical results.
+// Trains and evaluates with ONNX Runtime in the training thread. On one processor, a job always gives the same bits.
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
