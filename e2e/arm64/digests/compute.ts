@@ -27,6 +27,8 @@ const LAYOUT = updateLayout([
 const SEED = 7
 /** Enough for Bulyan with one Byzantine node. */
 const NODES = 7
+/** Values for the strategies' parameters that have no default. */
+const SETTINGS = { mu: 0.1, q: 0.7, alpha: 0.1, bufferSize: NODES, trimmed: 2, byzantine: 1, selected: 3 }
 
 /** Throws if the native kernels do not load, because the fallback would hide their results. */
 export async function computeDigests(): Promise<Digests> {
@@ -72,8 +74,9 @@ async function hashDeltas(): Promise<Digests> {
 async function hashMerges(): Promise<Digests> {
   const digests: Digests = {}
   const base = randomUpdate(SEED, LAYOUT)
-  for (const type of Object.keys(STRATEGIES)) {
-    const strategy = createStrategy(StrategyConfiguration.parse({ type }))
+  for (const [type, row] of Object.entries(STRATEGIES)) {
+    const settings = Object.fromEntries(Object.entries(SETTINGS).filter(([name]) => name in row.parameters))
+    const strategy = createStrategy(StrategyConfiguration.parse({ type, ...settings }))
     const updates = createUpdates(1 + strategy.sections.length)
     const { parameters, state } = await mergeInMemory({
       strategy,
