@@ -109,11 +109,15 @@ hub:
     hostPath: /var/lib/tributary-hub
     # If true, the PersistentVolumeClaim is kept when the chart is uninstalled.
     keep: true
-  # HTTPS sources that an EdgeModel may use: `https://host[:port][/path]` allows that path and everything
-  # below it, `https://*.example.com` all subdomains, `*` everything. Empty: ConfigMaps only. Link-local
-  # addresses are always denied.
+  # URLs that the hub may request for the source of an EdgeModel, whatever its scheme, including redirects
+  # and token services: `https://host[:port][/path]` allows that path and everything below it,
+  # `https://*.example.com` all subdomains, `*` every HTTPS URL. Plain HTTP needs an `http://` entry. Empty:
+  # no downloads. Link-local addresses are always denied.
   allowedSources:
     - "*"
+  # If true, the hub may read the Secrets tributary-source-https, -registry, -s3 and -huggingface in any
+  # namespace, and uses them for the sources of that namespace. If false, all downloads are anonymous.
+  sourceSecrets: true
   # Credentials for spec.publishTo of EdgeModels, as Secrets in the release namespace. The hub exports only
   # to servers listed in them. Changes apply within minutes, without a restart.
   publish:
@@ -175,6 +179,9 @@ agent:
     # Secret in the release namespace. Must contain the key inference, feedback or both, with one token per
     # line. Without feedback, /feedback accepts an inference token. Empty: no authentication.
     secretName: ""
+  # Models whose .tflite file agents provide to any client that may request predictions, as NAMESPACE/NAME or
+  # NAMESPACE/*. A DeviceProfile can offer only these to microcontrollers.
+  tfliteDownloads: []
   # If true, models run on the pod's GPU, provided its predictions match the CPU's. The log shows which one
   # each model uses.
   gpu: false

@@ -12,6 +12,7 @@ api:
 hub:
   allowedSources:
     - "*"
+  sourceSecrets: true
   publish:
     registrySecret: ""
     s3Secret: ""
@@ -22,6 +23,7 @@ agent:
     secretName: ""
   tokens:
     secretName: ""
+  tfliteDownloads: []
   gpu: false
   runtimeClassName: ""
   updateStrategy: RollingUpdate

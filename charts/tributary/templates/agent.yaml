@@ -57,6 +57,10 @@ spec:
             - name: TRIBUTARY_GPU
               value: "true"
             {{- end }}
+            {{- if .Values.agent.tfliteDownloads }}
+            - name: TRIBUTARY_TFLITE_DOWNLOADS
+              value: {{ join "," .Values.agent.tfliteDownloads | quote }}
+            {{- end }}
           image: {{ include "tributary.image" (list .Values.image.edgeAgent .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.edgeAgent.pullPolicy }}
           livenessProbe:

@@ -84,6 +84,8 @@ spec:
               value: /etc/tributary/publishing
             - name: TRIBUTARY_ALLOWED_SOURCES
               value: {{ join " " .Values.hub.allowedSources | quote }}
+            - name: TRIBUTARY_SOURCE_SECRETS
+              value: {{ .Values.hub.sourceSecrets | quote }}
             - name: TRIBUTARY_ORPHAN_GRACE_SECONDS
               value: {{ .Values.hub.orphanGraceSeconds | int | quote }}
             - name: TRIBUTARY_LOG_LEVEL

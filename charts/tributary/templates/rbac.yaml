@@ -194,6 +194,19 @@ rules:
       - /openid/v1/jwks
     verbs:
       - get
+  {{- if .Values.hub.sourceSecrets }}
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - tributary-source-https
+      - tributary-source-registry
+      - tributary-source-s3
+      - tributary-source-huggingface
+    verbs:
+      - get
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

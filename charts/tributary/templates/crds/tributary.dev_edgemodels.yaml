@@ -1045,6 +1045,11 @@ spec:
                       message: "adopt and discard name the same UID: remove one"
                       fieldPath: .discard
                   description: Resolves `HubDataLost` and `AdoptionRequired`. Each field names its target, so it is safe to leave in Git.
+                revisionHistoryLimit:
+                  description: Number of versions to keep besides the latest. The hub deletes the files of older ones, unless a node, a pin, a rollback, a campaign or an export needs them. If unset, all are kept.
+                  type: integer
+                  minimum: 0
+                  maximum: 10000
               x-kubernetes-validations:
                 - rule: "has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs && self.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : []) == oldSelf.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : [])))"
                   message: "inputs cannot be changed: create another EdgeModel"
