@@ -114,7 +114,8 @@ describe('chart RBAC', () => {
     rules: Rule[]
   }
 
-  const roles = (files['templates/rbac.yaml'] ?? '')
+  const roles = [files['templates/rbac.yaml'], files['templates/api.yaml']]
+    .join('---\n')
     .replaceAll(/^ *\{\{-.*\}\}\n/gm, '')
     .replaceAll(/\{\{.*?\}\}/g, 'x')
     .split('---\n')
@@ -139,8 +140,9 @@ describe('chart RBAC', () => {
   it('allows a Secret to be read or modified only if a rule names that Secret', () => {
     expect(granted.filter((grant) => grant.includes('secrets'))).toEqual([
       'ClusterRole tributary-operator secrets tributary-agent-access create patch delete',
+      'ClusterRole tributary-hub secrets tributary-source-https tributary-source-registry tributary-source-s3 tributary-source-huggingface get',
       'Role tributary-operator secrets create',
-      'Role tributary-operator secrets tributary-hub-tls tributary-signing-key get',
+      'Role tributary-operator secrets tributary-hub-tls tributary-signing-key tributary-api-tls get',
     ])
   })
 
@@ -162,6 +164,12 @@ describe('chart RBAC', () => {
       'ClusterRole tributary-operator federatedrounds create delete',
       'ClusterRole tributary-operator federatedrounds get list watch patch',
       'ClusterRole tributary-operator federatedrounds/status patch',
+    ])
+  })
+
+  it('lets the operator manage only its own APIService', () => {
+    expect(granted.filter((grant) => grant.includes('apiservices'))).toEqual([
+      'ClusterRole tributary-api apiservices v1alpha1.subresources.tributary.dev get create patch delete',
     ])
   })
 

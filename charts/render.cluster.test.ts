@@ -313,10 +313,15 @@ describe('NetworkPolicies', () => {
     const metrics = { from: [{ namespaceSelector: {} }], ports: tcp(8080) }
     const toHub = { to: [{ podSelector: hub?.['podSelector'] }], ports: tcp(8443) }
     const fromOperator = { from: [{ podSelector: operator?.['podSelector'] }], ports: tcp(8443) }
-    expect(operator?.['ingress']).toEqual([metrics])
+    expect(operator?.['ingress']).toEqual([metrics, { ports: tcp(10250) }])
     expect(operator?.['egress']).toEqual([{ ports: tcp(443, 6443) }, dns, toHub])
     expect(hub?.['ingress']).toEqual([fromOperator, { ports: tcp(8443) }, metrics])
     expect(hub?.['egress']).toHaveLength(3)
+  })
+
+  it('renders nothing of the aggregated API with api.enabled=false', async () => {
+    const values = { hub: { address: ADDRESS }, api: { enabled: false }, networkPolicy: { enabled: true } }
+    expect(JSON.stringify(await renderChart(values))).not.toMatch(/"tributary-api"|10250|TRIBUTARY_API_PORT/)
   })
 
   it('applies custom peers and ports, and blocks metrics when metricsFrom is empty', async () => {
@@ -327,7 +332,7 @@ describe('NetworkPolicies', () => {
       hubEgress: [],
       apiServerPorts: [16443],
     })
-    expect(operator?.['ingress']).toBeNull()
+    expect(operator?.['ingress']).toEqual([{ ports: tcp(10250) }])
     expect(hub?.['ingress']).toEqual([expect.anything(), { from: hubFrom, ports: tcp(8443) }])
     expect(hub?.['egress']).toEqual([{ ports: tcp(16443) }, dns])
   })
@@ -364,6 +369,7 @@ describe('container configuration', () => {
       TRIBUTARY_LOG_LEVEL: 'debug',
       TRIBUTARY_ORPHAN_GRACE_SECONDS: 3600,
       TRIBUTARY_ALLOWED_SOURCES: ['*'],
+      TRIBUTARY_SOURCE_SECRETS: true,
     })
     const serving = getEnvironment(getPodSpec(objects, 'agent'), provided)
     expect(Object.keys(serving)).toEqual(Object.keys(ServingSettings.shape))

@@ -1,0 +1,48 @@
+import { expect, it } from 'vitest'
+import type { VersionSummary } from '#federation/wire/subresources.ts'
+import { formatVersions } from './format.ts'
+
+const digest = `sha256:${'a'.repeat(64)}`
+const common = { digest, created: '2026-01-02T03:04:05.678Z', states: [], nodes: { count: 0, names: [] } }
+const TRAINED: VersionSummary = {
+  ...{
+    ...common,
+    version: 3,
+    states: ['Stable'],
+    nodes: { count: 12, names: ['a', 'b'] },
+    formats: ['onnx'],
+  },
+  origin: { type: 'Training', campaign: 'weekly', round: 8 },
+  parent: { digest, version: 1 },
+  metrics: { accuracy: 0.912345, loss: 0.3, f1: 1, auc: 1 },
+}
+
+it('shows origin, parent, metrics and nodes', () => {
+  const promoted = { origin: { type: 'Promotion', uri: 'edgemodel://test/m:2' }, parent: { digest } }
+  const items = [
+    { ...common, ...promoted, version: 4, states: ['Rejected', 'Pruned'] },
+    TRAINED,
+    { ...common, version: 2, states: ['Lost'] },
+  ]
+  expect(
+    formatVersions(items, false)
+      .split('\n')
+      .map((line) => line.split(/ {3,}/)),
+  ).toEqual([
+    ['VERSION', 'STATE', 'NODES', 'PARENT', 'ORIGIN', 'METRICS'],
+    ['v4', 'Rejected,Pruned', '0', 'sha256:aaaaaaaaaaaa', 'Promotion edgemodel://test/m:2', '-'],
+    ['v3', 'Stable', '12', 'v1', 'Training weekly, round 8', 'accuracy=0.9123,loss=0.3,f1=1 +1 more'],
+    ['v2', 'Lost', '0', '-', '-', '-'],
+  ])
+})
+
+it('shows all metrics, the digest and node names in the wide form', () => {
+  const cells = formatVersions([TRAINED], true).split('\n')[1]?.split(/ {3,}/).slice(5)
+  expect(cells).toEqual([
+    'accuracy=0.9123,loss=0.3,f1=1,auc=1',
+    '2026-01-02T03:04:05Z',
+    'onnx',
+    digest,
+    'a,b +10 more',
+  ])
+})

@@ -1,0 +1,84 @@
+// Checks which client certificates the server accepts as the front proxy's settings change.
+import { Agent, get } from 'node:https'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { CertificateAuthority, type PemPair } from '#e2e/cluster/certificates.ts'
+import { API_PATH } from '#federation/wire/subresources.ts'
+import { createServerCertificates } from '../bootstrap/certificates.ts'
+import { createHarness } from '../kube/testing/harness.ts'
+import { parseFrontProxy } from './front-proxy.ts'
+import type { RouteContext } from './routes.ts'
+import { startSubresourceServer, type SubresourceServer } from './server.ts'
+
+const HOST = 'tributary-api.test.svc'
+const certificates = await createServerCertificates({ name: 'test', host: HOST }, Date.now())
+const [before, after] = [
+  await CertificateAuthority.create('before'),
+  await CertificateAuthority.create('after'),
+]
+/** Reuses connections and TLS sessions, which must not keep their trust. */
+const agent = new Agent({ keepAlive: true, ca: certificates.authority, servername: HOST })
+let server: SubresourceServer
+
+beforeAll(async () => {
+  const tls = { cert: certificates.certificate, key: certificates.key }
+  // Discovery uses neither the API server nor the hub.
+  server = await startSubresourceServer({ ...({} as RouteContext), port: 0, tls, log: createHarness().log })
+})
+afterAll(async () => {
+  agent.destroy()
+  await server.close()
+})
+
+function trust(authorities: CertificateAuthority[], names: string[]): void {
+  const data = {
+    'requestheader-client-ca-file': authorities.map(({ certificate }) => certificate).join('\n'),
+    'requestheader-allowed-names': JSON.stringify(names),
+    'requestheader-username-headers': '["X-Remote-User"]',
+  }
+  server.trust(parseFrontProxy(data))
+}
+
+/** Repeats a request whose idle connection the server has just closed. */
+function discover(
+  client?: PemPair,
+  headers: Record<string, string> = { 'x-remote-user': 'ada' },
+): Promise<number | undefined> {
+  const options = { host: '127.0.0.1', port: server.port, path: API_PATH, headers, agent }
+  return new Promise((resolve, reject) => {
+    const request = get({ ...options, cert: client?.certificate, key: client?.key }, (response) => {
+      resolve(response.resume().statusCode)
+    })
+    request.on('error', (error) =>
+      request.reusedSocket ? resolve(discover(client, headers)) : reject(error),
+    )
+  })
+}
+
+it('refuses everyone while the cluster has no front proxy', async () => {
+  trust([], [])
+  expect(await discover(await before.user('proxy', []))).toBe(401)
+})
+
+it('requires a certificate with an allowed name, and a user', async () => {
+  trust([before], ['proxy'])
+  const proxy = await before.user('proxy', [])
+  expect(await discover(proxy)).toBe(200)
+  expect(await discover(proxy, {})).toBe(401)
+  expect(await discover(await before.user('other', []))).toBe(401)
+  expect(await discover(await after.user('proxy', []))).toBe(401)
+})
+
+it('accepts any name if none is listed, but never a client without a certificate', async () => {
+  trust([before], [])
+  expect(await discover(await before.user('other', []))).toBe(200)
+  expect([await discover(), await discover(), await discover()]).toEqual([401, 401, 401])
+})
+
+it('follows a rotation of the certificate authority', async () => {
+  const clients = [await before.user('proxy', []), await after.user('proxy', [])]
+  const tryAll = () => Promise.all(clients.map((client) => discover(client)))
+  trust([before, after], ['proxy'])
+  expect(await tryAll()).toEqual([200, 200])
+  trust([after], ['proxy'])
+  expect(await tryAll()).toEqual([401, 200])
+})
