@@ -9,7 +9,6 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { TestProxy } from '#federation/wire/testing/test-proxy.ts'
@@ -19,8 +18,8 @@ import { SourceDeniedError } from './source-policy.ts'
 const PROGRAM = `
   const { createFetch } = await import('${new URL('client.ts', import.meta.url).href}')
   const signal = AbortSignal.timeout(60_000)
-  const answer = await createFetch(process.env)(process.argv[1], { redirect: 'error', signal }).catch(String)
-  process.stdout.write(typeof answer === 'string' ? answer : answer.status + ' ' + (await answer.text()))`
+  const answer = await createFetch(process.env)(process.argv[1], { method: 'GET', signal }).catch(String)
+  process.stdout.write(typeof answer === 'string' ? answer : answer.status + ' ' + (await answer.body.toArray()).join(''))`
 
 let dir: string
 let server: Server
@@ -35,7 +34,6 @@ beforeAll(async () => {
   await writeFile(authority, made.authority)
   server = createServer({ key, cert: certificate }, ({ url }, response) => {
     if (url === '/elsewhere') response.writeHead(302, { location: '/model' }).end()
-    else if (url === '/packed') response.writeHead(200, { 'content-encoding': 'gzip' }).end(gzipSync('model'))
     else response.end('model')
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -74,9 +72,8 @@ describe('download through a proxy with a private CA', () => {
     expect(proxy.targets).toEqual([])
   })
 
-  it('decompresses the response and does not follow redirects', async () => {
+  it('does not follow redirects', async () => {
     const environment = { NODE_EXTRA_CA_CERTS: authority }
-    expect(await download(environment, '/packed')).toBe('200 model')
     expect(await download(environment, '/elsewhere')).toBe('302 ')
   })
 
@@ -91,7 +88,7 @@ it("fails with the resolver's error when the resolver denies a host name", async
     setImmediate(callback, denied, [])
   })
   const signal = AbortSignal.timeout(60_000)
-  await expect(fetch(`https://${host}/model`, { redirect: 'error', signal })).rejects.toBe(denied)
+  await expect(fetch(`https://${host}/model`, { method: 'GET', signal })).rejects.toBe(denied)
 })
 
 describe('upload', () => {

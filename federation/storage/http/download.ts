@@ -13,6 +13,8 @@ export interface DownloadOptions {
   readonly maximumBytes: number
   /** sha256:HEX. */
   readonly digest?: string | undefined
+  /** Sees the complete file before its digest is checked. If it throws, the file is removed. */
+  readonly inspect?: (path: string) => Promise<void>
   readonly signal: AbortSignal
 }
 
@@ -38,10 +40,12 @@ export class FileTooLargeError extends Error {
 export class DigestMismatchError extends Error {
   override name = 'DigestMismatchError'
   readonly actual: string
+  readonly expected: string
 
   constructor(actual: string, expected: string) {
     super(`the file has digest ${actual}; expected ${expected}`)
     this.actual = actual
+    this.expected = expected
   }
 }
 
@@ -71,6 +75,10 @@ export async function downloadFile(
 ): Promise<DownloadedFile> {
   const file = await PartialFile.open(path, options.digest)
   const isJoined = await complete(request, file, options)
+  await options.inspect?.(file.path).catch(async (error: unknown) => {
+    await file.discard()
+    throw error
+  })
   const [digest, size] = [await computeFileDigest(file.path), file.size]
   if (options.digest === undefined || digest === options.digest) {
     await file.moveTo(path)

@@ -56,7 +56,9 @@ describe('allowed sources', () => {
     'https://cdn.example/a.onnx',
     'https://othercdn.example/a.onnx',
   ])('denies %s', (url) => {
-    expect(denial(url, allowed)).toBe(`the chart value hub.allowedSources allows only ${allowed.join(', ')}`)
+    expect(denial(url, allowed)).toBe(
+      `${new URL(url).origin} is denied: the chart value hub.allowedSources allows only ${allowed.join(', ')}`,
+    )
   })
 
   it('denies every URL when the list is empty', () => {
@@ -67,7 +69,7 @@ describe('allowed sources', () => {
     const wrong = [
       '',
       'models.example',
-      'http://a',
+      'ftp://a',
       'https://*',
       'https://a*.b',
       'https://a/*',
@@ -107,4 +109,11 @@ describe('denyLinkLocal', () => {
     const error = new Error('ENOTFOUND')
     expect(await resolve(error, undefined as never)).toBe(error)
   })
+})
+
+it('allows plain HTTP only by an entry that starts with http://', () => {
+  const check = (url: string, allowed: string[]) => () => assertSourceAllowed(new URL(url), allowed)
+  expect(check('http://a.example/m', ['*', 'https://a.example'])).toThrow('plain HTTP needs an entry')
+  expect(check('http://a.example/m', ['http://a.example'])).not.toThrow()
+  expect(check('https://a.example/m', ['http://a.example'])).toThrow(SourceDeniedError)
 })
