@@ -44,6 +44,7 @@ const container: k8s.Container = {
     variable('TRIBUTARY_DATA_FOLDER', DATA_DIR),
     variable('TRIBUTARY_PUBLISHING_FOLDER', PUBLISHING_DIR),
     variable('TRIBUTARY_ALLOWED_SOURCES', action('join " " .Values.hub.allowedSources | quote')),
+    variable('TRIBUTARY_SOURCE_SECRETS', action('.Values.hub.sourceSecrets | quote')),
     // Without `int`, Helm renders the value 1000000 from a values file as 1e+06.
     variable('TRIBUTARY_ORPHAN_GRACE_SECONDS', action('.Values.hub.orphanGraceSeconds | int | quote')),
     LOG_LEVEL,

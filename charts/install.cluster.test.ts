@@ -159,6 +159,7 @@ describe('an installed chart', () => {
     ['operator', 'create events.events.k8s.io'],
     ['hub', 'create tokenreviews.authentication.k8s.io'],
     ['hub', 'get configmaps'],
+    ['hub', 'get secrets/tributary-source-s3'],
   ])('allows the %s to %s in any namespace', async (component, action) => {
     expect(await isAllowed(component, action, 'default')).toBe(true)
   })
@@ -185,6 +186,7 @@ describe('an installed chart', () => {
     ['operator', 'patch nodes'],
     ['operator', 'create clusterrolebindings.rbac.authorization.k8s.io'],
     ['hub', 'get secrets'],
+    ['hub', 'get secrets/another'],
     ['hub', 'list configmaps'],
     ['hub', 'get pods'],
     ['hub', 'list federatedrounds.tributary.dev'],

@@ -5,6 +5,7 @@ import { GROUP } from '#crds/common/names.ts'
 import { KINDS } from '#crds/definition.ts'
 import { API_GROUP, SUBRESOURCES } from '#federation/wire/subresources.ts'
 import { API_TLS_SECRET } from '#operator/api/names.ts'
+import { SOURCE_SECRETS } from '#hub/models/source-secrets.ts'
 import { AGENT_ACCESS_SECRET } from '#operator/device-profile/agent-access.ts'
 import { IS_PROTECTED } from './agent-protection.ts'
 import {
@@ -91,6 +92,13 @@ const hubClusterRules: Rule[] = [
   { nonResourceUrLs: ['/.well-known/openid-configuration', '/openid/v1/jwks'], verbs: ['get'] },
 ]
 
+const sourceSecretsRule: Rule = {
+  apiGroups: [''],
+  resources: ['secrets'],
+  resourceNames: Object.values(SOURCE_SECRETS),
+  verbs: ['get'],
+}
+
 const READ = ['get', 'list', 'watch']
 const WRITE = ['create', 'update', 'patch', 'delete', 'deletecollection']
 
@@ -122,7 +130,8 @@ export class RbacChart extends TemplateChart {
     this.addServiceAccount('agent')
     const operator = this.addClusterRole('operator', operatorClusterRules)
     this.append(operator, { '/rules': [onlyIf(IS_PROTECTED, agentAccessRule)] })
-    this.addClusterRole('hub', hubClusterRules)
+    const hub = this.addClusterRole('hub', hubClusterRules)
+    this.append(hub, { '/rules': [onlyIf('.Values.hub.sourceSecrets', sourceSecretsRule)] })
     this.addRole('operator', operatorRules)
     for (const role of userRoles) this.addUserRole(role)
   }

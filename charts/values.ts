@@ -4,7 +4,14 @@ import { HOST_PATH, ResourceRequirements } from '#crds/common/kubernetes.ts'
 import { CollectorSettings } from '#operator/pods/collector-settings.ts'
 import { DEFAULT_ORPHAN_GRACE_SECONDS, MAX_ORPHAN_GRACE_SECONDS } from '#hub/settings.ts'
 import { protectionValues } from './protection-values.ts'
-import { AllowedSources, Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'
+import {
+  AllowedSources,
+  SourceSecrets,
+  Authorities,
+  NetworkPolicy,
+  Proxy,
+  Publish,
+} from './network-values.ts'
 import { Trainers } from './trainer-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 
@@ -124,6 +131,7 @@ const Hub = z
     service: HubService,
     persistence: Persistence,
     allowedSources: AllowedSources,
+    sourceSecrets: SourceSecrets,
     publish: Publish,
     orphanGraceSeconds: z
       .int()
@@ -158,6 +166,12 @@ const Agent = z
       .default(8000)
       .describe('Port on which agents serve the Open Inference Protocol.'),
     ...protectionValues,
+    tfliteDownloads: z
+      .array(z.string().regex(/^[-a-z0-9]+\/([-.a-z0-9]+|\*)$/))
+      .default([])
+      .describe(
+        'Models whose .tflite file agents provide to any client that may request predictions, as NAMESPACE/NAME or NAMESPACE/*. A DeviceProfile can offer only these to microcontrollers.',
+      ),
     gpu: z
       .boolean()
       .default(false)

@@ -11,7 +11,7 @@ const allowedSource = z
   .string()
   .refine(
     (source) => SOURCE_PATTERN.test(source) && (source === ALL_SOURCES || URL.canParse(source)),
-    'expected * or https://host[:port][/path] in the chart value hub.allowedSources',
+    'expected * or http[s]://host[:port][/path] in the chart value hub.allowedSources',
   )
 
 const HubEnvironment = z.object({
@@ -31,6 +31,8 @@ const HubEnvironment = z.object({
     .default(ALL_SOURCES)
     .transform((text) => text.split(' ').filter((source) => source !== ''))
     .pipe(z.array(allowedSource)),
+  /** Off unless the chart, which also grants the permission, sets it. */
+  TRIBUTARY_SOURCE_SECRETS: z.stringbool().default(false),
   TRIBUTARY_ORPHAN_GRACE_SECONDS: z.coerce
     .number()
     .int()

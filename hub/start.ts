@@ -1,5 +1,5 @@
-// Starts the hub with its production dependencies. Keys come from mounted Secrets. TokenReviews and ConfigMaps come
-// from the API server. The compiler runs in child processes.
+// Starts the hub with its production dependencies. Keys come from mounted Secrets. TokenReviews, ConfigMaps and the
+// credentials of sources come from the API server. The compiler runs in child processes.
 import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,6 +13,9 @@ import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import { startModelCompiler } from './compiler/compiler.ts'
 import { runHub } from './hub.ts'
 import { HubMemory } from './memory.ts'
+import { DownloadDirectory } from './models/download-directory.ts'
+import { createRemoteSource } from './models/remote-source.ts'
+import type { ReadSecret } from './models/source-secrets.ts'
 import { createModelSource, type ModelSource } from './models/source.ts'
 import type { Fetch, Send } from '#federation/storage/http/client.ts'
 import type { Exporter } from './export/exported-version.ts'
@@ -25,6 +28,7 @@ import { createKubeClient } from '#operator/kube/client.ts'
 import type { KubeClient, TokenReviewStatus } from '#operator/kube/api.ts'
 import { loadKubeConfig } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
+import { secrets } from '#operator/kube/resources.ts'
 import { readConfigMap } from '#operator/kube/config-map.ts'
 
 export interface HubProcess {
@@ -68,7 +72,7 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
     },
     operatorUsername: account(environment.TRIBUTARY_OPERATOR_SERVICE_ACCOUNT),
     agentUsername: account(environment.TRIBUTARY_AGENT_SERVICE_ACCOUNT),
-    modelSource: configureModelSource(environment, client, process.fetch),
+    modelSource: await configureModelSource(environment, client, process),
     exporter: configureExporter(environment.TRIBUTARY_PUBLISHING_FOLDER, process),
     compiler: startModelCompiler({
       entry: process.compilerEntry,
@@ -94,11 +98,22 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
   }
 }
 
-function configureModelSource(environment: HubEnvironment, client: KubeClient, fetch: Fetch): ModelSource {
+async function configureModelSource(
+  environment: HubEnvironment,
+  client: KubeClient,
+  { fetch, clock }: HubProcess,
+): Promise<ModelSource> {
+  const readSecret: ReadSecret = async (namespace, name) =>
+    (await client.get(secrets, { namespace, name }))?.data
   return createModelSource({
     readConfigMap: (...names) => readConfigMap(client, ...names),
-    fetch,
-    allowedSources: environment.TRIBUTARY_ALLOWED_SOURCES,
+    remote: createRemoteSource({
+      directory: await DownloadDirectory.open(join(environment.TRIBUTARY_DATA_FOLDER, 'source-downloads')),
+      fetch,
+      now: () => clock.now(),
+      readSecret: environment.TRIBUTARY_SOURCE_SECRETS ? readSecret : undefined,
+      allowedSources: environment.TRIBUTARY_ALLOWED_SOURCES,
+    }),
   })
 }
 

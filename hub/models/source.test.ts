@@ -1,4 +1,11 @@
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { describe, expect, it, vi } from 'vitest'
+import type { Fetch } from '#federation/storage/http/client.ts'
+import { DownloadDirectory } from './download-directory.ts'
+import { createRemoteSource, type RemoteSourceOptions } from './remote-source.ts'
 import { createModelSource, type ModelSourceOptions, type SourceRequest } from './source.ts'
 
 const DIGEST = `sha256:${'0'.repeat(64)}`
@@ -8,14 +15,24 @@ function request(changes: Partial<SourceRequest> = {}): SourceRequest {
   return { storageUri: 'configmap://model/model.onnx', namespace: 'city', digest: '', signal, ...changes }
 }
 
+function respond(status: number, headers = {}): Fetch {
+  return async (url) =>
+    Promise.resolve({ url, status, headers, body: Readable.from([Buffer.from('model bytes')]) })
+}
+
 async function load(
   changes: Partial<SourceRequest>,
-  options: Partial<ModelSourceOptions> = {},
+  options: Partial<ModelSourceOptions & RemoteSourceOptions> = {},
 ): Promise<Uint8Array> {
+  await using dir = await mkdtempDisposable(join(tmpdir(), 'source-'))
   const source = createModelSource({
     readConfigMap: async (namespace, name, key) =>
       Promise.resolve(name === 'model' ? Buffer.from(`${namespace}/${name}/${key}`) : undefined),
-    fetch: async () => Promise.resolve(new Response('model bytes')),
+    remote: createRemoteSource({
+      directory: await DownloadDirectory.open(dir.path),
+      ...{ fetch: respond(200), readSecret: undefined, allowedSources: ['*'], now: () => 0 },
+      ...options,
+    }),
     ...options,
   })
   const chunks: Uint8Array[] = []
@@ -30,18 +47,19 @@ describe('model source', () => {
     expect(Buffer.from(await load({})).toString()).toBe('city/model/model.onnx')
   })
 
-  it('downloads over HTTPS without following redirects', async () => {
-    let seen: RequestInit | undefined
-    const fetch: typeof globalThis.fetch = async (_url, init) => {
-      seen = init
-      return Promise.resolve(new Response('model bytes'))
-    }
-    expect(Buffer.from(await load(https, { fetch })).toString()).toBe('model bytes')
-    expect(seen?.redirect).toBe('error')
+  it('does not follow a redirect to a link-local address', async () => {
+    const fetch = vi.fn(respond(302, { location: 'https://169.254.1.1/' }))
+    await expect(load(https, { fetch })).rejects.toMatchObject({ reason: 'SourceNotAllowed' })
+    expect(fetch).toHaveBeenCalledOnce()
   })
 
   it.each([
     { storageUri: https.storageUri, allowedSources: ['https://other.example'], says: 'hub.allowedSources' },
+    ...['oci://registry.example/a:v1', 's3://models/a', 'hf://a/b/c'].map((storageUri) => ({
+      storageUri,
+      allowedSources: ['https://other.example'],
+      says: 'hub.allowedSources',
+    })),
     { storageUri: 'https://169.254.1.1/model.onnx', allowedSources: ['*'], says: 'link-local' },
   ])(
     'denies a source and gives a reason, without sending a request ($storageUri)',
@@ -88,18 +106,16 @@ describe('model source', () => {
     {
       name: 'a 503 response',
       change: https,
-      options: { fetch: async () => Promise.resolve(new Response('', { status: 503 })) },
+      options: { fetch: respond(503) },
       reason: 'DownloadFailed',
+    },
+    {
+      name: 'an unreadable Secret',
+      change: https,
+      options: { readSecret: async () => Promise.reject(new Error('away')) },
+      reason: 'SecretUnreadable',
     },
   ])('treats a failure as retryable ($name)', async ({ change, options, reason }) => {
     await expect(load(change, options)).rejects.toMatchObject({ name: 'SourceUnreachableError', reason })
-  })
-
-  it('times out a slow download', async () => {
-    const fetch: typeof globalThis.fetch = async (_url, init) =>
-      new Promise((_resolve, reject) => {
-        init?.signal?.addEventListener('abort', () => reject(new Error('timed out')))
-      })
-    await expect(load(https, { fetch, timeoutMs: 5 })).rejects.toMatchObject({ reason: 'DownloadFailed' })
   })
 })
