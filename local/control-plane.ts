@@ -3,7 +3,6 @@
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { Readable } from 'node:stream'
 import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
 import { loadKernels } from '#kernels/native-kernels.ts'
@@ -13,9 +12,8 @@ import { createHubCertificates } from '#operator/bootstrap/certificates.ts'
 import { createControlClient } from '#operator/hub-client/hub-client.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { runHub } from '#hub/hub.ts'
-import { createModelSource } from '#hub/models/source.ts'
+import { createModelSource, type ModelSource, SourceUnreachableError } from '#hub/models/source.ts'
 import type { RunningHub } from '#hub/options.ts'
-import type { Fetch } from '#federation/storage/http/client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { readConfigMap } from '#operator/kube/config-map.ts'
 import { createKubeMetrics, type KubeMetrics } from '#operator/kube/metrics.ts'
@@ -31,7 +29,6 @@ export interface ControlPlaneOptions {
   /** Directory that stands in for the hub's volume. */
   readonly directory: string
   readonly compilerEntry: URL
-  readonly fetch: Fetch
   /** Local model files, keyed by the storageUri that they replace. */
   readonly downloads: ReadonlyMap<string, string>
   readonly allowedTrainers?: OperatorOptions['allowedTrainers']
@@ -125,7 +122,7 @@ interface StartedHub {
 }
 
 async function startHub(
-  { directory, compilerEntry, fetch, downloads, clock, log, registry }: ControlPlaneOptions,
+  { directory, compilerEntry, downloads, clock, log, registry }: ControlPlaneOptions,
   client: KubeClient,
   { keys }: TokenIssuer,
 ): Promise<StartedHub> {
@@ -145,7 +142,7 @@ async function startHub(
       readConfigMap: async (namespace, name, file) =>
         (await readConfigMap(client, namespace, name, file)) ??
         (await readLocalFile(downloads.get(`configmap://${name}/${file}`))),
-      fetch: withLocalFiles(downloads, fetch),
+      remote: createLocalSource(downloads),
     }),
     compiler: startModelCompiler({ entry: compilerEntry, folder: directory }),
     kernels: loadKernels().kernels,
@@ -164,10 +161,14 @@ async function readLocalFile(file: string | undefined): Promise<Uint8Array | und
   return file === undefined ? undefined : await readFile(file)
 }
 
-function withLocalFiles(files: ReadonlyMap<string, string>, fallback: Fetch): Fetch {
-  return async (url, options) => {
-    const file = files.get(url)
-    if (file === undefined) return await fallback(url, options)
-    return new Response(Readable.toWeb(createReadStream(file)) as ReadableStream, { status: 200 })
+/** The command downloads remote sources before it starts the hub. */
+function createLocalSource(files: ReadonlyMap<string, string>): ModelSource {
+  return {
+    load: ({ storageUri }) => {
+      const file = files.get(storageUri)
+      if (file === undefined)
+        throw new SourceUnreachableError('NotFound', 'the folder has no file for this source')
+      return createReadStream(file)
+    },
   }
 }

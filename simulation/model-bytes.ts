@@ -3,24 +3,29 @@ import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-mod
 import { readBounded } from '#lib/files/bounded.ts'
 import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
 import { prepareForServing } from '#training/data/data.ts'
+import { toOnnx } from '#training/tflite/import.ts'
 import { computeDigest } from '#lib/digest.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
+import { getLocalUri } from '#local/folder/stand-ins.ts'
+import { toPublicUri } from '#federation/artifact/origin.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import { getConfigMapBytes } from '#operator/kube/config-map.ts'
 
 type Sources = Pick<CampaignFolder, 'configMaps' | 'downloads'>
 
 export async function loadModelBytes(sources: Sources, model: Manifest<EdgeModelSpec>): Promise<Uint8Array> {
-  return prepareForServing(await loadSourceBytes(sources, model), serializeDataSpec(model.spec))
+  const data = serializeDataSpec(model.spec)
+  return prepareForServing(toOnnx(await loadSourceBytes(sources, model), data), data)
 }
 
 /** Returns the file as it is, in any format. */
 export async function loadSourceBytes(
   { configMaps, downloads }: Sources,
-  { metadata, spec }: Manifest<EdgeModelSpec>,
+  model: Manifest<EdgeModelSpec>,
 ): Promise<Uint8Array> {
-  const { storageUri, digest } = spec.source
+  const { metadata, spec } = model
+  const [storageUri, digest] = [getLocalUri(model), spec.source?.digest]
   const fail = (field: string, text: string): never => {
     throw new InvalidFolderError([
       `EdgeModel ${JSON.stringify(metadata.name)}: spec.source.${field}: ${text}`,
@@ -34,7 +39,10 @@ export async function loadSourceBytes(
   const bytes =
     getConfigMapBytes(map, source?.key ?? '') ?? (file && (await readBounded(file, DEFAULT_LIMITS.bytes)))
   if (!bytes)
-    return fail('storageUri', `${storageUri}: no local copy found; put the file next to the manifests`)
+    return fail(
+      'storageUri',
+      `${toPublicUri(storageUri)}: no local copy found; put the file next to the manifests, and set spec.source.digest if the source is remote`,
+    )
   const found = computeDigest(bytes)
   if (digest !== undefined && found !== digest)
     fail('digest', `expected ${digest}, but the local file has ${found}`)

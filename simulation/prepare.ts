@@ -5,6 +5,7 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { readBounded } from '#lib/files/bounded.ts'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
+import { type Downloader, downloadModels } from '#local/folder/download-models.ts'
 import { FLEET_FILE } from '#local/folder/manifests.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
@@ -16,8 +17,8 @@ import { MAX_FLEET_BYTES, readFleet } from './fleet/fleet.ts'
 import { loadModelBytes } from './model-bytes.ts'
 import type { SimulationInput } from './input.ts'
 
-/** Throws InvalidFolderError, FleetError or FileError. */
-export async function prepareSimulation(folder: string): Promise<SimulationInput> {
+/** Without `downloader`, every model needs a local file. Throws InvalidFolderError, FleetError or FileError. */
+export async function prepareSimulation(folder: string, downloader?: Downloader): Promise<SimulationInput> {
   const file = join(folder, FLEET_FILE)
   const source = existsSync(file) ? await readBounded(file, MAX_FLEET_BYTES) : undefined
   const fleet = readFleet(source && Buffer.from(source).toString())
@@ -28,7 +29,8 @@ export async function prepareSimulation(folder: string): Promise<SimulationInput
   ])
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const models = new Map<Manifest<EdgeModelSpec>, Uint8Array>()
-  for (const model of campaign.models) models.set(model, await loadModelBytes(campaign, model))
+  const sources = downloader ? await downloadModels(campaign, downloader) : campaign
+  for (const model of campaign.models) models.set(model, await loadModelBytes(sources, model))
   return { folder, fleet, campaign, models }
 }
 

@@ -107,11 +107,12 @@ async function checkCampaigns(valid: readonly Checked[], others: readonly Fields
 async function checkModelSize(file: string, object: Fields): Promise<string[]> {
   if (object['kind'] !== 'EdgeModel') return []
   const { source, serving } = object['spec'] as EdgeModelSpec
+  if (!source) return []
   const { describeOversizedModel, findLocalDownload } = await import('#local/folder/model-size.ts')
   const [inConfigMap, dirs] = [parseConfigMapUri(source.storageUri), listModelDirs(file)]
   const model = inConfigMap
     ? dirs.map((place) => join(place, inConfigMap.key)).find(existsSync)
-    : findLocalDownload(source.storageUri, dirs)
+    : findLocalDownload(source, dirs)
   if (model === undefined) return []
   // Agents only store a safetensors file.
   const isLoaded = serving && statSync(model).isFile() && !isWeightsOnly(await detectFormat(model))

@@ -54,11 +54,10 @@ export async function startLocalCampaign(
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
   const missing = await linkAllDatasets(folder, devices)
-  const { clock, random, log, fetch, entry, program, environment } = runtime
+  const { clock, random, log, entry, program, environment } = runtime
   const shared = { clock, random, log }
   const plane = await startControlPlane({
     ...shared,
-    fetch,
     compilerEntry: entry,
     registry: new Registry(),
     directory: join(root, 'hub'),

@@ -35,10 +35,11 @@ export function formatClusterCommands({
   downloads,
 }: CampaignFolder): string {
   const files = models.flatMap(({ metadata, spec }) => {
-    const source = parseConfigMapUri(spec.source.storageUri)
+    const storageUri = spec.source?.storageUri ?? ''
+    const source = parseConfigMapUri(storageUri)
     if (!source) return []
     const { name, key } = source
-    if (downloads.has(spec.source.storageUri))
+    if (downloads.has(storageUri))
       return [
         `put ${path}/${key} on an HTTPS server and set spec.source of EdgeModel ${metadata.name} as shown above`,
       ]

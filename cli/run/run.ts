@@ -6,6 +6,7 @@ import { withFileErrors } from '#lib/files/bounded.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { downloadModels } from '#local/folder/download-models.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
@@ -51,7 +52,10 @@ export interface RunOptions {
 /** Returns true if all campaigns complete and all agents respond. An invalid folder throws before anything starts. */
 export async function runFolder(options: RunOptions): Promise<boolean> {
   const { folder: path, runtime: machine, out, print } = options
-  const folder = await readCampaignFolder(path, { serve: options.serve })
+  const folder = await downloadModels(await readCampaignFolder(path, { serve: options.serve }), {
+    ...{ dir: options.root, signal: options.signal, print },
+    ...{ fetch: machine.fetch, environment: machine.userEnvironment, now: () => machine.clock.now() },
+  })
   const errors = folder.rounds.flatMap((round) => [
     ...validateNotSuspended(round),
     ...validateCandidates(folder, round),

@@ -34,7 +34,7 @@ export async function findMissingTrainers(folder: CampaignFolder): Promise<strin
   const errors: string[] = []
   for (const round of folder.rounds.filter((each) => !hasTrainer(each))) {
     const model = findCampaignModel(folder, round)
-    // The hub downloads a model that is not here, and reports a wrong digest.
+    // The hub reports a wrong digest.
     const bytes = model && (await loadSourceBytes(folder, model).catch(() => undefined))
     if (bytes && isSafetensors(bytes))
       errors.push(`FederatedRound ${JSON.stringify(round.metadata.name)}: ${NO_GRAPH}`)

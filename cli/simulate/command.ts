@@ -2,7 +2,7 @@ import { Command } from 'commander'
 import type { SimulateFlags } from './simulate.ts'
 import type { Dependencies } from '../dependencies.ts'
 
-export function createSimulateCommand({ entry }: Pick<Dependencies, 'entry'>): Command {
+export function createSimulateCommand({ entry, environment, now }: Omit<Dependencies, 'random'>): Command {
   return new Command('simulate')
     .description(
       'simulate each FederatedRound of a campaign folder on virtual devices and compare the results',
@@ -16,6 +16,6 @@ export function createSimulateCommand({ entry }: Pick<Dependencies, 'entry'>): C
     )
     .action(async (folder: string, flags: SimulateFlags) => {
       const { simulateFolder } = await import('./simulate.ts')
-      process.exitCode = await simulateFolder(folder, { ...flags, entry })
+      process.exitCode = await simulateFolder(folder, { ...flags, entry, environment, now })
     })
 }

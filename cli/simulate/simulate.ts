@@ -1,10 +1,12 @@
-import { mkdir, writeFile } from 'node:fs/promises'
-import { availableParallelism } from 'node:os'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { getErrorMessage } from '#lib/errors.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { withFileErrors, FileError } from '#lib/files/bounded.ts'
+import { createFetch } from '#federation/storage/http/client.ts'
+import type { Downloader } from '#local/folder/download-models.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { FleetError } from '#simulation/fleet/fleet.ts'
@@ -24,7 +26,7 @@ export interface SimulateFlags {
   readonly out?: string
 }
 
-interface Options extends SimulateFlags {
+interface Options extends SimulateFlags, Pick<Downloader, 'environment' | 'now'> {
   readonly entry: URL
 }
 
@@ -39,7 +41,7 @@ export async function simulateFolder(folder: string, options: Options): Promise<
   const interrupt = (): void => stop.abort(new Error('interrupted'))
   for (const name of SIGNALS) process.once(name, interrupt)
   try {
-    const prepared = await raceAbort(prepareSimulation(folder), stop.signal)
+    const prepared = await prepare(folder, options, stop.signal)
     if (options.out !== undefined) await validateOutDir(options.out)
     print(formatIntro(prepared))
     const runs = await simulateWithProgress(prepared, options, stop.signal)
@@ -58,6 +60,20 @@ export async function simulateFolder(folder: string, options: Options): Promise<
   }
 }
 
+async function prepare(
+  folder: string,
+  { environment, now }: Options,
+  signal: AbortSignal,
+): Promise<SimulationInput> {
+  const dir = await mkdtemp(join(tmpdir(), 'tributary-download-'))
+  try {
+    const downloader = { dir, fetch: createFetch(environment), environment, now, signal, print }
+    return await raceAbort(prepareSimulation(folder, downloader), signal)
+  } finally {
+    await rm(dir, { recursive: true, force: true })
+  }
+}
+
 async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: SimulateFlags): Promise<void> {
   if (csv !== undefined) await withFileErrors(csv, 'write', () => writeFile(csv, formatResultsCsv(runs)))
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, renderPlot(runs)))
@@ -68,6 +84,8 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
     if (final?.testStatus)
       files.set(`${name}.test.json`, toJson({ ...final.testStatus, anomalies: final.anomalies }))
     if (final?.model) files.set(`${name}.onnx`, final.model)
+    const tflite = final?.model && extractTflite(final.model)
+    if (tflite) files.set(`${name}.tflite`, tflite)
   }
   await withFileErrors(out, 'write', async () => {
     await mkdir(out, { recursive: true })

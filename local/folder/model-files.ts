@@ -1,7 +1,7 @@
 /*
  * Maps storage URIs to local model files. configmap://NAME/KEY is the file KEY next to the manifests, unless the folder
- * defines that ConfigMap; locally, the file may exceed a ConfigMap's size. https://HOST/PATH/FILE is the local file FILE
- * if it exists.
+ * defines that ConfigMap; locally, the file may exceed a ConfigMap's size. An https, s3 or hf source with a digest is the
+ * local file of the same name, if that exists.
  */
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,15 +17,18 @@ import {
   findLocalDownload,
   MAX_CONFIG_MAP_BYTES,
 } from './model-size.ts'
+import { describeStandIn, findStandIn, getLocalUri } from './stand-ins.ts'
 
 type Model = KubeObject & { spec: EdgeModelSpec }
 
 export interface ModelFiles {
+  /** The given models. Those with a stand-in have its URI as their source. */
+  readonly models: readonly Model[]
   /** Includes ConfigMaps generated from model files next to the manifests. */
   readonly configMaps: readonly ConfigMap[]
-  /** Local model files, keyed by the storageUri that they replace: an HTTPS URL, or a ConfigMap too small for them. */
+  /** Local model files, keyed by the storageUri that they replace: a remote one, or a ConfigMap too small for them. */
   readonly downloads: ReadonlyMap<string, string>
-  /** One message per model that is too large for its ConfigMap, with the source that a cluster needs instead. */
+  /** One message per model that has a stand-in, or is too large for its ConfigMap. */
   readonly warnings: readonly string[]
 }
 
@@ -39,8 +42,15 @@ export async function findModelFiles(
   const generated = new Map<string, ConfigMap>()
   const downloads = findLocalDownloads(models, searchDirs)
   const warnings: string[] = []
+  const localModels = models.map((model) => {
+    const [file, storageUri] = [findStandIn(model, searchDirs), getLocalUri(model)]
+    if (file === undefined) return model
+    downloads.set(storageUri, file)
+    warnings.push(describeStandIn(model, file))
+    return { ...model, spec: { ...model.spec, source: { ...model.spec.source, storageUri } } }
+  })
   for (const model of models) {
-    const { storageUri } = model.spec.source
+    const storageUri = getLocalUri(model)
     const source = parseConfigMapUri(storageUri)
     if (!source) continue
     const { name, key } = source
@@ -57,12 +67,11 @@ export async function findModelFiles(
       warnings.push(`EdgeModel ${JSON.stringify(model.metadata.name)}: warning: ${warning}`)
     }
   }
-  return { configMaps: [...given, ...generated.values()], downloads, warnings }
+  return { models: localModels, configMaps: [...given, ...generated.values()], downloads, warnings }
 }
 
-function findModelFile({ metadata, spec }: Model, key: string, searchDirs: readonly string[]): string {
-  const { storageUri } = spec.source
-  const field = `EdgeModel ${JSON.stringify(metadata.name)}: spec.source.storageUri: ${storageUri}`
+function findModelFile(model: Model, key: string, searchDirs: readonly string[]): string {
+  const field = `EdgeModel ${JSON.stringify(model.metadata.name)}: spec.source.storageUri: ${getLocalUri(model)}`
   const files = searchDirs.map((dir) => join(dir, key))
   const file = files.find(existsSync)
   if (file === undefined)
@@ -75,8 +84,8 @@ function findModelFile({ metadata, spec }: Model, key: string, searchDirs: reado
 function findLocalDownloads(models: readonly Model[], searchDirs: readonly string[]): Map<string, string> {
   return new Map(
     models.flatMap(({ spec: { source } }) => {
-      const file = findLocalDownload(source.storageUri, searchDirs)
-      return file === undefined ? [] : [[source.storageUri, file] as const]
+      const file = findLocalDownload(source, searchDirs)
+      return !source || file === undefined ? [] : [[source.storageUri, file] as const]
     }),
   )
 }

@@ -1,0 +1,67 @@
+// Downloads the remote sources of a folder's models with the user's own credentials, before a local run starts.
+import { join } from 'node:path'
+import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { toPublicUri } from '#federation/artifact/origin.ts'
+import type { Fetch } from '#federation/storage/http/client.ts'
+import { downloadSource, isRemoteSource } from '#federation/storage/sources/download-source.ts'
+import { createLocalCredentials } from '#federation/storage/sources/local-credentials.ts'
+import { SourceError } from '#federation/storage/sources/source.ts'
+import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
+import type { CampaignFolder, Manifest } from './campaign-folder.ts'
+import { InvalidFolderError } from './errors.ts'
+import { describeMissingStandIn } from './stand-ins.ts'
+
+export interface Downloader {
+  /** An existing directory for the files. The caller removes it. */
+  readonly dir: string
+  readonly fetch: Fetch
+  readonly environment: Readonly<Record<string, string | undefined>>
+  readonly now: () => number
+  readonly signal: AbortSignal
+  readonly print: (text: string) => void
+}
+
+/** Afterwards every model has a local file. Throws InvalidFolderError if the manifest is at fault. */
+export async function downloadModels(
+  folder: CampaignFolder,
+  downloader: Downloader,
+): Promise<CampaignFolder> {
+  const downloads = new Map(folder.downloads)
+  for (const [index, model] of folder.models.entries()) {
+    const storageUri = model.spec.source?.storageUri ?? ''
+    if (downloads.has(storageUri) || parseConfigMapUri(storageUri)) continue
+    if (!isRemoteSource(storageUri)) throw new InvalidFolderError([describeMissingStandIn(model)])
+    const path = join(downloader.dir, `model-${index}`)
+    await download(model, path, downloader)
+    downloads.set(storageUri, path)
+  }
+  return { ...folder, downloads }
+}
+
+async function download(
+  { metadata, spec }: Manifest<EdgeModelSpec>,
+  path: string,
+  { fetch, environment, now, signal, print }: Downloader,
+): Promise<void> {
+  const { storageUri = '', digest } = spec.source ?? {}
+  const [credentials, maximumBytes] = [createLocalCredentials(environment), DEFAULT_LIMITS.bytes]
+  print(`Downloading ${toPublicUri(storageUri)}`)
+  try {
+    const file = await downloadSource({
+      storageUri,
+      digest,
+      path,
+      maximumBytes,
+      fetch,
+      credentials,
+      now,
+      signal,
+    })
+    const details = [`${file.size} bytes`, file.digest, ...(file.reference ? [`from ${file.reference}`] : [])]
+    print(`Downloaded ${details.join(', ')}`)
+  } catch (error) {
+    if (!(error instanceof SourceError)) throw error
+    const message = `EdgeModel ${JSON.stringify(metadata.name)}: spec.source: ${error.message}`
+    throw error.isPermanent ? new InvalidFolderError([message]) : new Error(message)
+  }
+}
