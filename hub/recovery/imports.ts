@@ -45,7 +45,10 @@ export function seedImports(model: Model): void {
   if (sourceId === undefined || getHighestVersion(model.known) === 0 || listImports(model).length > 0) return
   const first = model.lineage.find(({ version }) => version === 1)
   const { source = first } = model.history.record
-  if (!first || source?.digest !== first.digest) return recordImports(model, [{ sourceId }])
+  if (!first || source?.digest !== first.digest) {
+    recordImports(model, [{ sourceId }])
+    return
+  }
   const digest = model.plan.digest || (model.plan.data === '' ? first.digest : undefined)
   recordImports(model, [{ sourceId, digest, version: 1 }])
 }

@@ -34,11 +34,8 @@ export function decide(observed: Observation): Decision {
   const status = buildStatus(observed, serving, retraining)
   const isChanging =
     observed.hub.kind === 'known' && hasAgentInGracePeriod(observed.hub.state, serving, observed)
-  const isAwaitingHub =
-    [isRolloutUnreported, isExportUnacknowledged, isHubUnconfirmed].some((isPending) =>
-      isPending(observed),
-    ) || isImportPending(status)
-  const isSettled = !isChanging && !isAwaitingHub && SETTLED_PHASES.includes(status.phase ?? '')
+  const isSettled =
+    !isChanging && !isAwaitingHub(observed, status) && SETTLED_PHASES.includes(status.phase ?? '')
   const requeueMs = Math.min(isSettled ? Infinity : REQUEUE_MS, retraining?.requeueMs ?? Infinity)
   return {
     actions: [
@@ -52,6 +49,11 @@ export function decide(observed: Observation): Decision {
     status,
     ...(requeueMs < Infinity && { requeueAfterMs: requeueMs }),
   }
+}
+
+function isAwaitingHub(observed: Observation, status: EdgeModelStatus): boolean {
+  const checks = [isRolloutUnreported, isExportUnacknowledged, isHubUnconfirmed]
+  return checks.some((isPending) => isPending(observed)) || isImportPending(status)
 }
 
 /** Returns the nodes that should serve the model, sorted by name; empty without spec.serving. */
@@ -74,6 +76,7 @@ function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: 
   const rollout = buildRolloutPlan(model, serving)
   const publishing = buildExportPlan(model, status)
   const threads = model.spec.serving?.threads
+  const { revisionHistoryLimit } = model.spec
   return {
     uid: model.uid,
     namespace: model.namespace,
@@ -85,5 +88,6 @@ function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: 
     ...(rollout && { rollout }),
     ...(publishing && { publishing }),
     ...(threads !== undefined && { threads }),
+    ...(revisionHistoryLimit !== undefined && { revisionHistoryLimit }),
   }
 }

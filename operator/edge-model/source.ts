@@ -30,7 +30,8 @@ export function listUnsupportedSourceFields({ hub, model }: ModelView): string[]
   const { source, promotion } = model.spec
   if (!source) return ['a model without spec.source']
   const { storageUri, digest } = source
-  const { id = getSourceId(source) } = (hub.state.phase !== Phase.UNKNOWN && model.status?.source) || {}
+  const applied = hub.state.phase === Phase.UNKNOWN ? undefined : model.status?.source
+  const { id = getSourceId(source) } = applied ?? {}
   const isUsed = {
     [`spec.source.storageUri ${storageUri.split(':')[0]}://`]: !/^(configmap|https):/.test(storageUri),
     'spec.source.revision and force': getSourceId(source) !== getSourceId({ storageUri, digest }),

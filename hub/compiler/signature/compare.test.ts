@@ -52,7 +52,7 @@ describe('the differences from the current version', () => {
     [{ ...CURRENT, description: {} }, ['classes is absent instead of ["free","jammed"]']],
     [{ format: 'safetensors', tensors: [] }, ['the format is safetensors instead of ONNX']],
   ])('of %j are %j', (changes, expected) => {
-    expect(listDifferences(CURRENT, { ...CURRENT, ...changes } as Signature)).toEqual(expected)
+    expect(listDifferences(CURRENT, { ...CURRENT, ...changes })).toEqual(expected)
   })
 
   it('of a safetensors file are those of its tensors', () => {

@@ -7,6 +7,7 @@ import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { addVersion } from '../admission.ts'
 import type { Model } from '../stored-model.ts'
+import { storeTfliteForm, type TfliteForm } from '../tflite-form.ts'
 import {
   assertHistoryIsComplete,
   listUnknownVersions,
@@ -97,16 +98,17 @@ async function tryImport(
   assertHistoryIsComplete(model)
   const known = findDuplicate(request.file)
   if (known) return known
-  const hadVersion = model.latest !== undefined
+  const countBefore = model.versions.length
   const checked = await checkFile(context, model, request, keep)
-  return context.blobs.hold(async () =>
-    context.registry.run(async () => {
+  return context.blobs.hold(async () => {
+    const form = await storeTfliteForm(context, checked.file, signal)
+    return context.registry.run(async () => {
       signal.throwIfAborted()
       assertHistoryIsComplete(model)
-      if (!hadVersion && model.latest) return undefined
-      return findDuplicate(checked.file) ?? commit(context, model, request, checked)
-    }),
-  )
+      if (countBefore === 0 && model.versions.length > 0) return undefined
+      return findDuplicate(checked.file) ?? commit(context, model, request, { ...checked, form })
+    })
+  })
 }
 
 function findInLineage(model: Model, { digest }: BlobReference): ImportResult | undefined {
@@ -147,11 +149,11 @@ async function commit(
   context: PublisherContext,
   model: Model,
   request: ImportRequest,
-  { file, parameterCount, warning }: CheckedFile,
+  { file, parameterCount, warning, form }: CheckedFile & { readonly form: TfliteForm },
 ): Promise<ImportResult> {
   const { parentDigest: parent, ...results } = request.provenance ?? NO_PROVENANCE
   const version = await addVersion(context, model, file, {
-    ...{ ...results, parent, campaign: '', round: 0, parameterCount, warning },
+    ...{ ...results, parent, campaign: '', round: 0, parameterCount, warning, form },
     origin: { ...request.origin, digest: request.file.digest },
     onAgents: listUnknownVersions(model, context.deletions),
   })

@@ -101,7 +101,8 @@ async function importSource(model: Model, sourceId: string, context: TaskContext
   for (let waitMs = FIRST_RETRY_MS; isWanted(); waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)) {
     try {
       await importOnce(model, plan, sourceId, context)
-      return registry.notify(model, [])
+      registry.notify(model, [])
+      return
     } catch (error) {
       if (!isWanted()) return
       const isExpected = error instanceof SourceUnreachableError
