@@ -71,6 +71,12 @@ export const MODEL_REASONS = {
     meaning:
       'The model is a [safetensors file](../guides/edge.md#use-safetensors-versions-in-your-own-server), which agents deliver but do not run. Remove the fields that the message names. Gates block a rollout until then.',
   },
+  HistoryLimited: { conditions: ['HistoryLimited'] },
+  VolumeAlmostFull: {
+    conditions: ['StorageAvailable'],
+    meaning:
+      "The hub's volume is almost full. [Limit the history](../guides/versions.md#limit-the-history), or expand the volume.",
+  },
   ThreadsDiffer: {
     conditions: ['ThreadsApplied'],
     meaning:
@@ -78,7 +84,7 @@ export const MODEL_REASONS = {
   },
   ThreadsApplied: { conditions: ['ThreadsApplied'] },
   HubOutdated: {
-    conditions: ['Admitted', 'RolledOut', 'Published', 'ThreadsApplied'],
+    conditions: ['Admitted', 'RolledOut', 'Published', 'HistoryLimited', 'ThreadsApplied'],
     meaning:
       'The hub is too old to support `spec.rollout`, `spec.publishTo`, or another field that the message names. Upgrade it. A hub without any `rollout` support publishes no version until then.',
   },
@@ -205,6 +211,12 @@ export const MODEL_REASONS = {
     conditions: ['Published'],
     meaning: 'The server cannot be reached, or returns an error. The hub retries.',
   },
+  TfliteOmitted: {
+    conditions: ['TfliteAvailable'],
+    meaning:
+      'The newest version is published as ONNX only, although the model has or had a `.tflite` source. The message gives the cause. Agents serve the version; microcontrollers cannot get it.',
+  },
+  TfliteAvailable: { conditions: ['TfliteAvailable'] },
   Admitted: { conditions: ['Admitted'] },
   AllAgentsUpdated: { conditions: ['RolledOut'] },
   Pinned: { conditions: ['RolledOut'] },

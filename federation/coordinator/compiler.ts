@@ -95,7 +95,16 @@ export interface ModelCompiler {
   quantize(parts: QuantizeParts, signal?: AbortSignal): Promise<QuantizedParameters>
   /** Computes the delta between two model files. Returns undefined if the delta would save too few bytes. */
   modelDelta(parts: ModelDeltaParts, signal?: AbortSignal): Promise<CompilerOutput | undefined>
+  /** Extracts the .tflite form from an admitted or published model. */
+  extractTflite(model: string, signal?: AbortSignal): Promise<ExtractedTflite>
   close(): Promise<void>
+}
+
+/** Empty for a model that does not descend from a .tflite file. */
+export interface ExtractedTflite {
+  readonly file?: CompilerOutput
+  /** Why there is no file. */
+  readonly omission?: string | undefined
 }
 
 export interface CompareParts {

@@ -42,6 +42,7 @@ const JOB_FAILURES = {
   delta: { reason: 'DeltaNotPossible', doing: 'computing a parameter delta' },
   quantize: { reason: 'QuantizationNotPossible', doing: 'quantizing the parameters' },
   modelDelta: { reason: 'DeltaNotPossible', doing: 'computing a version delta' },
+  tflite: { reason: 'PublicationNotPossible', doing: 'extracting the .tflite form' },
 } as const
 
 export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptions = {}): ModelCompiler {
@@ -63,6 +64,7 @@ export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptio
     quantize: async (parts, signal) =>
       jobs.run<'quantize'>({ kind: 'quantize', ...parts }, signal, DELTA_QUEUE_TIMEOUT_MS),
     modelDelta: async (parts, signal) => jobs.run<'modelDelta'>({ kind: 'modelDelta', ...parts }, signal),
+    extractTflite: async (model, signal) => jobs.run<'tflite'>({ kind: 'tflite', model }, signal),
     close: async () => jobs.close(),
   }
 }

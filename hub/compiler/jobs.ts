@@ -7,6 +7,7 @@ import type {
   CompileSettings,
   DeltaParts,
   CompilerOutput,
+  ExtractedTflite,
   ModelDeltaParts,
   PublishParts,
   QuantizedParameters,
@@ -21,6 +22,7 @@ export interface CompilerResults {
   delta: CompilerOutput
   quantize: QuantizedParameters
   modelDelta: CompilerOutput | undefined
+  tflite: ExtractedTflite
 }
 
 export type CompilerJob =
@@ -31,6 +33,7 @@ export type CompilerJob =
   | ({ readonly kind: 'delta' } & DeltaParts)
   | ({ readonly kind: 'quantize' } & QuantizeParts)
   | ({ readonly kind: 'modelDelta' } & ModelDeltaParts)
+  | { readonly kind: 'tflite'; readonly model: string }
 
 export interface CompilerWork {
   readonly job: CompilerJob

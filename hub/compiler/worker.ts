@@ -8,6 +8,7 @@ import { encodeDelta, encodeVersionDelta, quantize } from './deltas.ts'
 import type { CompilerResults, CompilerWork } from './jobs.ts'
 import { createOutputWriter } from './output.ts'
 import { publish } from './publish.ts'
+import { extractTfliteForm } from './tflite-form.ts'
 import { compare } from './signature/compare.ts'
 
 async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[keyof CompilerResults]> {
@@ -27,6 +28,8 @@ async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[k
       return quantize(job, output)
     case 'modelDelta':
       return encodeVersionDelta(job, output)
+    case 'tflite':
+      return extractTfliteForm(job.model, output).catch(rejectModel)
   }
 }
 

@@ -14,6 +14,7 @@ import { SourceUnreachableError } from './source.ts'
 import { limitImports, listImports } from './imports/lineage.ts'
 import { type ReadContext, withSourceFile } from './imports/read-source.ts'
 import type { AdmittedSource } from '../recovery/history-file.ts'
+import type { TfliteForm } from './tflite-form.ts'
 import type { Model } from './stored-model.ts'
 import { getHighestVersion } from '../recovery/lost-versions.ts'
 
@@ -33,6 +34,8 @@ type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'roun
     readonly campaign: string
     readonly round: number
     readonly parent: string
+    /** From `storeTfliteForm`, which may wait for the compiler and so runs before the registry is locked. */
+    readonly form: TfliteForm
     /** Version numbers that agents report. The hub may have lost these versions, and must not reuse a number. */
     readonly onAgents?: readonly number[]
   }
@@ -87,7 +90,7 @@ export async function addVersion(
   const { origin, parameterCount, warning } = details
   const imports = limitImports(listImports(model), MAX_IMPORTS.manifest)
   const lineage = { origin, parameterCount, warning, imports }
-  const metadata = { createdMs, campaign, round, metrics, participants, samples, ...lineage }
+  const metadata = { createdMs, campaign, round, metrics, participants, samples, ...lineage, ...details.form }
   const format = await detectFormat(context.blobs.path(file.digest))
   const described = { version, ...file, ...format, parentDigest, ...metadata }
   const manifest = await putManifest(context, model.identity, described)

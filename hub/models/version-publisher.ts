@@ -7,6 +7,7 @@ import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { addVersion } from './admission.ts'
 import { assertBaseIsCurrent } from './imports/replaced-base.ts'
 import type { ManifestsContext } from './version-manifests.ts'
+import { storeTfliteForm } from './tflite-form.ts'
 import type { Model } from './stored-model.ts'
 import type { ModelRegistry } from '../recovery/adoption.ts'
 import type { Deletions } from '../recovery/deletions.ts'
@@ -70,12 +71,14 @@ export class VersionPublisher {
     return blobs.hold(async () => {
       const parts = toPublishParts(blobs, publication)
       const file = await blobs.put(await raceAbort(compiler.publish(parts, signal), signal))
+      const form = await storeTfliteForm(this.#context, file, signal)
       return registry.run(async () => {
         signal.throwIfAborted()
         assertHistoryIsComplete(model)
         assertBaseIsCurrent(model, publication.baseVersion)
         const origin = {
           ...publication,
+          form,
           parent: publication.baseDigest,
           onAgents: listUnknownVersions(model, this.#context.deletions),
           parameterCount: model.lineage.findLast(({ digest }) => digest === publication.baseDigest)
@@ -114,8 +117,8 @@ export function toPublishParts(blobs: PublisherContext['blobs'], publication: Pu
   }
 }
 
-function findPublished({ versions }: Model, { campaign, round }: Publication): VersionRecord | undefined {
-  return versions.find((version) => version.campaign === campaign && version.round === round)
+function findPublished({ lineage }: Model, { campaign, round }: Publication): VersionRecord | undefined {
+  return lineage.find((version) => version.campaign === campaign && version.round === round)
 }
 
 /** With an incomplete history, the new version could reuse an existing version number. */

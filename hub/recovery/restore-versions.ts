@@ -7,6 +7,7 @@ import { addVersion } from '../models/admission.ts'
 import { listImports } from '../models/imports/lineage.ts'
 import { type ManifestsContext, putManifest } from '../models/version-manifests.ts'
 import type { Model } from '../models/stored-model.ts'
+import { restoreTfliteForm, storeTfliteForm, type TfliteContext } from '../models/tflite-form.ts'
 import type { AdmittedSource } from './history-file.ts'
 import { contradictsFirstFile, recordImports } from './imports.ts'
 import type { StoredVersion } from './inventory.ts'
@@ -18,7 +19,7 @@ import {
   listVersionsOnNodes,
 } from './lost-versions.ts'
 
-export interface VersionsContext extends ManifestsContext {
+export interface VersionsContext extends ManifestsContext, TfliteContext {
   readonly clock: WallClock
   readonly logger: Logger
 }
@@ -113,7 +114,8 @@ export async function publishSource(context: VersionsContext, model: Model): Pro
   const format = await detectFormat(context.blobs.path(source.digest))
   const described = { version, ...file, ...format, parentDigest: '', createdMs, ...UNTRAINED, ...provenance }
   await context.blobs.hold(async () => {
-    await model.addVersion({ ...described, manifest: await putManifest(context, model.identity, described) })
+    const record = { ...described, ...(await storeTfliteForm(context, source, model.deleted.signal)) }
+    await model.addVersion({ ...record, manifest: await putManifest(context, model.identity, record) })
   })
 }
 
@@ -149,6 +151,7 @@ export async function addStoredVersion(
       ...file,
       createdMs: Date.parse(created),
       ...from,
+      ...(await restoreTfliteForm(context, stored.manifest, model.deleted.signal)),
       parameterCount,
       manifest,
     })
@@ -184,7 +187,10 @@ async function republishSource(
 ): Promise<VersionRecord> {
   const parent = provenance?.parentDigest ?? ''
   const details = { ...UNTRAINED, ...provenance, parent, origin, parameterCount }
-  return context.blobs.hold(async () => addVersion(context, model, { digest, size }, details))
+  return context.blobs.hold(async () => {
+    const form = await storeTfliteForm(context, { digest, size }, model.deleted.signal)
+    return addVersion(context, model, { digest, size }, { ...details, form })
+  })
 }
 
 /** Recomputes the history fields that derive from the versions and the rollout. */

@@ -84,6 +84,7 @@ export const tinyCompiler: ModelCompiler = {
   delta: async () => Promise.reject(new Error('no deltas here')),
   quantize: async () => Promise.reject(new Error('no rounding here')),
   modelDelta: async () => Promise.resolve(undefined),
+  extractTflite: async () => Promise.resolve({}),
   close: async () => Promise.resolve(),
 }
 

@@ -13,6 +13,7 @@ import type { Observation } from './types.ts'
 import { buildNameConflictConditions } from './name-conflict.ts'
 import { buildPersonalizationStatus } from './personalization.ts'
 import { buildHistoryStatus, isHubUnconfirmed, evaluateRecovery } from './recovery.ts'
+import { buildRetentionConditions } from './retention.ts'
 import { retrainingEvents } from './retraining.ts'
 import type { Retraining } from './retraining.ts'
 import { listHeldNodes } from './rollout-plan.ts'
@@ -26,6 +27,7 @@ import {
   getStagedRollout,
   listAllowedVersions,
 } from './staged-rollout.ts'
+import { buildTfliteConditions } from './tflite-form.ts'
 import { buildFormatStatus, buildSettingsConditions, hasWeightsOnly } from './weights-only.ts'
 
 export function buildStatus(
@@ -45,6 +47,8 @@ export function buildStatus(
     ...buildNameConflictConditions(observed, serving),
     ...buildThreadsConditions(observed, serving),
     ...buildSettingsConditions(observed),
+    ...buildRetentionConditions(observed),
+    ...buildTfliteConditions(observed, state),
     ...buildMemoryConditions(observed, state),
     ...(retraining?.facts ?? []),
   ]
@@ -128,6 +132,7 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
       normalWhenTrue: ['Admitted', 'RolledOut', 'Published'],
       normalReasons: { RolledOut: ['AwaitingConfirmation', 'AwaitingPin', 'Paused'] },
       warnReasons: {
+        StorageAvailable: ['VolumeAlmostFull'],
         RolledOut: [
           'ProgressDeadlineExceeded',
           'CanariesLost',
@@ -144,7 +149,7 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
         ThreadsApplied: ['HubOutdated'],
         Published: ['CredentialsMissing', 'PublishDenied', 'VersionTaken', 'PublishFailed', 'HubOutdated'],
       },
-      warnWhenFalse: ['RetrainingReady', 'FitsMemory', 'SettingsSupported'],
+      warnWhenFalse: ['RetrainingReady', 'FitsMemory', 'SettingsSupported', 'TfliteAvailable'],
       warnWhenTrue: ['ShortNameAmbiguous'],
     }),
     ...conditionEvents(

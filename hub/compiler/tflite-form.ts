@@ -1,0 +1,11 @@
+// The job that extracts a version's .tflite form from its ONNX file.
+import { readFile } from 'node:fs/promises'
+import { extractTflite, readTfliteOmission } from '#federation/artifact/tflite-form.ts'
+import type { ExtractedTflite } from '#federation/coordinator/compiler.ts'
+import type { WriteOutput } from './output.ts'
+
+export async function extractTfliteForm(model: string, output: WriteOutput): Promise<ExtractedTflite> {
+  const onnx = await readFile(model)
+  const tflite = extractTflite(onnx)
+  return tflite ? { file: await output(tflite) } : { omission: readTfliteOmission(onnx) }
+}

@@ -1,0 +1,42 @@
+// Stores the .tflite form of a version as a blob. Call these functions inside `blobs.hold`.
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { type ModelCompiler, ModelRejectedError } from '#federation/coordinator/compiler.ts'
+import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { mayHaveTfliteForm } from './tflite-marker.ts'
+
+export interface TfliteContext {
+  readonly blobs: BlobStore
+  readonly compiler: Pick<ModelCompiler, 'extractTflite'>
+}
+
+export type TfliteForm = Pick<VersionRecord, 'tflite' | 'tfliteOmission'>
+
+/** Returns nothing for an ordinary model. A form that cannot be extracted does not prevent the ONNX version. */
+export async function storeTfliteForm(
+  { blobs, compiler }: TfliteContext,
+  { digest }: BlobReference,
+  signal: AbortSignal,
+): Promise<TfliteForm> {
+  const path = blobs.path(digest)
+  if (!(await mayHaveTfliteForm(path))) return {}
+  try {
+    const { file, omission } = await compiler.extractTflite(path, signal)
+    if (file) return { tflite: await blobs.put(file) }
+    return omission === undefined ? {} : { tfliteOmission: omission }
+  } catch (error) {
+    if (error instanceof ModelRejectedError) return { tfliteOmission: error.message }
+    throw error
+  }
+}
+
+/** For a version from a node, whose manifest is already signed. The record gets no form that the signature lacks. */
+export async function restoreTfliteForm(
+  context: TfliteContext,
+  { model, tflite: signed }: ModelVersionManifest,
+  signal: AbortSignal,
+): Promise<TfliteForm> {
+  const form = await storeTfliteForm(context, model, signal)
+  if (form.tfliteOmission !== undefined || form.tflite?.digest === signed?.digest) return form
+  return { tfliteOmission: 'the recovered file does not yield the .tflite form that its manifest signs' }
+}
