@@ -62,6 +62,11 @@ export const RELIABILITY: Page = {
         'duplicates. Five short campaigns then have one failure each: on one node, or on all for the ' +
         'image, which is missing and has the pull policy `Never`.',
     },
+    sources: {
+      text:
+        'A hub with the real compiler takes `Xenova/all-MiniLM-L6-v2` from Hugging Face, over a connection that ' +
+        'breaks every 20 MB. The suite needs access to huggingface.co, or a mirror in `HF_ENDPOINT`.',
+    },
     imports: {
       text:
         'Pretrained ResNet-18 reaches four nodes, and their answers are compared with PyTorch’s. The hub is ' +

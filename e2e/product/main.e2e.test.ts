@@ -21,6 +21,7 @@ import { CLUSTER, clusterDown, clusterUp, productUp } from './up.ts'
 import { loseVolumeThenObjects } from './restore-scenario.ts'
 import { runLocally } from './local-run.ts'
 import { servePersonalized } from './personal-scenario.ts'
+import { deleteNamespaceWithoutHub, pushToNodes } from './push-scenario.ts'
 import { ALLOW_TRAINERS } from './trainer/campaign.ts'
 import { SECRET, trainInContainers } from './trainer/scenario.ts'
 import { reconnectZone } from './zone-partition.ts'
@@ -130,6 +131,17 @@ describe('a campaign', () => {
       expect(status?.conditions?.find((condition) => condition.type === 'Complete')?.reason).toBe(
         'TargetReached',
       )
+    }))
+})
+
+describe('the aggregated API', () => {
+  it('brings a pushed file to every node, and blocks no namespace deletion while the hub is down', () =>
+    withNamespace('e2e-push', async (ref) => {
+      const { pushed, served, versions } = await pushToNodes(cluster, ref, test[0]?.features ?? [])
+      expect(pushed).toContain('pushed version 1')
+      expect(served).toEqual(['1', '1', '1', '1'])
+      expect(versions).toMatch(/^v1 +Stable +4 +- +Push/m)
+      expect(await deleteNamespaceWithoutHub(cluster, ref)).toContain('the hub is unavailable')
     }))
 })
 
