@@ -59,6 +59,11 @@ const serving: k8s.Container = {
   volumeMounts: [storeMount],
 }
 
+const tfliteDownloads = onlyIf(
+  '.Values.agent.tfliteDownloads',
+  variable('TRIBUTARY_TFLITE_DOWNLOADS', action('join "," .Values.agent.tfliteDownloads | quote')),
+)
+
 const fetching: k8s.Container = {
   name: 'fetcher',
   ...common,
@@ -91,7 +96,7 @@ export class AgentChart extends TemplateChart {
       '/spec/template/spec/containers/0/livenessProbe/httpGet/scheme': onlyIf(HAS_TLS, 'HTTPS'),
       '/spec/template/spec/containers/0/readinessProbe/httpGet/scheme': onlyIf(HAS_TLS, 'HTTPS'),
     })
-    this.append(server, agentProtection)
+    this.append(server, { ...agentProtection, '/spec/template/spec/containers/0/env': [tfliteDownloads] })
     const fetcher = this.addDaemonSet('agent-fetcher', fetching, [tokenVolume])
     this.fill(fetcher, {
       ...daemonSetFields,

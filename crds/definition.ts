@@ -105,6 +105,11 @@ export const KINDS: Kind[] = [
         'metadata.name must have at most 63 characters when sensors is set: directories on the nodes are named after it',
         { value: 'self.metadata.name' },
       ),
+      rule(
+        '!has(self.spec.microcontrollers) || size(self.metadata.name) <= 63',
+        'metadata.name must have at most 63 characters when microcontrollers is set: directories on the nodes are named after it',
+        { value: 'self.metadata.name' },
+      ),
     ],
     spec: DeviceProfileSpec,
     status: DeviceProfileStatus,

@@ -104,6 +104,13 @@ export const ServingSettings = z.object({
     .max(64 * 1024),
   TRIBUTARY_POD_UID: podUid,
   TRIBUTARY_GPU: z.enum(['true', 'false'], 'expected true or false').optional(),
+  TRIBUTARY_TFLITE_DOWNLOADS: z
+    .string()
+    .regex(
+      /^([-a-z0-9]+\/([-.a-z0-9]+|\*)(,|$))+$/,
+      'expected NAMESPACE/NAME or NAMESPACE/*, separated by commas',
+    )
+    .optional(),
 })
 
 export const AgentSettings = HubSettings.extend(ServingSettings.shape)

@@ -155,6 +155,7 @@ function readServerOptions(flags: ServeFlags, { entry, environment, log, shutdow
     keys: readPublicKeys(settings.TRIBUTARY_SIGNING_PUBLIC_KEY),
     pod: settings.TRIBUTARY_POD_UID,
     gpu: settings.TRIBUTARY_GPU === 'true',
+    tfliteDownloads: settings.TRIBUTARY_TFLITE_DOWNLOADS?.split(','),
     stateFolder: flags.stateFolder,
     host: readHost(flags.host),
     port: readNumber('--port', flags.port, 65_535),

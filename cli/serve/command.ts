@@ -32,6 +32,15 @@ export function createServeCommand(dependencies: Dependencies): Command {
       '--tokens-folder <path>',
       'directory with the files "inference" and "feedback", one bearer token per line (default: no authentication)',
     )
+    .option('--offer-address <address>', 'offer the .tflite form to microcontrollers at this IP address')
+    .option('--offer-coap-port <number>', 'UDP port of the offer, for CoAP block transfer')
+    .option('--offer-http-port <number>', 'TCP port of the offer, for HTTP ranges')
+    .option('--offer-broker <url>', 'MQTT broker at which the offer is announced')
+    .option('--offer-topic <topic>', 'topic of the announcement; {node} expands to the host name')
+    .option(
+      '--offer-secret-folder <path>',
+      'directory with any of username, password, ca.crt, tls.crt and tls.key for the broker',
+    )
     .action(async (source: string, flags: ServeFlags) => {
       const { serveAndExit } = await import('./process.ts')
       await serveAndExit(source, flags, dependencies)

@@ -4,6 +4,7 @@ import { Actuators, actuatorRules } from './actuators.ts'
 import { Dataset } from './dataset.ts'
 import { Conditions, LabelSelector, ObservedGeneration, Quantity } from '../common/kubernetes.ts'
 import { rule, validations } from '../common/rules.ts'
+import { Microcontrollers } from './microcontrollers.ts'
 import { Sensors } from './sensors.ts'
 
 const bandwidth = 'string(self.bandwidth)'
@@ -39,6 +40,7 @@ export const DeviceProfileSpec = z
       .describe('Data sets on these nodes, by name.'),
     sensors: Sensors,
     actuators: Actuators,
+    microcontrollers: Microcontrollers.optional(),
     link: Link.optional(),
   })
   .meta(
@@ -53,6 +55,11 @@ export const DeviceProfileSpec = z
   )
   .describe('Desired state.')
 export type DeviceProfileSpec = z.output<typeof DeviceProfileSpec>
+
+/** The EdgeModels that a profile refers to. */
+export function listModelNames({ actuators = [], microcontrollers }: DeviceProfileSpec): string[] {
+  return [...actuators.map(({ model }) => model), ...(microcontrollers?.models ?? []).map(({ name }) => name)]
+}
 
 const countsByReason = (what: string) =>
   z
@@ -82,6 +89,17 @@ export const DeviceProfileStatus = z
     skipped: countsByReason('Dropped messages, readings and values'),
     guessed: countsByReason('Stored but uncertain readings and values, such as carried-forward ones'),
     ignored: countsByReason('Rows that actuators did not act on'),
+    offeredVersions: z
+      .array(
+        z.object({
+          model: z.string().max(253).describe('Name of the EdgeModel.'),
+          version: z.int().min(1).describe('The announced version.'),
+          nodes: z.int().min(1).describe('Nodes that announce it.'),
+        }),
+      )
+      .max(50)
+      .optional()
+      .describe('Versions that the connected collectors announce to microcontrollers.'),
     conditions: Conditions.optional().describe(
       'Conditions; docs/reference/api.md lists the types and reasons.',
     ),

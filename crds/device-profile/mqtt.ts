@@ -95,3 +95,18 @@ export const MqttTarget = z
     ),
   )
   .describe('Publishes to an MQTT topic.')
+
+export const MqttAnnouncement = z
+  .object({
+    address: MqttAddress,
+    topic: patternString(
+      /^([^+#{}]|[{]node[}])+$/,
+      256,
+      'a topic without +, # and placeholders other than {node}',
+    ).describe(
+      'Topic of the retained message. {node} expands to the node name; nodes that share a broker need it.',
+    ),
+    clientId: ClientId,
+    secretRef: SecretRef,
+  })
+  .describe('Where the version, size and digest are announced.')

@@ -3,7 +3,7 @@
 export const PROFILE_REASONS = {
   NodesMatched: { conditions: ['Ready'] },
   NoNodesMatched: {
-    conditions: ['Ready', 'Collecting'],
+    conditions: ['Ready', 'Collecting', 'ModelsOffered'],
     meaning: 'No node matches `nodeSelector`.',
   },
   SpecWarnings: {
@@ -12,8 +12,9 @@ export const PROFILE_REASONS = {
       'A sensor or actuator is valid but cannot work as written. The message names the fields, as `tributary check` does. The condition exists only while it is True.',
   },
   ModelNotFound: {
-    conditions: ['Collecting'],
-    meaning: 'An actuator names an EdgeModel that does not exist in the namespace. Create it.',
+    conditions: ['Collecting', 'ModelsOffered'],
+    meaning:
+      'An actuator or `microcontrollers` names an EdgeModel that does not exist in the namespace. Create it.',
   },
   ModelMismatch: {
     conditions: ['Collecting'],
@@ -21,21 +22,21 @@ export const PROFILE_REASONS = {
       "An actuator's EdgeModel has no `inputs`, needs columns or images that the sensor lacks, lacks a class that the actuator names, has no anomaly threshold yet, or rejects the inference requests.",
   },
   CollectorsFailing: {
-    conditions: ['Collecting'],
+    conditions: ['Collecting', 'ModelsOffered'],
     meaning:
       'A collector pod is not running, or its sensor configuration is too large. The message gives the cause.',
   },
   CollectorsStarting: {
-    conditions: ['Collecting'],
+    conditions: ['Collecting', 'ModelsOffered'],
     meaning:
       'Some collectors have not connected to the hub yet. If this persists, `kubectl describe` the DaemonSet in the message.',
   },
   SourceUnreachable: {
-    conditions: ['Collecting'],
+    conditions: ['Collecting', 'ModelsOffered'],
     meaning: 'A broker, PLC or camera does not respond, or rejects the collector. The collector retries.',
   },
   SecretNotFound: {
-    conditions: ['Collecting'],
+    conditions: ['Collecting', 'ModelsOffered'],
     meaning:
       'The Secret of a `secretRef` is missing from the namespace, or empty. Create it; the collector resumes in a minute or two.',
   },
@@ -80,18 +81,38 @@ export const PROFILE_REASONS = {
       "A sensor's database on a node was corrupt. The collector quarantined the file and created a new one.",
   },
   AgentUnreachable: {
-    conditions: ['Collecting'],
+    conditions: ['Collecting', 'ModelsOffered'],
     meaning:
-      "A node's agent does not respond to an actuator, has not loaded the model, rejects the collector's token, or has an untrusted certificate. Check the EdgeModel's `serving` and the values `agent.hostNetwork`, `agent.tokens` and `agent.tls`.",
+      "A node's agent does not respond to the collector, has not loaded the model, rejects the collector's token, or has an untrusted certificate. Check the EdgeModel's `serving` and the values `agent.hostNetwork`, `agent.tokens` and `agent.tls`.",
   },
   HubUnreachable: {
-    conditions: ['Collecting'],
+    conditions: ['Collecting', 'ModelsOffered'],
     meaning:
       'The hub does not respond: see [operations.md](../guides/operations.md). Collectors keep running.',
   },
   HubOutdated: {
-    conditions: ['Collecting'],
+    conditions: ['Collecting', 'ModelsOffered'],
     meaning: 'The hub is too old to receive collector reports. Upgrade it; collection is not affected.',
   },
+  DownloadsNotAllowed: {
+    conditions: ['ModelsOffered'],
+    meaning: 'The agents do not provide the model. Add it to the chart value `agent.tfliteDownloads`.',
+  },
+  ModelNotServed: {
+    conditions: ['ModelsOffered'],
+    meaning:
+      "A node's agent has not loaded the model. Check the EdgeModel's `serving.nodeSelector` and its status.",
+  },
+  NoTfliteForm: {
+    conditions: ['ModelsOffered'],
+    meaning:
+      "The version that a node serves has no `.tflite` form, or one above 16 MiB. See the EdgeModel's `TfliteAvailable` condition.",
+  },
+  PortUnavailable: {
+    conditions: ['ModelsOffered'],
+    meaning:
+      'A collector cannot open `coapPort` or `httpPort`: the port is taken, or the node lacks `address`.',
+  },
   Collecting: { conditions: ['Collecting'] },
+  ModelsOffered: { conditions: ['ModelsOffered'] },
 } as const

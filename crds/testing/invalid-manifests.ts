@@ -10,6 +10,7 @@ import { exportDestinations } from './invalid-exports.ts'
 import { folders } from './invalid-folders.ts'
 import { labels } from './invalid-labels.ts'
 import { media } from './invalid-media.ts'
+import { microcontrollers } from './invalid-microcontrollers.ts'
 import { retrainings } from './invalid-retrainings.ts'
 import { rollouts } from './invalid-rollouts.ts'
 import { sensorsAndActuators } from './invalid-sensors.ts'
@@ -582,6 +583,7 @@ export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...labels,
   ...media,
   ...folders,
+  ...microcontrollers,
   ...rollouts,
   ...sensorsAndActuators,
   ...retrainings,

@@ -1130,6 +1130,12 @@ spec:
                       fieldPath: .discard
                   description: Resolves `HubDataLost` and `AdoptionRequired`. Each field names its target, so it is safe to
                     leave in Git.
+                revisionHistoryLimit:
+                  description: Number of versions to keep besides the latest. The hub deletes the files of older ones, unless a
+                    node, a pin, a rollback, a campaign or an export needs them. If unset, all are kept.
+                  type: integer
+                  minimum: 0
+                  maximum: 10000
               x-kubernetes-validations:
                 - rule: "has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs &&
                     self.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : []) ==

@@ -6,6 +6,7 @@ import { FrameSettings } from './frames/settings.ts'
 import { CameraSettings } from './sources/camera/settings.ts'
 import { MqttSettings } from './sources/mqtt/settings.ts'
 import { OpcUaSettings } from './sources/opcua/settings.ts'
+import { OfferSettings } from '../offers/settings.ts'
 import { SettingsError } from '../settings-error.ts'
 
 const Property = z.strictObject({
@@ -61,12 +62,18 @@ const Sensor = z
   )
 export type Sensor = z.infer<typeof Sensor>
 
-export const CollectionConfiguration = z.strictObject({
-  sensors: z.array(Sensor).min(1).max(16),
-  actuators: z.array(Actuator).max(16).default([]),
-  /** Set if the agent requires TLS or tokens. `secret` names the directory with the certificates and tokens. */
-  agent: z.strictObject({ secret: z.string().min(1).max(253), tls: z.boolean() }).optional(),
-})
+export const CollectionConfiguration = z
+  .strictObject({
+    sensors: z.array(Sensor).max(16),
+    actuators: z.array(Actuator).max(16).default([]),
+    /** Set if the agent requires TLS or tokens. `secret` names the directory with the certificates and tokens. */
+    agent: z.strictObject({ secret: z.string().min(1).max(253), tls: z.boolean() }).optional(),
+    offers: OfferSettings.optional(),
+  })
+  .refine(({ sensors, offers }) => sensors.length > 0 || offers !== undefined, {
+    path: ['sensors'],
+    message: 'expected a sensor, or offers',
+  })
 export type CollectionConfiguration = z.infer<typeof CollectionConfiguration>
 
 /** Throws a SettingsError. */

@@ -36,6 +36,7 @@ export async function runReporter({ hub, report, log, random, signal }: Reporter
     const summary = JSON.stringify([
       hasDevices,
       failSafes,
+      message.offers,
       ...[...message.sensors, ...message.actuators].map(getProblemKey),
     ])
     if (summary === lastSummary && performance.now() - sentMs < REPORT_MS) return

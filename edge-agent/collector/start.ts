@@ -1,9 +1,14 @@
 // Runs the collector of one DeviceProfile on one node: stores sensor readings, drives actuators from model predictions
 // and reports to the hub. It keeps running when sources or the hub are unreachable.
+import { join } from 'node:path'
+
 import type { Logger } from 'pino'
 
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
+import { createAgentSource } from '../offers/agent-source.ts'
+import { type RunningOffers, startOffers } from '../offers/offers.ts'
+import { AgentConnection } from './actuators/agent-connection.ts'
 import { Actuators } from './actuators/actuators.ts'
 import { EchoFilter } from './actuators/echo-filter.ts'
 import type { Actuator } from './actuators/settings.ts'
@@ -89,14 +94,12 @@ export async function runCollector(options: CollectOptions): Promise<never> {
   const ticker = setInterval(() => {
     actuators.tick()
   }, TICK_MS)
-  const report = () => {
-    return {
-      profile,
-      softwareVersion,
-      sensors: collector.report(now(), sources),
-      actuators: actuators.report(),
-    }
-  }
+  const offers = offerModels(options, connections)
+  const report = () => ({
+    ...{ profile, softwareVersion, offers: offers?.report() },
+    sensors: collector.report(now(), sources),
+    actuators: actuators.report(),
+  })
   // Rejects only when the signal aborts.
   runReporter({ ...options, report }).catch(() => {})
   try {
@@ -116,6 +119,15 @@ interface Connections {
 
 interface SensorContext extends Connections, CollectOptions, Pick<Subscriber, 'persist' | 'state'> {
   readonly sink: SensorSink
+}
+
+function offerModels(options: CollectOptions, { brokers }: Connections): RunningOffers | undefined {
+  const { offers, agent } = options.configuration
+  if (!offers) return undefined
+  const protection = agent && { folder: join(options.secretsFolder, agent.secret), tls: agent.tls }
+  const source = createAgentSource(new AgentConnection(options.agent, protection), options.signal)
+  const nodeAddress = new URL(options.agent).hostname.replace(/^\[(.+)\]$/, '$1')
+  return startOffers(offers, { ...options, source, brokers, nodeAddress })
 }
 
 function openSource(sensor: Sensor, context: SensorContext): Source {

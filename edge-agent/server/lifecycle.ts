@@ -27,6 +27,7 @@ import { MediaDecoder } from './media/decoder.ts'
 import { AgentMetrics } from './monitoring/metrics.ts'
 import { ModelStore } from './store/store.ts'
 import type { ModelName } from './store/verify.ts'
+import { TfliteFiles } from './store/tflite-files.ts'
 import { createInferenceApi } from './http/api.ts'
 import { openPort, type Port } from './http/listener.ts'
 import { RequestBudget } from './http/request-budget.ts'
@@ -55,6 +56,8 @@ export interface ServerOptions {
   readonly registry?: Registry
   /** How long requests in progress may take to finish at shutdown. */
   readonly drainMs?: number
+  /** Models whose .tflite form the port provides: `<namespace>/<name>` or `<namespace>/*`. */
+  readonly tfliteDownloads?: readonly string[] | undefined
   readonly onListening?: (port: number) => void
   /** Module that imports worker.ts. */
   readonly threadEntry: URL
@@ -243,6 +246,7 @@ async function listen(
     budget,
     decoder,
     tokens,
+    tfliteDownloads: { allowed: options.tfliteDownloads ?? [], files: new TfliteFiles(context) },
   }
   app.route('/', createInferenceApi({ ...inference, maximumBodyBytes: MAX_BODY_BYTES }))
   const onEvicted = () => metrics.countRejection('TooManyConnections')

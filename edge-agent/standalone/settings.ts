@@ -8,13 +8,15 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { readBounded } from '#lib/files/bounded.ts'
 
 import { readPublicKeys } from '../environment.ts'
+import type { OfferSettings } from '../offers/settings.ts'
 import { isObjectName } from '../server/store/store.ts'
 import { type ModelName, modelKey } from '../server/store/verify.ts'
 import { SettingsError } from '../settings-error.ts'
+import { type OfferFlags, readOfferSettings } from './offer-settings.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-export interface ServeFlags {
+export interface ServeFlags extends OfferFlags {
   key?: string[]
   model?: string
   manifest?: string
@@ -49,6 +51,7 @@ export interface Settings {
   readonly port: number
   readonly tlsFolder: string | undefined
   readonly tokensFolder: string | undefined
+  readonly offers?: OfferSettings | undefined
 }
 
 const MAX_KEY_FILE_BYTES = 64 * 1024
@@ -87,6 +90,7 @@ export async function readSettings(
     port: readInteger('--port', flags.port, 0, 65_535),
     tlsFolder: flags.tlsFolder,
     tokensFolder: flags.tokensFolder,
+    offers: readOfferSettings(flags, model),
   }
 }
 

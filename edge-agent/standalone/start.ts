@@ -51,6 +51,11 @@ export async function runStandalone(settings: Settings, host: Host): Promise<nev
     }
     const server = { keys, required: model, registry: status.registry, drainMs: DRAIN_MS, onListening }
     return await withServer({ ...settings, ...host, ...server }, async (context) => {
+      if (settings.offers) {
+        // Imported late, so that a device without offers does not load an MQTT client.
+        const { offerModel } = await import('./offer-model.ts')
+        offerModel(settings.offers, context, { ...host, registry: status.registry })
+      }
       return await new Follower(context, { ...settings, ...host, status, source: await open(context) }).run()
     })
   } finally {

@@ -43,6 +43,13 @@ const Report = z.object({
   actuators: z
     .array(z.object({ ...commonFields, sent: count, failSafe: count, ignored: byReason }))
     .max(MAX_SOURCES),
+  offers: z
+    .object({
+      models: z
+        .array(z.object({ ...commonFields, name: z.string().min(1).max(253), version: count }))
+        .max(MAX_SOURCES),
+    })
+    .optional(),
 })
 export type ValidCollectorReport = z.infer<typeof Report>
 

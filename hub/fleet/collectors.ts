@@ -1,7 +1,8 @@
 // The latest report of each collector, by DeviceProfile. In memory only: collectors resend their state on reconnect.
 import { sumCounts } from '#federation/wire/reports/data-report.ts'
-import type { CollectionState, CollectorProblem } from '#federation/wire/generated/tributary.ts'
+import type { CollectionState, CollectorProblem, OfferReport } from '#federation/wire/generated/tributary.ts'
 import type { ValidCollectorReport } from './collector-report.ts'
+import { summarizeOffers } from './offers.ts'
 
 /** The namespace comes from the pod's token, so a pod cannot report on a profile in another namespace. */
 export interface ProfileKey {
@@ -22,6 +23,7 @@ interface ReportSummary {
   readonly problems: readonly Omit<CollectorProblem, 'node'>[]
   readonly counts: Readonly<Record<Outcome, number>>
   readonly reasons: ByReason
+  readonly offers: readonly OfferReport[]
 }
 
 const MAX_PROBLEMS = 50
@@ -79,6 +81,10 @@ export class Collectors {
         .slice(0, MAX_PROBLEMS),
       troubled: troubled.length,
       ...sumReasons(nodes.map(([, { reasons }]) => reasons)),
+      // Set for any collector, so that the operator can tell this hub from an older one.
+      ...(nodes.length > 0 && {
+        offers: summarizeOffers(nodes.map(([node, { offers }]) => ({ node, offers }))),
+      }),
     }
   }
 
@@ -102,7 +108,11 @@ export class Collectors {
 
 const toKey = ({ namespace, uid }: ProfileKey): string => `${namespace}/${uid}`
 
-function summarizeReport({ sensors, actuators }: ValidCollectorReport): Omit<ReportSummary, 'connection'> {
+function summarizeReport({
+  sensors,
+  actuators,
+  offers,
+}: ValidCollectorReport): Omit<ReportSummary, 'connection'> {
   const sum = (field: Outcome | 'devices'): number =>
     sensors.reduce((total, sensor) => total + sensor[field], 0)
   return {
@@ -122,6 +132,7 @@ function summarizeReport({ sensors, actuators }: ValidCollectorReport): Omit<Rep
       clockSteps: sum('clockSteps'),
     },
     reasons: sumReasons([...sensors, ...actuators]),
+    offers: offers?.models ?? [],
   }
 }
 
@@ -136,7 +147,7 @@ function getCause({ reason, message }: ReportSummary['problems'][number]): strin
 }
 
 /** A change in this key notifies the operator. The key changes with a problem's cause, and when a counter doubles. */
-function getChangeKey({ devices, failSafeDevices, problems, reasons }: ReportSummary): string {
+function getChangeKey({ devices, failSafeDevices, problems, reasons, offers }: ReportSummary): string {
   const magnitudes = Object.values(reasons).map((counts) =>
     Object.entries(counts).map(([reason, count]) => [reason, Math.floor(Math.log2(count))]),
   )
@@ -145,5 +156,6 @@ function getChangeKey({ devices, failSafeDevices, problems, reasons }: ReportSum
     failSafeDevices,
     problems.map((problem) => [problem.source, problem.reason, getCause(problem)]),
     magnitudes,
+    offers,
   ])
 }

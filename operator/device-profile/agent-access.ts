@@ -19,8 +19,9 @@ export interface AgentProtection {
   readonly tokensFolder?: string | undefined
 }
 
-/** Only actuators call the agent. */
-export const callsAgent = ({ spec }: Pick<DeviceProfileResource, 'spec'>): boolean => !!spec.actuators?.length
+/** Sensors do not call the agent. */
+export const callsAgent = ({ spec }: Pick<DeviceProfileResource, 'spec'>): boolean =>
+  !!spec.actuators?.length || !!spec.microcontrollers
 
 /** The operator does not watch Secrets, so it reapplies the copy at this interval to undo edits and deletions. */
 const REAPPLY_MS = 5 * 60_000

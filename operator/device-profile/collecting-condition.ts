@@ -49,7 +49,7 @@ function evaluateReports(
   nodes: readonly NodeView[],
   collection: CollectionView,
 ): ConditionState {
-  const { hub, settings } = collection
+  const { hub } = collection
   if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
   const { state } = hub
   if (!state) {
@@ -58,10 +58,7 @@ function evaluateReports(
   }
   const problem = checkReportedProblems(state)
   if (problem) return problem
-  const { tolerations } = settings.collector
-  const expected = nodes.filter(
-    ({ ready, taints }) => ready === 'True' && taints.every((taint) => tolerates(tolerations, taint)),
-  ).length
+  const expected = countExpectedCollectors(nodes, collection)
   if (state.collectors < expected || state.collectors === 0) {
     const message = `${state.collectors} of ${expected} collectors have connected to the hub; see DaemonSet ${getDaemonSetName(profile)}`
     return { status: 'Unknown', reason: 'CollectorsStarting', message }
@@ -70,7 +67,14 @@ function evaluateReports(
   return { status: 'True', reason: 'Collecting', message: 'receiving readings from devices' }
 }
 
-const falseVerdict = (reason: Reason, message: string): ConditionState => ({
+export function countExpectedCollectors(nodes: readonly NodeView[], { settings }: CollectionView): number {
+  const { tolerations } = settings.collector
+  return nodes.filter(
+    ({ ready, taints }) => ready === 'True' && taints.every((taint) => tolerates(tolerations, taint)),
+  ).length
+}
+
+export const falseVerdict = (reason: Reason, message: string): ConditionState => ({
   status: 'False',
   reason,
   message,
@@ -106,7 +110,7 @@ function checkActuators({ namespace, spec }: DeviceProfile, models: Models): Con
 }
 
 /** Ignores nodes that are not Ready, because pods are not expected to run there. */
-function checkPods(nodes: readonly NodeView[], { pods }: CollectionView): ConditionState | undefined {
+export function checkPods(nodes: readonly NodeView[], { pods }: CollectionView): ConditionState | undefined {
   const ready = new Set(nodes.filter((node) => node.ready === 'True').map(({ name }) => name))
   const failing = pods.filter(({ node, reason, deleting }) => ready.has(node) && reason !== '' && !deleting)
   if (failing.length === 0) return undefined
@@ -137,7 +141,7 @@ function checkReportedProblems({
 
 const MAX_LISTED = 3
 
-function formatList(all: readonly string[], separator = ', '): string {
+export function formatList(all: readonly string[], separator = ', '): string {
   const more = all.length > MAX_LISTED ? `${separator}and ${all.length - MAX_LISTED} more` : ''
   return `${all.slice(0, MAX_LISTED).join(separator)}${more}`
 }

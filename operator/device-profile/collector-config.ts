@@ -51,8 +51,19 @@ export function buildCollectorConfig(
   })
   const access = protection && { secret: AGENT_ACCESS_SECRET, tls: protection.tlsFolder !== undefined }
   const agent = callsAgent({ spec }) ? access : undefined
-  return JSON.stringify({ sensors: sensors.map(toSensorConfig), actuators: actuatorConfigs, agent })
+  const offers = spec.microcontrollers && {
+    ...spec.microcontrollers,
+    models: spec.microcontrollers.models.map(({ name, mqtt }) => ({
+      namespace,
+      name,
+      ...toConnectionConfig({ mqtt }),
+    })),
+  }
+  return JSON.stringify({ sensors: sensors.map(toSensorConfig), actuators: actuatorConfigs, agent, offers })
 }
+
+export const needsCollectors = ({ spec }: Pick<DeviceProfile, 'spec'>): boolean =>
+  !!spec.sensors?.length || !!spec.microcontrollers
 
 /** Finds the sensor whose readings are the actuator's model input. */
 export function findSensor(

@@ -1,5 +1,6 @@
 // Builds the DaemonSet that runs a collector on each node that a profile selects. Collectors are as restricted as
-// training pods, open no port, and write to one host directory (two with OPC UA). The kubelet mounts their Secrets.
+// training pods, open ports only for microcontrollers, and write to one host directory (two with OPC UA). The kubelet
+// mounts their Secrets.
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
 import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import { getProfileDir } from '#crds/device-profile/readings.ts'
@@ -90,6 +91,7 @@ function buildPodSpec(profile: DeviceProfile, collection: string, settings: Coll
     containers: [
       {
         ...buildContainer(profile, collection, settings),
+        ...buildPorts(profile),
         volumeMounts: [
           { name: 'token', mountPath: TOKEN_DIR, readOnly: true },
           ...hostDirs.map(({ mount }) => mount),
@@ -124,6 +126,15 @@ function listHostDirs(profile: DeviceProfile, storePath: string) {
 
 const listEndpoints = ({ spec }: DeviceProfile) => [...(spec.sensors ?? []), ...(spec.actuators ?? [])]
 
+/** A host port also works on the pod network, and keeps a second pod that wants the port off the node. */
+function buildPorts({ spec: { microcontrollers } }: DeviceProfile): Pick<Container, 'ports'> {
+  if (!microcontrollers) return {}
+  const declare = (name: string, protocol: string, port: number | undefined) =>
+    port === undefined ? [] : [{ name, protocol, containerPort: port, hostPort: port }]
+  const { coapPort, httpPort } = microcontrollers
+  return { ports: [...declare('coap', 'UDP', coapPort), ...declare('http', 'TCP', httpPort)] }
+}
+
 function buildContainer(
   { uid }: DeviceProfile,
   collection: string,
@@ -154,6 +165,9 @@ function buildSecretVolumes(profile: DeviceProfile, { agentProtection }: Collect
   const names = listEndpoints(profile).flatMap(
     (part) =>
       (part.mqtt ?? part.opcua ?? ('camera' in part ? part.camera : undefined))?.secretRef?.name ?? [],
+  )
+  names.push(
+    ...(profile.spec.microcontrollers?.models ?? []).flatMap(({ mqtt }) => mqtt.secretRef?.name ?? []),
   )
   if (agentProtection && callsAgent(profile)) names.push(AGENT_ACCESS_SECRET)
   return [...new Set(names)].map((secretName, index) => ({

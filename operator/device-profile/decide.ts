@@ -11,9 +11,10 @@ import { isReady } from '../runtime/types.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
 import { callsAgent } from './agent-access.ts'
 import { evaluateCollecting } from './collecting-condition.ts'
-import { findConfigError, buildCollectorConfig } from './collector-config.ts'
+import { findConfigError, buildCollectorConfig, needsCollectors } from './collector-config.ts'
 import { buildDaemonSet } from './daemon-set.ts'
 import type { CollectionView, Observation } from './observe.ts'
+import { buildOffersStatus, evaluateOffers } from './offers-condition.ts'
 
 export type Action =
   | { kind: 'apply'; desired: Applied<DaemonSet> }
@@ -34,7 +35,7 @@ export function decide(observed: Observation): Decision {
   const matching = selectNodes(profile.spec.nodeSelector, nodes)
   const desired = getDesiredCollection(observed)
   const conditions: ConditionInput[] = [{ type: 'Ready', ...evaluateNodeMatch(matching) }]
-  if (desired) conditions.push({ type: 'Collecting', ...evaluateCollecting(profile, matching, desired) })
+  if (desired) conditions.push(...buildCollectorConditions(profile, matching, desired))
   conditions.push(...buildWarningConditions(profile))
   const isProtected = observed.collection?.settings.agentProtection !== undefined
   return {
@@ -42,7 +43,7 @@ export function decide(observed: Observation): Decision {
       ...buildCommonStatus(profile, conditions, now),
       matchedNodes: matching.length,
       readyNodes: matching.filter(isReady).length,
-      ...(desired && buildCollectorStatus(profile, desired)),
+      ...(desired && { ...buildCollectorStatus(profile, desired), ...buildOffersStatus(profile, desired) }),
     },
     // Sync the Secret first, so that new pods start with it.
     actions: isProtected ? [{ kind: 'syncAgentAccess' }, ...planActions(observed)] : planActions(observed),
@@ -50,9 +51,21 @@ export function decide(observed: Observation): Decision {
   }
 }
 
-/** Returns undefined if the profile has no sensors or collectors are disabled. */
+function buildCollectorConditions(
+  profile: DeviceProfile,
+  nodes: readonly NodeView[],
+  collection: CollectionView,
+): ConditionInput[] {
+  const { sensors, microcontrollers } = profile.spec
+  return [
+    sensors?.length ? [{ type: 'Collecting', ...evaluateCollecting(profile, nodes, collection) }] : [],
+    microcontrollers ? [{ type: 'ModelsOffered', ...evaluateOffers(profile, nodes, collection) }] : [],
+  ].flat()
+}
+
+/** Returns undefined if the profile needs no collectors or they are disabled. */
 function getDesiredCollection({ profile, collection }: Observation): CollectionView | undefined {
-  return profile.spec.sensors?.length ? collection : undefined
+  return needsCollectors(profile) ? collection : undefined
 }
 
 function evaluateNodeMatch({ length }: readonly NodeView[]): ConditionState {
@@ -113,9 +126,9 @@ export function deriveEvents(
   after: DeviceProfileStatus,
 ): StatusEvent[] {
   const rules = {
-    warnWhenFalse: ['Ready', 'Collecting'],
+    warnWhenFalse: ['Ready', 'Collecting', 'ModelsOffered'],
     warnWhenTrue: ['Misconfigured'],
-    normalWhenTrue: ['Collecting'],
+    normalWhenTrue: ['Collecting', 'ModelsOffered'],
   }
   return conditionEvents(before?.conditions, after.conditions, rules)
 }

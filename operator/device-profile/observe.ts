@@ -1,5 +1,6 @@
 // Gathers the input for a DeviceProfile decision: objects from the caches, and collector reports from the hub.
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { listModelNames } from '#crds/device-profile/device-profile.ts'
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
@@ -11,7 +12,7 @@ import type { ObjectRef } from '#operator/kube/types.ts'
 import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
 import type { DeviceProfileResource, EdgeModelResource } from '../runtime/custom-resources.ts'
 import { toNodeViews, toObserved, toPodView } from '../runtime/views.ts'
-import type { Models } from './collector-config.ts'
+import { type Models, needsCollectors } from './collector-config.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectorPodSettings } from './daemon-set.ts'
 
@@ -40,7 +41,7 @@ export interface CollectionView {
   daemonSet: DaemonSet | undefined
   /** Collector pods that are not running. */
   pods: readonly PodView[]
-  /** Collector reports. Absent if the profile has no sensors. An older hub returns an undefined state. */
+  /** Collector reports. Absent if the profile needs no collectors. An older hub returns an undefined state. */
   hub?: HubResult<CollectionState | undefined> | undefined
 }
 
@@ -62,7 +63,7 @@ async function observeCollection(
   profile: DeviceProfile,
 ): Promise<CollectionView> {
   const { namespace, uid, spec } = profile
-  const modelNames = new Set(spec.actuators?.map(({ model }) => model))
+  const modelNames = new Set(listModelNames(spec))
   const found = [...modelNames].flatMap((name) => models.get({ namespace, name }) ?? [])
   const isOurs = ({ metadata: { labels = {} } }: Pod): boolean =>
     labels[LABELS.component] === COMPONENTS.collector && labels[LABELS.deviceProfile] === uid
@@ -76,7 +77,7 @@ async function observeCollection(
     ),
     daemonSet: daemonSets.get({ namespace, name: getDaemonSetName(profile) }),
     pods: pods.list(isOurs).map(toPodView),
-    hub: spec.sensors?.length
+    hub: needsCollectors(profile)
       ? await tryHubCall(() => hub.readCollection({ profile: uid, namespace }))
       : undefined,
   }

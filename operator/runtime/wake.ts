@@ -1,4 +1,5 @@
 // Enqueues the objects that a change affects. Finished campaigns ignore node and model changes.
+import { listModelNames } from '#crds/device-profile/device-profile.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { LABELS } from '#crds/common/names.ts'
 import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.ts'
@@ -49,7 +50,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       wakeNameConflicts(caches, queues, { namespace, name })
       wakeCampaigns(caches, queues, (each) => usesModel(each, { namespace, name }))
       for (const { metadata, spec } of caches.profiles.values())
-        if (metadata.namespace === namespace && spec.actuators?.some(({ model }) => model === name))
+        if (metadata.namespace === namespace && listModelNames(spec).includes(name))
           queues.profiles.add(toKey(metadata))
     }),
     caches.profiles.subscribe((change) => {

@@ -21,6 +21,7 @@ import { RequestBudget, type Reservation } from './request-budget.ts'
 import { discardBody, withReservation } from './reservation.ts'
 import type { CompletedInference } from '../monitoring/shadow-runner.ts'
 import { InvalidTensorError, DATATYPES } from './json-tensors.ts'
+import { createTfliteHandler, TFLITE_PATH, type TfliteDownloads } from './tflite-downloads.ts'
 
 /** Error messages are truncated, because they may quote arbitrarily long names from the request. */
 const MAX_ERROR_LENGTH = 4096
@@ -38,6 +39,8 @@ export interface OpenInferenceOptions {
   readonly decoder?: MediaDecoder
   /** If unset, authentication is disabled. */
   readonly tokens?: BearerTokens | undefined
+  /** If absent, no model file can be downloaded. */
+  readonly tfliteDownloads?: TfliteDownloads
   /** Called for each successful inference, before the response is sent. */
   readonly onInference?: (completed: CompletedInference) => void
 }
@@ -76,6 +79,10 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono {
     app.post(`${path}/infer`, async (c) => await handleInference(c, context))
     app.all(`${path}/infer`, methodNotAllowed('POST'))
   }
+  get(
+    TFLITE_PATH,
+    createTfliteHandler(options.tfliteDownloads, (c) => resolveModel(c, options)),
+  )
   // No version in the path: feedback applies to whichever version served the request.
   const feedback = '/v2/models/:name/feedback'
   app.post(

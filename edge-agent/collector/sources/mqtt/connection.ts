@@ -17,6 +17,8 @@ export interface MqttOptions extends ReconnectOptions {
   /** Reported as the problem if the connection is otherwise healthy. */
   readonly warning?: string | undefined
   readonly subscription?: Subscription | undefined
+  /** A topic whose retained message the broker deletes when the connection ends. */
+  readonly clearedTopic?: string
 }
 
 const CONNECT_MS = 15_000
@@ -116,10 +118,11 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     subscription: Subscription | undefined,
     signal: AbortSignal,
   ): Promise<Disconnect> {
-    const { address, clientId, log } = this.options
+    const { address, clientId, clearedTopic: topic, log } = this.options
     const sessionExpiryInterval = subscription?.expirySeconds ?? 0
     const client = connect({
       ...{ ...options, clientId, clean: sessionExpiryInterval === 0 },
+      ...(topic !== undefined && { will: { topic, payload: Buffer.alloc(0), qos: 0, retain: true } }),
       properties: {
         maximumPacketSize: MAX_PACKET_BYTES,
         // Mosquitto queues only 1,000 messages beyond this window and drops the rest of a burst.

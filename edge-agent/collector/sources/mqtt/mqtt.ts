@@ -79,6 +79,15 @@ export class MqttConnections {
     return connection
   }
 
+  /** Opens a connection that owns the topic's retained message. It is not shared, as a connection has only one will. */
+  openAnnouncer(settings: MqttSettings): MqttConnection {
+    const { topic } = settings
+    return this.#open(settings, {
+      ...this.#assignClientId(settings, `announcer ${topic}`),
+      clearedTopic: topic,
+    })
+  }
+
   /** @param purpose distinguishes connections that belong to the same DeviceProfile */
   #assignClientId(
     { address, clientId: template }: Broker,
@@ -97,7 +106,7 @@ export class MqttConnections {
 
   #open(
     broker: Broker,
-    own: Pick<MqttOptions, 'clientId' | 'oldClientId' | 'warning' | 'subscription'>,
+    own: Pick<MqttOptions, 'clientId' | 'oldClientId' | 'warning' | 'subscription' | 'clearedTopic'>,
   ): MqttConnection {
     const connection = new MqttConnection({ ...toReconnectOptions(broker, this.#options), ...own })
     // Rejects only when the signal aborts.

@@ -4,6 +4,7 @@ import type { MqttClient } from 'mqtt'
 export interface PublishOptions {
   /** The broker discards the message if it cannot deliver it within this time. MQTT 3.1.1 has no expiry. */
   readonly expirySeconds?: number | undefined
+  readonly retain?: boolean
 }
 
 /** The protocol's upper limit and default. */
@@ -27,13 +28,17 @@ export class MqttPublisher {
   }
 
   /** Preserves message order. Rejects if the connection ends first. */
-  async publish(topic: string, payload: string, { expirySeconds }: PublishOptions): Promise<void> {
+  async publish(
+    topic: string,
+    payload: string,
+    { expirySeconds, retain = false }: PublishOptions,
+  ): Promise<void> {
     await this.#acquire()
     try {
       if (!this.#client.connected) throw new Error('the connection is closed')
       const properties =
         expirySeconds === undefined ? {} : { messageExpiryInterval: Math.ceil(expirySeconds) }
-      await this.#client.publishAsync(topic, payload, { qos: this.#qos, properties })
+      await this.#client.publishAsync(topic, payload, { qos: this.#qos, retain, properties })
     } finally {
       const next = this.#waiting.shift()
       if (next) next()

@@ -1,0 +1,49 @@
+// spec.microcontrollers of a DeviceProfile: the models that its nodes offer to devices for download.
+import { z } from 'zod'
+import { ObjectName } from '../common/kubernetes.ts'
+import { patternString, rule, validations } from '../common/rules.ts'
+import { MqttAnnouncement } from './mqtt.ts'
+
+/** Collectors do not run as root. */
+const Port = z.int().min(1024).max(65_535).optional()
+
+const OfferedModel = z.object({
+  name: ObjectName.describe(
+    'EdgeModel in the same namespace, with a .tflite source. The nodes must serve it, and the chart value agent.tfliteDownloads must list it.',
+  ),
+  mqtt: MqttAnnouncement,
+})
+
+export const Microcontrollers = z
+  .object({
+    models: z
+      .array(OfferedModel)
+      .min(1)
+      .max(4)
+      .meta({
+        'x-kubernetes-list-type': 'map',
+        'x-kubernetes-list-map-keys': ['name'],
+        ...validations(
+          rule(
+            'self.all(a, self.exists_one(b, b.mqtt.address == a.mqtt.address && b.mqtt.topic == a.mqtt.topic))',
+            'each model needs its own topic: a topic retains only one message',
+          ),
+        ),
+      })
+      .describe('Models to offer. Each node offers the version that it serves.'),
+    coapPort: Port.describe('UDP port on each node for CoAP block transfer, usually 5683.'),
+    httpPort: Port.describe('TCP port on each node for HTTP range requests.'),
+    address: patternString(
+      /^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:.]+)$/,
+      45,
+      'an IPv4 or IPv6 address',
+    )
+      .optional()
+      .describe(
+        "Address to listen on and to announce, such as the one that each node has in its device network. Requires the chart value collector.hostNetwork. If unset, nodes listen on all interfaces and announce the node's address.",
+      ),
+  })
+  .meta(validations(rule('has(self.coapPort) || has(self.httpPort)', 'set coapPort, httpPort or both')))
+  .describe(
+    'Offers the .tflite form of models to devices. Downloads are neither authenticated nor encrypted; devices verify the signature.',
+  )

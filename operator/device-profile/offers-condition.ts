@@ -1,0 +1,78 @@
+// Computes the ModelsOffered condition: whether the nodes announce their models to microcontrollers and, if not, why.
+import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
+import type { Reason } from '#crds/reasons.ts'
+import type { CollectionState } from '#federation/wire/generated/tributary.ts'
+import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
+import type { DeviceProfile, NodeView } from '../runtime/types.ts'
+import { checkPods, countExpectedCollectors, falseVerdict, formatList } from './collecting-condition.ts'
+import { buildCollectorConfig, findConfigError } from './collector-config.ts'
+import { getDaemonSetName } from './daemon-set.ts'
+import type { CollectionView } from './observe.ts'
+
+/** Must match the collector's OFFER_PROBLEMS. */
+const REPORTED_REASONS = [
+  'AgentUnreachable',
+  'DownloadsNotAllowed',
+  'ModelNotServed',
+  'NoTfliteForm',
+  'PortUnavailable',
+  'SecretNotFound',
+  'SourceUnreachable',
+] as const satisfies readonly Reason[]
+
+/** @param nodes the nodes that the profile selects */
+export function evaluateOffers(
+  profile: DeviceProfile,
+  nodes: readonly NodeView[],
+  collection: CollectionView,
+): ConditionState {
+  const { hub, models, settings } = collection
+  if (nodes.length === 0) return falseVerdict('NoNodesMatched', 'no node matches spec.nodeSelector')
+  const configError = findConfigError(
+    profile,
+    buildCollectorConfig(profile, models, settings.agentProtection),
+  )
+  if (configError !== undefined) return falseVerdict('CollectorsFailing', configError)
+  const missing = profile.spec.microcontrollers?.models.find(({ name }) => !models.has(name))
+  if (missing)
+    return falseVerdict(
+      'ModelNotFound',
+      `EdgeModel ${missing.name} not found in namespace ${profile.namespace}`,
+    )
+  const failure = checkPods(nodes, collection)
+  if (failure) return failure
+  if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
+  return evaluateReports(profile, hub.state, countExpectedCollectors(nodes, collection))
+}
+
+function evaluateReports(
+  profile: DeviceProfile,
+  state: CollectionState | undefined,
+  expected: number,
+): ConditionState {
+  if (!state || (state.collectors > 0 && !state.offers)) {
+    const message = 'the hub runs an older release that does not report offers'
+    return { status: 'Unknown', reason: 'HubOutdated', message }
+  }
+  const { problems = [], complete = 0 } = state.offers ?? {}
+  const progress = `${complete} of ${expected} nodes announce all models`
+  const [first] = problems
+  if (first) {
+    const details = problems.map(({ node, source, message }) => `${node}: ${source}: ${message}`)
+    const reason = REPORTED_REASONS.find((each) => each === first.reason) ?? 'CollectorsFailing'
+    return falseVerdict(reason, `${progress}; ${formatList(details, '; ')}`)
+  }
+  if (complete > 0 && complete >= expected)
+    return { status: 'True', reason: 'ModelsOffered', message: progress }
+  const message = `${progress}; see DaemonSet ${getDaemonSetName(profile)}`
+  return { status: 'Unknown', reason: 'CollectorsStarting', message }
+}
+
+/** Keeps the previous versions while the hub is unreachable. */
+export function buildOffersStatus(
+  { spec, status }: DeviceProfile,
+  { hub }: CollectionView,
+): Pick<DeviceProfileStatus, 'offeredVersions'> {
+  const offeredVersions = hub?.kind === 'known' ? hub.state?.offers?.versions : status?.offeredVersions
+  return spec.microcontrollers && offeredVersions?.length ? { offeredVersions } : {}
+}
