@@ -1,19 +1,21 @@
 // Runs the real server and installer against an export in memory, whose downloads the tests control.
 import { once } from 'node:events'
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { beforeEach, expect, it } from 'vitest'
 
-import { signPointer } from '#federation/artifact/pointer.ts'
+import { getWeightsPath, type HasFormat } from '#federation/artifact/model-format.ts'
+import { type ModelPointer, signPointer } from '#federation/artifact/pointer.ts'
+import { digestHex } from '#lib/digest.ts'
 
 import type { ServerContext } from '../server/install/shadow-models.ts'
 import { withServer } from '../server/lifecycle.ts'
 import { applyOverride } from '../server/store/local-override.ts'
 import { ENTRY } from '../testing/edge-process.ts'
 import { pointTo } from '../testing/pointers.ts'
-import { KEYS, publish, type Published } from '../testing/published-models.ts'
+import { KEYS, publish, type Published, publishWeights } from '../testing/published-models.ts'
 import { type ExportReader, followExport } from './export-source.ts'
 import { Follower } from './follower.ts'
 import { PointerGuard } from './pointer-guard.ts'
@@ -22,6 +24,7 @@ import { Status } from './status.ts'
 const model = { namespace: 'city', name: 'traffic' }
 const [V1, V2, V3] = [1, 2, 3].map((version) => publish({ version })) as [Published, Published, Published]
 const BROKEN = publish({ version: 4, model: Buffer.from('not a model') })
+const WEIGHTS = publishWeights(5)
 
 class MemoryExport implements ExportReader {
   pointer: Buffer | Error = pointTo(V1, 1)
@@ -40,17 +43,18 @@ class MemoryExport implements ExportReader {
     return Buffer.from(find(version).envelope)
   }
 
-  async downloadModel({ version }: { version: number }, path: string, signal: AbortSignal): Promise<void> {
+  async downloadModel({ version, format }: ModelPointer & HasFormat, path: string, signal: AbortSignal) {
+    if (format !== find(version).manifest.format) throw new Error('no such file')
     this.downloads.push(version)
     if (version !== this.stalled) return await writeFile(path, find(version).model)
-    await writeFile(`${path}.partial`, 'the start')
+    await appendFile(`${path}.partial`, 'part ')
     if (!signal.aborted) await once(signal, 'abort')
     signal.throwIfAborted()
   }
 }
 
 function find(version: number): Published {
-  return [V1, V2, V3, BROKEN][version - 1]!
+  return [V1, V2, V3, BROKEN, WEIGHTS][version - 1]!
 }
 
 let stateFolder: string
@@ -104,6 +108,23 @@ it('abandons a stalled download for a rollback, and deletes what it had', async 
   await device.expectVersion(1)
   await expect.poll(listDownloads).toEqual([])
   expect(exported.downloads).toEqual([1, 2, 3])
+})
+
+it('keeps a partial download across a restart, for the reader to resume', async () => {
+  exported.stalled = 1
+  const partial = join(stateFolder, 'downloads', `${digestHex(V1.manifest.model.digest)}.partial`)
+  for (const starts of [1, 2]) {
+    await using device = await start()
+    await expect.poll(async () => await readFile(partial, 'utf8')).toBe('part '.repeat(starts))
+    expect(device.report()).toBeUndefined()
+  }
+})
+
+it('tells the reader the format of a safetensors version, and provides its file', async () => {
+  exported.pointer = pointTo(WEIGHTS, 1)
+  await using device = await start()
+  await device.expectVersion(5)
+  expect(await readFile(join(stateFolder, getWeightsPath(model)))).toEqual(Buffer.from(WEIGHTS.model))
 })
 
 it('keeps the old version if the new one does not load, and downloads the new one only once', async () => {
