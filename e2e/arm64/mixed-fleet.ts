@@ -1,6 +1,7 @@
 // Runs the lights example on one x64 and one emulated ARM64 node, with compressed updates and deltas. Hub, operator,
 // training pods and agents are real; Kubernetes objects are in memory.
-import { glob, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { globSync } from 'node:fs'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { pino } from 'pino'
@@ -68,7 +69,7 @@ export async function runMixedFleet(options: FleetOptions): Promise<FleetOutcome
 async function writeFolder({ dir, spec }: FleetOptions): Promise<CampaignFolder> {
   const folder = path.join(dir, 'campaign')
   await writeExample({ example: MODEL, folder, devices: ['x64', 'arm64'], seed: 1 })
-  const images = (await Array.fromAsync(glob(path.join(folder, 'data/arm64/**/*.png')))).sort()
+  const images = globSync(path.join(folder, 'data/arm64/**/*.png')).sort()
   for (const image of images.filter((_, index) => index % KEEP_ONE_IN !== 0)) await rm(image)
   const read = await readCampaignFolder(folder)
   const nodeSelector = { matchLabels: { 'kubernetes.io/hostname': 'x64' } }
@@ -130,7 +131,7 @@ async function waitForVersion({ agents }: LocalCampaign, node: string, version: 
 }
 
 async function compareAnswers({ agents }: LocalCampaign, dir: string): Promise<number> {
-  const files = (await Array.fromAsync(glob(path.join(dir, 'campaign/test/*/*.png')))).sort()
+  const files = globSync(path.join(dir, 'campaign/test/*/*.png')).sort()
   const chosen = files.filter((_, index) => index % Math.ceil(files.length / TEST_IMAGES) === 0)
   const answer = async (node: string): Promise<number[]> => {
     const predict = await createFilePredictor(agents.get(node) ?? '', MODEL)
@@ -144,6 +145,6 @@ async function compareAnswers({ agents }: LocalCampaign, dir: string): Promise<n
 }
 
 async function readArm64Logs(dir: string): Promise<string> {
-  const files = await Array.fromAsync(glob(path.join(dir, 'devices/arm64/pods/*/log')))
+  const files = globSync(path.join(dir, 'devices/arm64/pods/*/log'))
   return (await Promise.all(files.map((file) => readFile(file, 'utf8')))).join('')
 }

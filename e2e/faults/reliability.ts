@@ -114,17 +114,6 @@ export const RELIABILITY: Page = {
         'The x64 archive runs in a root file system with only glibc and BusyBox, where it is also killed at random ' +
         'times while it downloads and installs versions of 20 MB.',
     },
-    publish: {
-      text:
-        '`make publish` pushes a release to a real registry with TLS and tokens. Helm installs the chart from ' +
-        'there without image values, and the nodes, which are all x64, pull the images.',
-    },
-    arm64: {
-      text:
-        'The ARM64 build runs under QEMU’s user mode as two processors. The npm package first runs as one node ' +
-        'of a mixed fleet, with compressed updates and deltas. It then runs one round of two examples alone, hub ' +
-        'included. Trained weights may differ from x64’s by rounding; codecs and merging may not.',
-    },
     idle: {
       text:
         'The API server counts writes by the operator and hub in an idle installation, including one operator ' +

@@ -1,5 +1,6 @@
 // Runs the examples with the npm package's CLI on x64 and on emulated processors, and compares the trained models.
-import { glob, readFile, rm, writeFile } from 'node:fs/promises'
+import { globSync } from 'node:fs'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parseDocument } from 'yaml'
 import { run } from '#build/common/run.ts'
@@ -53,7 +54,7 @@ async function train(node: string, cli: string, folder: string): Promise<number[
   const out = `${folder}-out`
   await rm(out, { recursive: true, force: true })
   await run(node, [cli, 'run', folder, `--out=${out}`], { timeoutMs: TIMEOUT_MS })
-  const [file = ''] = await Array.fromAsync(glob(path.join(out, '*.onnx')))
+  const [file = ''] = globSync(path.join(out, '*.onnx'))
   const model = await readFile(file)
   return locateWeights(model).flatMap((weight) =>
     Array.from({ length: weightBytes(weight) / 4 }, (_, index) =>
