@@ -166,6 +166,13 @@ describe('hf://', () => {
     ])
   })
 
+  it('resumes from a mirror that has an ETag only in its response to HEAD', async () => {
+    const head = reply(200, { 'x-repo-commit': COMMIT, etag: toCdn['x-linked-etag'] })
+    server.answer(head, serveFile(MODEL, { cutAfter: 400_000 }), serveFile(MODEL))
+    expect(await load('hf://a/b/m')).toMatchObject({ digest: DIGEST })
+    expect(server.requests.map(({ headers }) => headers.range !== undefined)).toEqual([false, false, true])
+  })
+
   it('retries if the file does not have the digest that the hub declares', async () => {
     server.answer(reply(302, toCdn))
     cdn.answer(reply(200, {}, 'damaged'))

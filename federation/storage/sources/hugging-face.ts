@@ -34,8 +34,9 @@ export async function resolveHuggingFace(uri: string, context: SourceContext): P
   head.body.destroy()
   if (head.status >= 400) throw explain(head, file)
   const commit = matchHeader(head.headers, 'x-repo-commit', /^([0-9a-f]{40})$/)
-  // The ETag of a file in Git LFS or Xet is its SHA-256.
-  const hash = matchHeader(head.headers, 'x-linked-etag', /^"?([0-9a-f]{64})"?$/)
+  // The ETag of a file in Git LFS or Xet is its SHA-256. A mirror that serves the file itself has no linked ETag.
+  const etag = 'x-linked-etag' in head.headers ? 'x-linked-etag' : 'etag'
+  const hash = commit && matchHeader(head.headers, etag, /^"?([0-9a-f]{64})"?$/)
   const url = toUrl(endpoint, { ...file, revision: commit ?? file.revision })
   const get = followRedirects(fetch)
   return {
