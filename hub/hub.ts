@@ -20,6 +20,7 @@ import { Models } from './models/models.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 import type { HubOptions, RunningHub } from './options.ts'
+import { startRetention } from './retention/retention.ts'
 import { createRecoveryService } from './recovery/upload-service.ts'
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
 import { isZoneController, isParticipant } from '#federation/coordinator/campaign/authorization.ts'
@@ -87,6 +88,7 @@ class Hub {
   readonly #campaigns: Campaigns
   readonly #pushes: Pushes
   readonly #mirrors = new Mirrors(() => this.#campaigns.all())
+  #stopRetention: (() => Promise<void>) | undefined
 
   static async open(options: HubOptions): Promise<Hub> {
     await makeDirectory(options.directory)
@@ -102,6 +104,11 @@ class Hub {
     })
     await hub.#pushes.load()
     hub.#sweep()
+    hub.#stopRetention = startRetention(options, {
+      ...{ models: hub.#models, campaigns: hub.#campaigns, blobs: hub.#blobs },
+      sweep: () => hub.#sweep(),
+      onChange: (model) => hub.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs),
+    })
     return hub
   }
 
@@ -180,6 +187,7 @@ class Hub {
   async stop(): Promise<void> {
     this.#changes.stop()
     this.#agents.stop()
+    await this.#stopRetention?.()
     await this.#pushes.stop()
     await this.#campaigns.stop()
     await this.#models.stop()

@@ -10,13 +10,14 @@ import type { WallClock } from '#lib/clock.ts'
 import type { HubMemory } from './memory.ts'
 import type { ModelSource } from './models/source.ts'
 import type { Exporter } from './export/exported-version.ts'
+import type { RetentionOptions } from './retention/retention.ts'
 
 /** Used as both the ping interval and the ping timeout, so a dead connection is detected within 28 s. */
 export const DEFAULT_KEEPALIVE_MS = 14_000
 export const DEFAULT_IDLE_MS = 30_000
 export const DEFAULT_ORPHAN_GRACE_MS = 3_600_000
 
-export interface HubOptions {
+export interface HubOptions extends Pick<RetentionOptions, 'retentionIntervalMs' | 'measureVolume'> {
   /** Unique ID of this hub process; must differ after every restart. */
   readonly instance: string
   /** Root directory of all persistent state, on the hub's volume. */

@@ -43,6 +43,14 @@ export const EdgeModelSpec = z
     retraining: Retraining.optional(),
     publishTo: PublishTo.optional(),
     recovery: Recovery.optional(),
+    revisionHistoryLimit: z
+      .int()
+      .min(0)
+      .max(10_000)
+      .optional()
+      .describe(
+        'Number of versions to keep besides the latest. The hub deletes the files of older ones, unless a node, a pin, a rollback, a campaign or an export needs them. If unset, all are kept.',
+      ),
   })
   .meta(validations(...inputsRules, ...outputsRules))
   .describe('Desired state.')

@@ -72,7 +72,9 @@ export class HubStages implements Stages {
     if (campaign.start) return beginTraining(campaign, clock)
     if (campaign.failure || plan.finished || getStatisticsRequest(plan) !== undefined) return
     const base = this.#context.baseVersion(plan.modelUid, getEvaluatedVersion(plan))
-    if (base && !awaitsSurvey(campaign, base, clock)) await this.#start(campaign, base)
+    if (!base || awaitsSurvey(campaign, base, clock)) return
+    // The version may be pruned while it is compiled.
+    await this.#start(campaign, base).finally(this.#context.blobs.pin(base))
   }
 
   async #start(campaign: Campaign, base: BaseVersion): Promise<void> {

@@ -48,4 +48,5 @@ export async function startBackgroundTasks(model: Model, context: TasksContext):
 export async function stopModel(model: Model): Promise<void> {
   model.deleted.abort()
   await Promise.all([model.rollout?.stop(), model.deltas?.stop(), model.exportQueue?.stop()])
+  await model.renewals.idle()
 }

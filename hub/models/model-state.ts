@@ -8,6 +8,7 @@ import {
   type HistoryState,
   type ModelState,
   type ModelVersion,
+  type RetentionState,
 } from '#federation/wire/generated/tributary.ts'
 import { getHighestVersion } from '../recovery/lost-versions.ts'
 import { limitImports, listImports } from './imports/lineage.ts'
@@ -34,6 +35,7 @@ export function buildModelState(model: Model): ModelState {
     drift: base && { version: base.version, ...agents.drift(base.digest) },
     history: buildHistoryState(model),
     source: getSourceState(model),
+    retention: getRetentionState(model),
     ...SUPPORTED,
     ...(latest?.format && { format: latest.format }),
   }
@@ -57,6 +59,10 @@ export function buildHistoryState(model: Model): HistoryState {
     message,
     ...(imports.length > 0 && { imports: JSON.stringify(imports) }),
   }
+}
+
+function getRetentionState({ versions, pruned, volumeWarning = '' }: Model): RetentionState {
+  return { stored: versions.length, pruned: pruned.length, volumeWarning }
 }
 
 function countParameters({ base, admission }: Model): number {
@@ -90,7 +96,7 @@ function getPhase(model: Model): Pick<ModelState, 'phase' | 'reason' | 'message'
 export function unknownModel(uid: string): ModelState {
   const phase = ModelState_Phase.UNKNOWN
   const empty = { reason: '', message: '', versions: [], agents: [], parameterCount: 0, places: [] }
-  return { uid, phase, ...empty, ...SUPPORTED }
+  return { uid, phase, ...empty, ...SUPPORTED, retention: { stored: 0, pruned: 0, volumeWarning: '' } }
 }
 
 export function toModelVersion(record: VersionRecord): ModelVersion {
@@ -124,5 +130,6 @@ export function getModelStage(model: Model): string {
     exportQueue?.states,
     recovery,
     getSourceState(model),
+    getRetentionState(model),
   ])
 }

@@ -258,9 +258,9 @@ export class Models {
   }
 
   async #remove(model: Model): Promise<void> {
-    const { signedUid: uid, key, versions, history } = model
+    const { signedUid: uid, key, lineage, history } = model
     await stopModel(model)
-    const digests = [...history.record.lost, ...versions].map(({ digest }) => digest)
+    const digests = [...history.record.lost, ...lineage].map(({ digest }) => digest)
     // If the disk is full, the deletion can be recorded only after the files are removed.
     const isRecorded = await this.deletions.add({ uid, key, digests }).then(
       () => true,

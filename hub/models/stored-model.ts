@@ -1,4 +1,5 @@
 // One model as stored on the volume: its plan, admission result, versions and agent states.
+import { rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HistoryState, ModelState } from '#federation/wire/generated/tributary.ts'
 import { AgentStates } from '../fleet/agent-states.ts'
@@ -12,7 +13,8 @@ import type { ModelRollout, NodeTarget } from '../rollout/target.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ModelHistory } from '#federation/wire/reports/model-history.ts'
 import { ModelPlanSchema, type CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
-import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
+import { fsyncPath } from '#lib/files/durable.ts'
+import { listDirectory, makeDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
 import { AdmissionRecord, VersionRecord } from '#federation/coordinator/store/records.ts'
 
 export interface PendingRecovery {
@@ -32,6 +34,8 @@ export class Model {
   readonly versions: VersionRecord[] = []
   /** The records of versions whose files were deleted, oldest first. */
   readonly pruned: VersionRecord[] = []
+  /** Set while the hub's volume is almost full. */
+  volumeWarning: string | undefined
   readonly agents: AgentStates
   /** Undefined until the model's background tasks are started. */
   rollout: ModelRollout | undefined
@@ -60,7 +64,7 @@ export class Model {
   rejectedAtStart: readonly number[] = []
   /** Nodes that serve a lost version but cannot upload it to the hub. */
   readonly strandedNodes = new Set<string>()
-  /** Serializes manifest renewals. */
+  /** Serializes manifest renewals and pruning. */
   readonly renewals = new SerialQueue()
   readonly imports = new SerialQueue()
   readonly deleted = new AbortController()
@@ -88,11 +92,8 @@ export class Model {
     await model.history.load()
     model.confirmedRevision = model.history.record.revision
     model.admission = await readRecord(join(directory, 'admission.json'), AdmissionRecord)
-    for (const name of await listDirectory(join(directory, 'versions'))) {
-      const version = await readRecord(join(directory, 'versions', name), VersionRecord)
-      if (version) model.versions.push(version)
-    }
-    model.versions.sort((a, b) => a.version - b.version)
+    await loadVersions(join(directory, 'versions'), model.versions)
+    await loadVersions(join(directory, 'pruned'), model.pruned)
     await model.agents.load(nowMs, new Set(plan.servingNodes))
     return model
   }
@@ -112,7 +113,7 @@ export class Model {
   }
 
   get known(): KnownHistory {
-    return { record: this.history.record, versions: this.versions, reported: this.#reported }
+    return { record: this.history.record, versions: this.lineage, reported: this.#reported }
   }
 
   /** True while the volume could be a restored backup. Always false if the operator is too old to send a history. */
@@ -154,7 +155,7 @@ export class Model {
 
   /** Searches all versions, including those too old to appear in the state. */
   findNewestVersion(campaign: string): VersionRecord | undefined {
-    return this.versions.findLast((version) => version.campaign === campaign)
+    return this.lineage.findLast((version) => version.campaign === campaign)
   }
 
   async savePlan(plan: CheckedModelPlan): Promise<void> {
@@ -195,6 +196,26 @@ export class Model {
     this.versions[index] = record
   }
 
+  /**
+   * Moves the records to a directory that older releases do not read. The versions disappear before the first write, so
+   * that nothing starts to use them. Call inside `BlobStore.hold`, to keep their files until the move is durable.
+   */
+  async pruneVersions(records: readonly VersionRecord[]): Promise<void> {
+    const [from, to] = [join(this.directory, 'versions'), join(this.directory, 'pruned')]
+    const pending = new Set(records)
+    moveVersions(pending, this.versions, this.pruned)
+    try {
+      await makeDirectory(to)
+      for (const record of records) {
+        await rename(join(from, `${record.version}.json`), join(to, `${record.version}.json`))
+        pending.delete(record)
+      }
+      await Promise.all([fsyncPath(to), fsyncPath(from)])
+    } finally {
+      moveVersions(pending, this.pruned, this.versions)
+    }
+  }
+
   referencedBlobs(): string[] {
     const versionBlobs = this.versions.flatMap(({ digest, manifest, tflite, renewed, rounding }) => {
       const blobs = [manifest, tflite, renewed?.manifest, rounding?.manifest, ...(rounding?.deltas ?? [])]
@@ -215,4 +236,17 @@ export class Model {
   async #saveVersion(record: VersionRecord): Promise<void> {
     await writeRecord(join(this.directory, 'versions', `${record.version}.json`), record)
   }
+}
+
+async function loadVersions(directory: string, into: VersionRecord[]): Promise<void> {
+  for (const name of await listDirectory(directory)) {
+    const version = await readRecord(join(directory, name), VersionRecord)
+    if (version) into.push(version)
+  }
+  into.sort((a, b) => a.version - b.version)
+}
+
+function moveVersions(moved: ReadonlySet<VersionRecord>, from: VersionRecord[], to: VersionRecord[]): void {
+  for (const record of from.splice(0)) (moved.has(record) ? to : from).push(record)
+  to.sort((a, b) => a.version - b.version)
 }

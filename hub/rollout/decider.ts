@@ -10,6 +10,7 @@ import { prepareRollback, type RollbackInput } from './rollback.ts'
 import type { Plan } from './planner/types.ts'
 import { planRollout } from './planner/planner.ts'
 import {
+  findPreviousStable,
   isRejected,
   isRolledBack,
   restorePrevious,
@@ -73,6 +74,16 @@ export class Decider {
   get outcome(): RolloutOutcome | undefined {
     const { progress } = this.#file
     return progress && { stable: progress.stable, refused: progress.refused.map(({ version }) => version) }
+  }
+
+  get neededVersions(): number[] {
+    const { plan, versions } = this.#model
+    const progress = plan.rollout && this.#progress
+    if (!plan.rollout || !progress) return []
+    const { pin, retry } = this.#getRules(plan.rollout).spec
+    const numbers = toNumbers(versions)
+    const named = [progress.candidate?.version, findPreviousStable(numbers, progress), pin, retry?.version]
+    return [progress.stable, ...named.flatMap((each) => each ?? []), ...listQueuedVersions(numbers, progress)]
   }
 
   async restore({ stable, refused, previous, skipped = [] }: RestoredOutcome): Promise<void> {

@@ -87,6 +87,10 @@ export class Rollout implements ModelRollout {
     return this.#decider.outcome
   }
 
+  get neededVersions(): number[] {
+    return this.#decider.neededVersions
+  }
+
   async restore(outcome: RestoredOutcome): Promise<void> {
     // Wait for any running decision first. It uses stale progress and would overwrite the restored progress.
     await this.#deciding

@@ -43,6 +43,8 @@ export interface ModelRollout {
   readonly state: RolloutState | undefined
   /** The persisted outcome; undefined without a rollout. */
   readonly outcome: RolloutOutcome | undefined
+  /** The versions that the rollout serves, may roll out next, or would roll back to. */
+  readonly neededVersions: readonly number[]
   /** Replaces the persisted progress after the hub lost data. Newer versions are rolled out again. */
   restore(outcome: RestoredOutcome): Promise<void>
   /** Whether a pin or a rejection moves nodes off this version. Also works for versions that the hub has lost. */

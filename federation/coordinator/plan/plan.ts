@@ -168,6 +168,8 @@ export const ModelPlanSchema = z.object({
   history: z.string().max(MAX_JSON_LENGTH).optional(),
   /** Threads on which agents compute a prediction. If absent, 1. */
   threads: z.int().min(1).optional(),
+  /** If absent, all versions are kept. */
+  revisionHistoryLimit: z.int().min(0).optional(),
 })
 export type CheckedModelPlan = z.infer<typeof ModelPlanSchema>
 

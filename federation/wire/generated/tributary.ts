@@ -1220,7 +1220,11 @@ export interface ModelPlan {
     | boolean
     | undefined;
   /** absent: only models of the same namespace may name this one as their source */
-  promotion?: PromotionPlan | undefined;
+  promotion?:
+    | PromotionPlan
+    | undefined;
+  /** absent: all versions are kept */
+  revisionHistoryLimit?: number | undefined;
 }
 
 export interface PromotionPlan {
@@ -1294,7 +1298,11 @@ export interface ModelState {
     | boolean
     | undefined;
   /** absent: the plan has no source, or the model has no version yet */
-  source?: SourceState | undefined;
+  source?:
+    | SourceState
+    | undefined;
+  /** absent from hubs of 0.2.0 and older, which keep all versions */
+  retention?: RetentionState | undefined;
 }
 
 export const ModelState_Phase = {
@@ -1359,6 +1367,14 @@ export function modelState_PhaseToNumber(object: ModelState_Phase): number {
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum ModelState_Phase");
   }
+}
+
+export interface RetentionState {
+  /** number of versions whose files the hub has */
+  stored: number;
+  pruned: number;
+  /** empty while the volume has enough free space */
+  volumeWarning: string;
 }
 
 /** Lets the operator and the hub detect that one of them was restored from a backup. */
@@ -11350,6 +11366,7 @@ function createBaseModelPlan(): ModelPlan {
     sourceRevision: undefined,
     sourceForce: undefined,
     promotion: undefined,
+    revisionHistoryLimit: undefined,
   };
 }
 
@@ -11396,6 +11413,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.promotion !== undefined) {
       PromotionPlan.encode(message.promotion, writer.uint32(114).fork()).join();
+    }
+    if (message.revisionHistoryLimit !== undefined) {
+      writer.uint32(120).uint32(message.revisionHistoryLimit);
     }
     return writer;
   },
@@ -11525,6 +11545,14 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.promotion = PromotionPlan.decode(reader, reader.uint32());
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.revisionHistoryLimit = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -11562,6 +11590,7 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     message.promotion = (object.promotion !== undefined && object.promotion !== null)
       ? PromotionPlan.fromPartial(object.promotion)
       : undefined;
+    message.revisionHistoryLimit = object.revisionHistoryLimit ?? undefined;
     return message;
   },
 };
@@ -11852,6 +11881,7 @@ function createBaseModelState(): ModelState {
     format: undefined,
     supportsImports: undefined,
     source: undefined,
+    retention: undefined,
   };
 }
 
@@ -11904,6 +11934,9 @@ export const ModelState: MessageFns<ModelState> = {
     }
     if (message.source !== undefined) {
       SourceState.encode(message.source, writer.uint32(130).fork()).join();
+    }
+    if (message.retention !== undefined) {
+      RetentionState.encode(message.retention, writer.uint32(138).fork()).join();
     }
     return writer;
   },
@@ -12049,6 +12082,14 @@ export const ModelState: MessageFns<ModelState> = {
             message.source = SourceState.decode(reader, reader.uint32());
             continue;
           }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.retention = RetentionState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -12090,6 +12131,88 @@ export const ModelState: MessageFns<ModelState> = {
     message.source = (object.source !== undefined && object.source !== null)
       ? SourceState.fromPartial(object.source)
       : undefined;
+    message.retention = (object.retention !== undefined && object.retention !== null)
+      ? RetentionState.fromPartial(object.retention)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRetentionState(): RetentionState {
+  return { stored: 0, pruned: 0, volumeWarning: "" };
+}
+
+export const RetentionState: MessageFns<RetentionState> = {
+  encode(message: RetentionState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.stored !== 0) {
+      writer.uint32(8).uint32(message.stored);
+    }
+    if (message.pruned !== 0) {
+      writer.uint32(16).uint32(message.pruned);
+    }
+    if (message.volumeWarning !== "") {
+      writer.uint32(26).string(message.volumeWarning);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RetentionState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRetentionState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.stored = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.pruned = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.volumeWarning = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RetentionState>): RetentionState {
+    return RetentionState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RetentionState>): RetentionState {
+    const message = createBaseRetentionState();
+    message.stored = object.stored ?? 0;
+    message.pruned = object.pruned ?? 0;
+    message.volumeWarning = object.volumeWarning ?? "";
     return message;
   },
 };

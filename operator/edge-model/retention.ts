@@ -1,0 +1,37 @@
+// Reports the effect of spec.revisionHistoryLimit, and warns before the hub's volume is full. Pure.
+import type { RetentionState } from '#federation/wire/generated/tributary.ts'
+import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
+import type { Observation } from './types.ts'
+
+/** Neither condition affects Ready. */
+export function buildRetentionConditions({
+  model,
+  hub,
+}: Pick<Observation, 'model' | 'hub'>): ConditionInput[] {
+  if (hub.kind !== 'known') return []
+  const { retention } = hub.state
+  const limit = model.spec.revisionHistoryLimit
+  const conditions: ConditionInput[] = []
+  if (limit !== undefined) conditions.push({ type: 'HistoryLimited', ...evaluateLimit(limit, retention) })
+  if (retention?.volumeWarning) {
+    const message = retention.volumeWarning
+    conditions.push({ type: 'StorageAvailable', status: 'False', reason: 'VolumeAlmostFull', message })
+  }
+  return conditions
+}
+
+function evaluateLimit(limit: number, retention: RetentionState | undefined): ConditionState {
+  if (!retention) {
+    const message =
+      'the hub runs an older release that does not support spec.revisionHistoryLimit: upgrade it'
+    return { status: 'False', reason: 'HubOutdated', message }
+  }
+  const { stored, pruned } = retention
+  const extra = stored - limit - 1
+  const cause = extra > 0 ? `; ${extra} beyond the limit will be pruned once nothing needs them` : ''
+  return {
+    status: 'True',
+    reason: 'HistoryLimited',
+    message: `versions: ${stored} stored, ${pruned} pruned${cause}`,
+  }
+}
