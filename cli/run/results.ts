@@ -3,6 +3,7 @@ import { createReadStream, existsSync } from 'node:fs'
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { stringify } from 'yaml'
+import { extractTflite } from '#federation/artifact/tflite-form.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { MODELS_DIR } from '#local/agent-pod.ts'
 import { findPublishedFiles } from '#local/published-model.ts'
@@ -54,6 +55,7 @@ export async function saveResults(
     if (agent !== undefined && isCompleted)
       await copyModels(join(getDiskDir(join(root, 'devices'), agent), MODELS_DIR, 'models'), out, saved)
     await copyUnservedModels(campaign, join(root, 'hub'), out, saved)
+    await saveTfliteForms(out, saved)
     const earlier = await keepEarlierKeys(out, saved)
     await writeFile(join(out, KEY_FILE), campaign.signingPublicKey)
     for (const { metadata, status } of await campaign.client.listAll(federatedRounds)) {
@@ -69,6 +71,17 @@ export async function saveResults(
       )
     return [`\nSaved to ${out}: ${saved.join(', ')}`, ...unsaved, ...earlier]
   })
+}
+
+/** Writes NAME.tflite beside each saved NAME.onnx that has this form. */
+async function saveTfliteForms(out: string, saved: string[]): Promise<void> {
+  for (const file of saved.filter((each) => each.endsWith('.onnx'))) {
+    const tflite = extractTflite(await readFile(join(out, file)))
+    if (!tflite) continue
+    const name = `${basename(file, '.onnx')}.tflite`
+    await writeFile(join(out, name), tflite)
+    saved.push(name)
+  }
 }
 
 /**
