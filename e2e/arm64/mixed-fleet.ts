@@ -6,7 +6,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { pino } from 'pino'
 import { writeExample } from '#cli/new/new.ts'
-import { createFilePredictor, fetchServedVersion } from '#cli/run/inference.ts'
+import { fetchServedVersion, predictOutput } from '#cli/run/inference.ts'
 import { type LocalCampaign, startLocalCampaign } from '#cli/run/local-campaign.ts'
 import { Rollout } from '#crds/edge-model/rollout.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
@@ -20,8 +20,9 @@ import { edgeModels } from '#operator/runtime/custom-resources.ts'
 const ENTRY = resolveEntry(new URL('../../cli/main.ts', import.meta.url))
 const MODEL = 'lights'
 const TIMEOUT_MS = 15 * 60_000
-const TEST_IMAGES = 6
-/** Each image takes a tenth of a second under emulation. */
+const PREDICTION_TIMEOUT_MS = 60_000
+const PIXEL_VALUES = 3 * 32 * 32
+/** Shortens the emulated node's training. */
 const KEEP_ONE_IN = 8
 
 export interface FleetOptions {
@@ -56,7 +57,7 @@ export async function runMixedFleet(options: FleetOptions): Promise<FleetOutcome
     const status = await waitForEnd(campaign)
     if (status.phase !== 'Completed') throw new Error(`the campaign failed: ${JSON.stringify(status)}`)
     await rollOutByDelta(campaign, dir)
-    return { status, difference: await compareAnswers(campaign, dir), log: await readArm64Logs(dir) }
+    return { status, difference: await compareAnswers(campaign), log: await readArm64Logs(dir) }
   } catch (error) {
     throw new Error(`${String(error)}\nLogs of the ARM64 node:\n${await readArm64Logs(dir)}`, {
       cause: error,
@@ -130,17 +131,17 @@ async function waitForVersion({ agents }: LocalCampaign, node: string, version: 
   )
 }
 
-async function compareAnswers({ agents }: LocalCampaign, dir: string): Promise<number> {
-  const files = globSync(path.join(dir, 'campaign/test/*/*.png')).sort()
-  const chosen = files.filter((_, index) => index % Math.ceil(files.length / TEST_IMAGES) === 0)
-  const answer = async (node: string): Promise<number[]> => {
-    const predict = await createFilePredictor(agents.get(node) ?? '', MODEL)
-    const scores: number[] = []
-    for (const file of chosen) scores.push(...(await predict(await readFile(file))).rows.flat())
-    return scores
-  }
+/** Sends pixels instead of files, because on a loaded machine the emulated decoder does not start within its timeout. */
+async function compareAnswers({ agents }: LocalCampaign): Promise<number> {
+  const images = [3, 7, 11].map((step) =>
+    Array.from({ length: PIXEL_VALUES }, (_, index) => (index * step) % 256),
+  )
+  const answer = async (node: string): Promise<number[]> =>
+    await waitFor({ what: `predictions from node ${node}`, timeoutMs: PREDICTION_TIMEOUT_MS }, async () =>
+      (await predictOutput(agents.get(node) ?? '', MODEL, images, 'scores')).rows.flat(),
+    )
   const [x64, arm64] = [await answer('x64'), await answer('arm64')]
-  if (x64.length === 0) throw new Error('the example has no test images')
+  if (new Set(x64).size < 2) throw new Error(`the scores do not vary: ${x64.join(', ')}`)
   return Math.max(...x64.map((score, index) => Math.abs(score - (arm64[index] ?? NaN))))
 }
 
