@@ -83,7 +83,7 @@ export class OperatorChart extends TemplateChart {
       },
     })
     this.fill(deployment, { '/spec/replicas': plain('operator.replicas'), ...podValues('operator') })
-    const variables = [...(operatorProtection[ENVIRONMENT] ?? []), apiVariable]
+    const variables = [...operatorProtection[ENVIRONMENT], apiVariable]
     this.append(deployment, { ...operatorProtection, ...operatorApiPort, [ENVIRONMENT]: variables })
   }
 }

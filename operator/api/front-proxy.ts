@@ -1,7 +1,7 @@
 // Authenticates requests. The API server presents its front-proxy client certificate and names the user in headers.
 // Those headers count only on a connection with that certificate.
 import type { IncomingMessage } from 'node:http'
-import type { TLSSocket } from 'node:tls'
+import { TLSSocket } from 'node:tls'
 import { z } from 'zod'
 import { ApiError } from '../kube/errors.ts'
 
@@ -43,7 +43,7 @@ export function parseFrontProxy(data: Record<string, string> = {}): FrontProxy |
 
 /** The TLS server must have verified the client's certificate against `proxy.authority` alone. */
 export function authenticate(request: IncomingMessage, proxy: FrontProxy | undefined): User {
-  if (!proxy || !isFrontProxy(request.socket as TLSSocket, proxy))
+  if (!proxy || !isFrontProxy(request, proxy))
     throw unauthorized('only the Kubernetes API server may call this port')
   // Node.js decodes headers as Latin-1; Kubernetes sends UTF-8.
   const read = (...names: readonly string[]): string[] =>
@@ -61,7 +61,8 @@ export function authenticate(request: IncomingMessage, proxy: FrontProxy | undef
   return { user, uid, groups: read(...proxy.groupHeaders), extra: Object.fromEntries(extra) }
 }
 
-function isFrontProxy(socket: TLSSocket, { names }: FrontProxy): boolean {
+function isFrontProxy({ socket }: IncomingMessage, { names }: FrontProxy): boolean {
+  if (!(socket instanceof TLSSocket)) return false
   // A resumed TLS session can be `authorized` without any certificate.
   const certificate = socket.getPeerX509Certificate()
   if (!socket.authorized || !certificate) return false

@@ -67,7 +67,11 @@ export class Pushes {
 
   async load(): Promise<void> {
     await this.#spool.load()
-    this.#timer = setInterval(() => void this.#cleanUp(), CLEANUP_INTERVAL_MS).unref()
+    const warn = (error: unknown): void =>
+      this.#context.logger.warn({ err: error }, 'failed to delete abandoned pushes')
+    this.#timer = setInterval(() => {
+      this.#cleanUp().catch(warn)
+    }, CLEANUP_INTERVAL_MS).unref()
   }
 
   async stop(): Promise<void> {
@@ -172,12 +176,8 @@ export class Pushes {
     const { clock, logger } = this.#context
     for (const [path, { ended }] of this.#imports)
       if (ended && clock.now() - ended.atMs > SPOOL_LIMITS.expiryMs) this.#imports.delete(path)
-    try {
-      const count = await this.#queue.run(async () => this.#spool.removeExpired())
-      if (count > 0) logger.info({ count }, 'deleted abandoned pushes')
-    } catch (error) {
-      logger.warn({ err: error }, 'failed to delete abandoned pushes')
-    }
+    const count = await this.#queue.run(async () => this.#spool.removeExpired())
+    if (count > 0) logger.info({ count }, 'deleted abandoned pushes')
   }
 }
 
