@@ -6,8 +6,7 @@ import type { Logger } from 'pino'
 
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
-import { createAgentSource } from '../offers/agent-source.ts'
-import { type RunningOffers, startOffers } from '../offers/offers.ts'
+import type { RunningOffers } from '../offers/offers.ts'
 import { AgentConnection } from './actuators/agent-connection.ts'
 import { Actuators } from './actuators/actuators.ts'
 import { EchoFilter } from './actuators/echo-filter.ts'
@@ -94,7 +93,7 @@ export async function runCollector(options: CollectOptions): Promise<never> {
   const ticker = setInterval(() => {
     actuators.tick()
   }, TICK_MS)
-  const offers = offerModels(options, connections)
+  const offers = await offerModels(options, connections)
   const report = () => ({
     ...{ profile, softwareVersion, offers: offers?.report() },
     sensors: collector.report(now(), sources),
@@ -121,9 +120,15 @@ interface SensorContext extends Connections, CollectOptions, Pick<Subscriber, 'p
   readonly sink: SensorSink
 }
 
-function offerModels(options: CollectOptions, { brokers }: Connections): RunningOffers | undefined {
+async function offerModels(
+  options: CollectOptions,
+  { brokers }: Connections,
+): Promise<RunningOffers | undefined> {
   const { offers, agent } = options.configuration
   if (!offers) return undefined
+  // Imported late, so that other collectors do not pay for the servers in memory.
+  const { createAgentSource } = await import('../offers/agent-source.ts')
+  const { startOffers } = await import('../offers/offers.ts')
   const protection = agent && { folder: join(options.secretsFolder, agent.secret), tls: agent.tls }
   const source = createAgentSource(new AgentConnection(options.agent, protection), options.signal)
   const nodeAddress = new URL(options.agent).hostname.replace(/^\[(.+)\]$/, '$1')

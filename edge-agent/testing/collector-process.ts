@@ -18,6 +18,8 @@ export interface CollectorSettings {
   readonly agentPort?: number
   /** Security settings of the agent's port, in the format that the operator generates. */
   readonly agent?: object | undefined
+  /** In the format that the operator generates. */
+  readonly offers?: object
   /** Path of the edge program's entry file. */
   readonly program?: string
 }
@@ -25,7 +27,7 @@ export interface CollectorSettings {
 /** @param dir holds the databases (readings/), Secrets (secrets/) and certificates (certificates/) */
 export async function startCollector(
   dir: string,
-  { hub, sensors, actuators = [], agent, agentPort = 8000, program = PROGRAM }: CollectorSettings,
+  { hub, sensors, actuators = [], agent, offers, agentPort = 8000, program = PROGRAM }: CollectorSettings,
 ): Promise<EdgeProcess> {
   const flags = ['readings', 'secrets', 'certificates'].flatMap((name) => [
     ...[`--${name}-folder`, join(dir, name)],
@@ -37,7 +39,7 @@ export async function startCollector(
     TRIBUTARY_NODE_NAME: 'edge-a',
     TRIBUTARY_NODE_ADDRESS: '127.0.0.1',
     TRIBUTARY_AGENT_PORT: String(agentPort),
-    TRIBUTARY_COLLECTION: JSON.stringify({ sensors, actuators, agent }),
+    TRIBUTARY_COLLECTION: JSON.stringify({ sensors, actuators, agent, offers }),
   }
   return await startEdgeProcess(dir, ['collect', ...flags], { hub, environment, program: [program] })
 }

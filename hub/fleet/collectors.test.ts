@@ -25,6 +25,7 @@ describe('Collectors', () => {
     sendReport('a', collectorReport({ devices: 3, rows: 40, late: 1 }))
     sendReport('a', collectorReport({ devices: 4, rows: 50, late: 1 }))
     expect(collectors.state(profile)).toEqual({
+      offers: { versions: [], problems: [], complete: 0 },
       collectors: 2,
       devices: 6,
       troubled: 1,

@@ -7,7 +7,7 @@ const TYPE = 'TfliteAvailable'
 
 /** Omitted for ordinary models, and kept while the hub's state is missing. It never affects Ready. */
 export function buildTfliteConditions(
-  { model }: Pick<Observation, 'model'>,
+  { model }: { readonly model: Pick<Observation['model'], 'status'> },
   state: ModelState | undefined,
 ): ConditionInput[] {
   if (!state) {
