@@ -25,13 +25,12 @@ const DESCRIPTION = 'tributary.data'
 
 /**
  * Records the .tflite form, or the reason why there can be none. Call it after the last change to a version. Returns
- * the same array if the model has no .tflite origin, or if its record is up to date.
+ * the same array if the model has no .tflite origin.
  */
 export function withTfliteForm(onnx: Uint8Array): Uint8Array {
-  const earlier = readMetadata(onnx, FORM_KEY)
-  if (earlier === undefined && readMetadata(onnx, SOURCE_KEY) === undefined) return onnx
-  const entry = describeForm(onnx)
-  return entry === earlier ? onnx : withMetadata(onnx, FORM_KEY, entry)
+  if ([FORM_KEY, SOURCE_KEY].every((key) => readMetadata(onnx, key) === undefined)) return onnx
+  // The entry always comes last, so a version that is admitted again keeps its digest.
+  return withMetadata(onnx, FORM_KEY, describeForm(onnx))
 }
 
 function describeForm(onnx: Uint8Array): string {

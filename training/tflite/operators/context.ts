@@ -63,7 +63,11 @@ export class Context {
 
   /** Returns an input of indices or sizes, constant or not, as int64. */
   indices(index: number): string {
-    return this.cast(this.input(index), 'int64')
+    const { data, shape } = this.tensor(index)
+    // The compiler can change a fixed batch size only in a shape that is stored as such.
+    return data && shape.length === 1
+      ? this.list(this.integers(index))
+      : this.cast(this.input(index), 'int64')
   }
 
   option(name: string): number {
