@@ -53,8 +53,9 @@ bench: deps-cluster ## Run the benchmarks, including comparisons with other syst
 faults: deps-cluster ## Run the fault-injection suites and write docs/reference/reliability.md [T=e2e/faults/one]
 	node e2e/faults/main.ts $(T)
 
-fuzz: deps ## Check gradients of random nodes of every operator family (takes minutes) [CASES=10000] [SEED=1] [FAMILY=pools]
+fuzz: deps ## Check gradients of random nodes of every operator family, and the .tflite reader (takes minutes) [CASES=10000] [SEED=1] [FAMILY=pools]
 	node training/testing/main.ts $(or $(CASES),10000) $(or $(SEED),1) $(if $(FAMILY),'$(FAMILY)')
+	$(if $(FAMILY),,node training/tflite/testing/main.ts $(or $(CASES),10000) $(or $(SEED),1))
 
 ##@ Change it
 presubmit: verify lint test-unit ## Run the checks and tests that must pass before a commit

@@ -6,7 +6,7 @@ import { silentProgress } from '#build/common/progress.ts'
 import { tryRun } from '#build/common/run.ts'
 
 const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
-const PIP_OPTIONS = ['--no-deps', '--no-compile', '--only-binary=:all:']
+export const PIP_OPTIONS = ['--no-deps', '--no-compile', '--only-binary=:all:']
 /** Debian ships Python's venv module as a separate package. */
 const DEBIAN = [{ file: '/var/lib/dpkg/info/python3-venv.list', package: 'python3-venv' }]
 

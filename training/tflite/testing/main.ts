@@ -1,0 +1,10 @@
+/* The long form of the .tflite fuzzer. Usage: make fuzz [CASES=10000] [SEED=1] */
+import { fuzzImport } from './fuzz.ts'
+
+const [cases = 10_000, seed = 1] = process.argv.slice(2, 4).map(Number)
+const { accepted, rejected, growth } = fuzzImport(cases, seed)
+const megabytes = Math.round(process.resourceUsage().maxRSS / 1024)
+console.log(
+  `.tflite import: ${accepted} damaged files imported, ${rejected} rejected, at most ${growth.toFixed(1)} times their ` +
+    `size as ONNX (seed ${seed}, peak memory ${megabytes} MiB)`,
+)
