@@ -32,5 +32,7 @@ it('is the command to which simulate and data inspect refer', async () => {
 it('says first that a safetensors model needs spec.trainer', async () => {
   const training = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD', learningRate: 0.1 } }
   writeTrainerCampaign(folder, { round: { trainer: undefined, training } })
-  await expect(runFolder({ folder } as never)).rejects.toThrow(/^FederatedRound "mean": .*set spec\.trainer/)
+  await expect(runFolder({ folder, runtime: {} } as never)).rejects.toThrow(
+    /^FederatedRound "mean": .*set spec\.trainer/,
+  )
 })
