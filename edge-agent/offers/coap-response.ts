@@ -59,13 +59,14 @@ function answer(request: ParsedPacket, find: FindFile): Packet {
   if (request.options.some(({ name }) => UNSUPPORTED.has(name) || Number(name) % 2 === 1))
     return { code: CODES.badOption }
   const file = find(getValues(request, 'Uri-Path').join('/'))
-  return file ? answerWithBlock(request, file) : { code: CODES.notFound }
-}
-
-function answerWithBlock(request: ParsedPacket, { digest, bytes, isJson }: OfferedFile): Packet {
-  const format = isJson ? CONTENT_FORMATS.json : CONTENT_FORMATS.bytes
+  if (!file) return { code: CODES.notFound }
+  const format = file.isJson ? CONTENT_FORMATS.json : CONTENT_FORMATS.bytes
   if (getValues(request, 'Accept').some((value) => decodeInteger(value) !== format))
     return { code: CODES.notAcceptable }
+  return answerWithBlock(request, file, format)
+}
+
+function answerWithBlock(request: ParsedPacket, { digest, bytes }: OfferedFile, format: number): Packet {
   const [block = encodeInteger(MAX_EXPONENT), ...others] = getValues(request, 'Block2')
   if (block.length > 3 || others.length > 0) return { code: CODES.badOption }
   const [number, exponent] = [decodeInteger(block) >> 4, decodeInteger(block) & 7]

@@ -19,7 +19,11 @@ export async function openHttpPort({ find, ...options }: FileServerOptions): Pro
     maximumConnections: MAX_CONNECTIONS,
     onEvicted,
   })
-  return port.close
+  return () => {
+    port
+      .close()
+      .catch((error: unknown) => options.log.warn({ error: String(error) }, 'failed to close a port'))
+  }
 }
 
 export function createFileApi(find: FindFile): Hono {

@@ -89,7 +89,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await collector.kill('SIGKILL')
   await broker.remove()
-  agent.close()
+  await agent.close()
   await rm(dir, { recursive: true })
 })
 

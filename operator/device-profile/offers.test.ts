@@ -39,7 +39,7 @@ it('runs collectors without sensors, with the port and the Secrets', () => {
   const { actions } = decideWith(
     aCollection({}, { settings: { ...settings, agentProtection: { tokensFolder: '/t' } } }),
   )
-  const pod = actions.find((action) => action.kind === 'apply')?.desired.spec?.template.spec
+  const pod = actions.find((action) => action.kind === 'apply')?.desired.spec?.template?.spec
   const [container] = pod?.containers ?? []
   expect(container?.ports).toEqual([{ name: 'coap', protocol: 'UDP', containerPort: 5683, hostPort: 5683 }])
   expect(pod?.volumes?.flatMap(({ secret }) => secret?.secretName ?? [])).toEqual([

@@ -1,10 +1,9 @@
-# Each node offers the version of the EdgeModel plant/vibration that it serves. The chart needs
-# agent.tfliteDownloads: [plant/vibration]. Set your broker's address.
+# Each node offers the version of the EdgeModel vibration that it serves. The chart needs
+# agent.tfliteDownloads: [NAMESPACE/vibration]. Set your broker's address.
 apiVersion: tributary.dev/v1alpha1
 kind: DeviceProfile
 metadata:
   name: pump-gateways
-  namespace: plant
 spec:
   nodeSelector:
     matchLabels:
