@@ -51,7 +51,10 @@ export class DownloadDirectory {
   }
 
   #removeLater(name: string): void {
-    const timer = setTimeout(() => void this.#remove(name), this.#abandonedMs)
+    const remove = (): void => {
+      this.#remove(name).catch(() => undefined)
+    }
+    const timer = setTimeout(remove, this.#abandonedMs)
     this.#timers.set(name, timer.unref())
   }
 

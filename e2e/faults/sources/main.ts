@@ -47,7 +47,11 @@ async function admit({ clients: { control } }: Scenario): Promise<ModelState> {
   const plan = modelPlan({ storageUri: STORAGE_URI, servingNodes: [] })
   const deadline = AbortSignal.timeout(TIMEOUT_MS)
   let state = await call<ModelPlan, ModelState>(control.applyModel.bind(control), plan, operatorToken)
-  while (![ModelState_Phase.READY, ModelState_Phase.REFUSED].includes(state.phase) && !deadline.aborted) {
+  while (
+    state.phase !== ModelState_Phase.READY &&
+    state.phase !== ModelState_Phase.REFUSED &&
+    !deadline.aborted
+  ) {
     await setTimeout(POLL_MS)
     state = await call<ModelReference, ModelState>(
       control.getModel.bind(control),
