@@ -51,7 +51,7 @@ describe('helm template', () => {
       const clusterWide = kind.startsWith('Cluster') || kind === 'CustomResourceDefinition'
       expect([kind, metadata.namespace]).toEqual([kind, clusterWide ? undefined : 'tributary-system'])
     }
-    expect(objects).toHaveLength(20)
+    expect(objects).toHaveLength(23)
   })
 
   it('exposes the hub as a NodePort by default, or as a LoadBalancer', async () => {
@@ -287,7 +287,7 @@ describe('helm template', () => {
   })
 
   it('accepts global values from a parent chart', async () => {
-    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(20)
+    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(23)
   })
 })
 
@@ -342,7 +342,11 @@ describe('container configuration', () => {
   const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: 'tributary-system' }
 
   it('sets the environment variables that each program reads', async () => {
-    const objects = await renderChart({ ...withAddress(), logLevel: 'debug', agent: { gpu: true } })
+    const objects = await renderChart({
+      ...withAddress(),
+      logLevel: 'debug',
+      agent: { gpu: true, tfliteDownloads: ['city/*'] },
+    })
     const operator = getEnvironment(getPodSpec(objects, 'operator'), provided)
     const {
       TRIBUTARY_COLLECTOR: collector,
