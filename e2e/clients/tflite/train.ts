@@ -29,7 +29,11 @@ function getPath(made: CompilerOutput | undefined): string {
 }
 
 /** Returns the published ONNX file and the loss of each epoch. */
-export async function trainAndPublish(source: Uint8Array, training: Training, prefix: string) {
+export async function trainAndPublish(
+  source: Uint8Array,
+  training: Training,
+  prefix: string,
+): Promise<{ onnx: Uint8Array; losses: number[] }> {
   const output = createOutputWriter(prefix)
   const data = training.data ? JSON.stringify(training.data) : ''
   const { described } = await admit({ kind: 'admit', model: (await output(source)).path, data }, output)
