@@ -29,7 +29,7 @@ import {
 } from '#federation/coordinator/server/grpc.ts'
 import { requireUser } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
-import { toModelVersion, unknownModel } from '../models/model-state.ts'
+import { buildModelState, toModelVersion, unknownModel } from '../models/model-state.ts'
 import type { Model } from '../models/stored-model.ts'
 import { BASE_REPLACED } from '../models/imports/replaced-base.ts'
 import type { Models } from '../models/models.ts'
@@ -84,9 +84,12 @@ export function createControlService(context: ControlContext): ControlServer {
     applyModel: forOperator(async (plan) => {
       const model = await models.apply(validateModelPlan(plan))
       stateSync.forgetPlan(model)
-      return model.state()
+      return buildModelState(model)
     }),
-    getModel: forOperator(async ({ uid }) => Promise.resolve(models.get(uid)?.state() ?? unknownModel(uid))),
+    getModel: forOperator(async ({ uid }) => {
+      const model = models.get(uid)
+      return Promise.resolve(model ? buildModelState(model) : unknownModel(uid))
+    }),
     deleteModel: forOperator(async ({ uid }) => models.delete(uid).then(() => ({}))),
     orphanModel: forOperator(async ({ uid }) => models.markOrphaned(uid).then(() => ({}))),
     applyCampaign: forOperator(async (plan) => {

@@ -23,6 +23,7 @@ import { StateCache } from '#operator/hub-client/state-cache.ts'
 import { StateSync } from './state-sync.ts'
 import { Model } from '../models/stored-model.ts'
 import type { Models } from '../models/models.ts'
+import { buildModelState } from '../models/model-state.ts'
 import { modelPlan } from '../testing/scenario.ts'
 
 const KIB = 1024
@@ -135,7 +136,7 @@ describe('10,000 nodes', () => {
       NODES.slice(0, 50),
     )
     // An older operator receives the whole state in one message.
-    expect(ModelState.encode(model.state()).finish().byteLength).toBeLessThan(3 * KIB * KIB)
+    expect(ModelState.encode(buildModelState(model)).finish().byteLength).toBeLessThan(3 * KIB * KIB)
     // Repeated identical reports are not changes.
     for (const { lastReportUnixMs, ...agent } of model.agents.all())
       expect(model.agents.report({ ...agent, lastReportMs: lastReportUnixMs + 30_000 })).toBe('nothing')

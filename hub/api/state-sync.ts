@@ -19,7 +19,7 @@ import type { Campaigns } from '../campaigns/campaigns.ts'
 import { unknownCampaign } from '../campaigns/campaign-state.ts'
 import { validateCompletionPlan } from '#federation/coordinator/plan/completion.ts'
 import { validateCampaignPlan, validateModelPlan } from '#federation/coordinator/plan/plan.ts'
-import { unknownModel } from '../models/model-state.ts'
+import { buildModelState, unknownModel } from '../models/model-state.ts'
 import type { Model } from '../models/stored-model.ts'
 import type { Models } from '../models/models.ts'
 import { StateDiffer } from './state-differ.ts'
@@ -88,7 +88,7 @@ export class StateSync {
   #diffModel(uid: string, version: string): StateChanges {
     const model = this.#context.models.get(uid)
     if (!model) return { ...UNKNOWN, model: unknownModel(uid) }
-    const state = model.state()
+    const state = buildModelState(model)
     const {
       changed,
       asked: _,

@@ -1,22 +1,15 @@
 // Downloads a model's source file and checks that it can be served. Failures appear in the status and are retried
 // unless the model is invalid. The code in recovery/ decides whether the file becomes version 1.
 import type { Logger } from 'pino'
-import { detectFormat } from '#federation/artifact/model-format.ts'
-import { MAX_IMPORTS } from '#federation/artifact/origin.ts'
 import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
 import type { WallClock } from '#lib/clock.ts'
-import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
-import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import { type ManifestsContext, nextSigningTime, putManifest } from './version-manifests.ts'
+import type { ManifestsContext } from './version-manifests.ts'
 import { SourceUnreachableError } from './source.ts'
-import { limitImports, listImports } from './imports/lineage.ts'
 import { type ReadContext, withSourceFile } from './imports/read-source.ts'
 import type { AdmittedSource } from '../recovery/history-file.ts'
-import type { TfliteForm } from './tflite-form.ts'
 import type { Model } from './stored-model.ts'
-import { getHighestVersion } from '../recovery/lost-versions.ts'
 
 export interface AdmissionContext extends ManifestsContext, ReadContext {
   readonly compiler: ModelCompiler
@@ -29,21 +22,8 @@ export interface AdmissionContext extends ManifestsContext, ReadContext {
   readonly useSource: (source: AdmittedSource) => Promise<void>
 }
 
-type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'rounding'> &
-  Pick<VersionRecord, 'origin' | 'parameterCount' | 'warning'> & {
-    readonly campaign: string
-    readonly round: number
-    readonly parent: string
-    /** From `storeTfliteForm`, which may wait for the compiler and so runs before the registry is locked. */
-    readonly form: TfliteForm
-    /** Version numbers that agents report. The hub may have lost these versions, and must not reuse a number. */
-    readonly onAgents?: readonly number[]
-  }
-
 export const FIRST_RETRY_MS = 1_000
 export const MAX_RETRY_MS = 60_000
-/** Limits how far an unverified agent report can raise the next version number. */
-const MAX_VERSION_GAP = 10_000
 
 /** Retries with backoff until the model is admitted, rejected or deleted, or gets another source. */
 export async function admitModel(model: Model, context: AdmissionContext): Promise<void> {
@@ -63,40 +43,6 @@ export async function admitModel(model: Model, context: AdmissionContext): Promi
     if (model.admission) return
     await sleepUnlessAborted(waitMs, signal)
   }
-}
-
-export async function addVersion(
-  context: ManifestsContext & Pick<AdmissionContext, 'clock'>,
-  model: Model,
-  file: BlobReference,
-  details: Origin,
-): Promise<VersionRecord> {
-  const {
-    parent: parentDigest,
-    campaign,
-    round,
-    metrics,
-    participants,
-    samples,
-    rounding,
-    onAgents = [],
-  } = details
-  const highest = getHighestVersion(model.known)
-  const plausible = onAgents.filter((each) => each <= highest + MAX_VERSION_GAP)
-  let version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
-  // Skip numbers that an earlier EdgeModel left in skipVersions. A version with such a number is unrecoverable.
-  while (model.known.reported.skipVersions.includes(version)) version += 1
-  const createdMs = nextSigningTime(model, context.clock.now())
-  const { origin, parameterCount, warning } = details
-  const imports = limitImports(listImports(model), MAX_IMPORTS.manifest)
-  const lineage = { origin, parameterCount, warning, imports }
-  const metadata = { createdMs, campaign, round, metrics, participants, samples, ...lineage, ...details.form }
-  const format = await detectFormat(context.blobs.path(file.digest))
-  const described = { version, ...file, ...format, parentDigest, ...metadata }
-  const manifest = await putManifest(context, model.identity, described)
-  const record = { ...described, manifest, ...(rounding && { rounding }) }
-  await model.addVersion(record)
-  return record
 }
 
 async function admitOnce(model: Model, context: AdmissionContext): Promise<void> {

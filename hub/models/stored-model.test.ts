@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RolloutState } from '#federation/wire/generated/tributary.ts'
-import { getModelStage } from './model-state.ts'
+import { buildModelState, getModelStage } from './model-state.ts'
 import { Model } from './stored-model.ts'
 import type { ModelRollout } from '../rollout/target.ts'
 import { validateModelPlan } from '#federation/coordinator/plan/plan.ts'
@@ -29,7 +29,7 @@ describe('Model.findNewestVersion', () => {
     await model.addVersion(version(1, 'early', 3))
     await model.addVersion(version(2, 'early', 6))
     for (let number = 3; number <= 30; number++) await model.addVersion(version(number, 'late', number))
-    expect(model.state().versions.some(({ campaign }) => campaign === 'early')).toBe(false)
+    expect(buildModelState(model).versions.some(({ campaign }) => campaign === 'early')).toBe(false)
     expect(model.findNewestVersion('early')).toMatchObject({ version: 2, round: 6 })
     expect(model.findNewestVersion('other')).toBeUndefined()
   })

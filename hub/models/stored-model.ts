@@ -1,10 +1,8 @@
 // One model as stored on the volume: its plan, admission result, versions and agent states.
 import { rename } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { HistoryState, ModelState } from '#federation/wire/generated/tributary.ts'
 import { AgentStates } from '../fleet/agent-states.ts'
 import type { ModelDeltas } from './deltas.ts'
-import { buildHistoryState, buildModelState } from './model-state.ts'
 import type { ExportQueue } from '../export/queue.ts'
 import { HistoryFile } from '../recovery/history-file.ts'
 import { modelKey } from '../recovery/inventory.ts'
@@ -223,14 +221,6 @@ export class Model {
     })
     const source = this.history.record.source?.digest ?? []
     return [versionBlobs, source, this.deltas?.referencedBlobs() ?? []].flat()
-  }
-
-  state(): ModelState {
-    return buildModelState(this)
-  }
-
-  historyState(): HistoryState {
-    return buildHistoryState(this)
   }
 
   async #saveVersion(record: VersionRecord): Promise<void> {

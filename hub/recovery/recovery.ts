@@ -9,6 +9,7 @@ import { Inventory, type StoredVersion } from './inventory.ts'
 import { isRecoverable } from './lost-versions.ts'
 import { compareByPrecedence, findEarlierRecord } from './precedence.ts'
 import { UploadRequests } from './upload-requests.ts'
+import { buildHistoryState } from '../models/model-state.ts'
 import {
   addStoredVersion,
   applyNodes,
@@ -211,7 +212,7 @@ export class Recovery {
     Object.assign(model, next)
     const { skipVersions } = model.known.reported
     const forNodes = JSON.stringify([model.isFrozen, model.isConfirmed, model.restores, skipVersions])
-    const forOperator = JSON.stringify(model.historyState())
+    const forOperator = JSON.stringify(buildHistoryState(model))
     const before = this.#lastNotified.get(model)
     this.#lastNotified.set(model, { forNodes, forOperator })
     if (before?.forNodes !== forNodes) updateNodes()

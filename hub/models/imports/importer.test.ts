@@ -16,6 +16,7 @@ import { createFleet, memorySource, tinyCompiler, tinyModel } from '../../testin
 import { until } from '../../testing/scenario.ts'
 import { Models, type ModelsContext } from '../models.ts'
 import type { ModelSource } from '../source.ts'
+import { buildModelState } from '../model-state.ts'
 import type { Model } from '../stored-model.ts'
 
 const uid = 'e0000000-0000-4000-8000-000000000001'
@@ -67,13 +68,13 @@ async function open(volume = 'volume', changes: Partial<ModelsContext> = {}) {
 
 const digestsOf = ({ versions }: Model): string[] => versions.map(({ digest }) => digest)
 const digests = (...values: number[]): string[] => values.map((value) => computeDigest(file(value)))
-const isImported = (model: Model) => (): boolean => model.state().source?.reason === 'Imported'
+const isImported = (model: Model) => (): boolean => buildModelState(model).source?.reason === 'Imported'
 
 describe('a push', () => {
   it('gives a model without a source its first version, and later the next one', async () => {
     const { apply, push } = await open()
     const model = await apply()
-    expect(model.state()).toMatchObject({ phase: Phase.ADMITTING, reason: 'AwaitingPush' })
+    expect(buildModelState(model)).toMatchObject({ phase: Phase.ADMITTING, reason: 'AwaitingPush' })
     expect([await push(file(0)), await push(file(1))]).toEqual([
       [true, 1],
       [true, 2],
@@ -82,7 +83,7 @@ describe('a push', () => {
       [false, 1],
       [true, 3],
     ])
-    expect(model.state()).toMatchObject({ phase: Phase.READY, parameterCount: 4, source: undefined })
+    expect(buildModelState(model)).toMatchObject({ phase: Phase.READY, parameterCount: 4, source: undefined })
     expect(model.latest?.origin).toEqual({ type: 'Push', digest: digests(0)[0] })
   })
 
@@ -92,7 +93,7 @@ describe('a push', () => {
     await until(isImported(model))
     await push(file(1))
     await apply({ storageUri: `${TAG}0`, threads: 2 })
-    expect([digestsOf(model), model.state().source?.reason]).toEqual([digests(0, 1), 'Imported'])
+    expect([digestsOf(model), buildModelState(model).source?.reason]).toEqual([digests(0, 1), 'Imported'])
   })
 
   it('is compared with a concurrent first push', async () => {
@@ -124,7 +125,7 @@ describe('a push', () => {
     await apply({ history: JSON.stringify(status) })
     await expect(push(file(0))).rejects.toMatchObject({ reason: 'ModelRecovering' })
     const model = await apply({ history: JSON.stringify({ ...status, skipVersions: [1] }) })
-    expect(model.state().reason).toBe('AwaitingPush')
+    expect(buildModelState(model).reason).toBe('AwaitingPush')
     expect(await push(file(0))).toEqual([true, 2])
   })
 })
@@ -146,7 +147,7 @@ it.each([
   await blobs.put(file(0))
   for (const stored of models.recovery.inventory.listByNode('a'))
     await models.recovery.addUploadedVersion(stored)
-  await until(() => model.state().phase === Phase.READY)
+  await until(() => buildModelState(model).phase === Phase.READY)
   expect(model.versions).toMatchObject([{ version: 1, digest: digests(0)[0], origin: first.latest?.origin }])
 })
 
@@ -155,9 +156,9 @@ describe('a source', () => {
     files.set(TAG, Buffer.from('text'))
     const { apply } = await open()
     const model = await apply({ storageUri: TAG })
-    await until(() => model.state().phase === Phase.REFUSED)
+    await until(() => buildModelState(model).phase === Phase.REFUSED)
     await apply({ storageUri: `${TAG}1` })
-    await until(() => model.state().phase === Phase.READY)
+    await until(() => buildModelState(model).phase === Phase.READY)
     expect(digestsOf(model)).toEqual(digests(1))
   })
 
@@ -223,7 +224,7 @@ describe('a promotion', () => {
     const { apply } = await open(randomUUID())
     if (staging) await until(isImported(await apply({ ...STAGING, ...staging })))
     const model = await apply({ storageUri })
-    await until(() => model.state().phase !== Phase.ADMITTING)
+    await until(() => buildModelState(model).phase !== Phase.ADMITTING)
     return model
   }
 
@@ -256,6 +257,6 @@ describe('a promotion', () => {
       { promotion: { allowedNamespaces: ['city'] } },
       'edgemodel://staging/traffic:9',
     )
-    expect(model.state()).toMatchObject({ phase: Phase.UNREACHABLE, reason: 'VersionNotFound' })
+    expect(buildModelState(model)).toMatchObject({ phase: Phase.UNREACHABLE, reason: 'VersionNotFound' })
   })
 })

@@ -5,7 +5,7 @@ import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { raceAbort } from '#lib/sleep.ts'
-import { addVersion } from '../admission.ts'
+import { addVersion } from '../add-version.ts'
 import type { Model } from '../stored-model.ts'
 import { storeTfliteForm, type TfliteForm } from '../tflite-form.ts'
 import {
