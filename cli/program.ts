@@ -1,5 +1,5 @@
 // Assembles the commands of `tributary`. Each command loads its implementation lazily.
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import packageDescription from '../package.json' with { type: 'json' }
 import { createCheckCommand } from './check/command.ts'
 import { createDataCommand } from './data/command.ts'
@@ -33,5 +33,14 @@ export function createProgram(dependencies: Dependencies): Command {
   program.addCommand(createCheckCommand())
   program.addCommand(createModelCommand())
   program.addCommand(createDataCommand())
+  for (const command of program.commands) inheritVersionFlag(program, command)
   return program
+}
+
+/** Releases up to 0.2.0 accept --version after any command. */
+function inheritVersionFlag(program: Command, command: Command): void {
+  if (command.options.some(({ long }) => long === '--version')) return
+  command
+    .addOption(new Option('-V, --version').hideHelp())
+    .on('option:version', () => program.parse(['--version'], { from: 'user' }))
 }

@@ -21,9 +21,11 @@ function renderCommand(command: Command, path: readonly string[] = []): string[]
         help.argumentDescription(argument),
       ),
     ),
-    ...command.options.map((option) =>
-      toRow(option.flags, `${help.optionDescription(option)}${option.mandatory ? ' (required)' : ''}`),
-    ),
+    ...command.options
+      .filter(({ hidden }) => !hidden)
+      .map((option) =>
+        toRow(option.flags, `${help.optionDescription(option)}${option.mandatory ? ' (required)' : ''}`),
+      ),
   ]
   const usage = [
     `\`\`\`\n${help.commandUsage(command)}\n\`\`\``,

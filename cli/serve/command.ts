@@ -9,7 +9,7 @@ export function createServeCommand(dependencies: Dependencies): Command {
     .option(
       '--key <file>',
       'PEM file with the public keys that may sign the model; repeat it for several files',
-      (file: string, earlier: string[] = []) => [...earlier, file],
+      (file: string, earlier: string[] | undefined) => [...(earlier ?? []), file],
     )
     .option(
       '--model <namespace/name>',
