@@ -23,7 +23,7 @@ import {
   type Outcome,
   runTributary,
   SOURCE_FILE,
-} from './testing/installation.ts'
+} from './installation.ts'
 
 const POLL = { timeout: 90_000 }
 

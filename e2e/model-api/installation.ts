@@ -23,10 +23,10 @@ import { createHarness } from '#operator/kube/testing/harness.ts'
 import { parseOperatorEnvironment } from '#operator/settings.ts'
 import { type RunningOperator, startOperator } from '#operator/start.ts'
 import { Registry } from 'prom-client'
-import { createProgram } from '../../program.ts'
+import { createProgram } from '#cli/program.ts'
 
 const SOURCE_URI = 'configmap://digits-model/model.onnx'
-export const SOURCE_FILE = new URL('../../../examples/digits/model.onnx', import.meta.url)
+export const SOURCE_FILE = new URL('../../examples/digits/model.onnx', import.meta.url)
 export const POD = 'tributary-operator-0'
 const IN_NAMESPACE = `--namespace=${NAMESPACE}`
 
