@@ -106,3 +106,15 @@ export const NetworkPolicy = z
   })
   .prefault({})
   .describe('NetworkPolicies for the operator and the hub. They need a network plugin that enforces them.')
+
+export const Api = z
+  .strictObject({
+    enabled: z
+      .boolean()
+      .default(true)
+      .describe(
+        "If true, the operator serves and registers it. The API server must reach the operator's pods on port 10250.",
+      ),
+  })
+  .prefault({})
+  .describe('The aggregated API behind `kubectl tributary push`, `pull` and `versions`.')

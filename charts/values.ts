@@ -6,6 +6,7 @@ import { DEFAULT_ORPHAN_GRACE_SECONDS, MAX_ORPHAN_GRACE_SECONDS } from '#hub/set
 import { protectionValues } from './protection-values.ts'
 import {
   AllowedSources,
+  Api,
   SourceSecrets,
   Authorities,
   NetworkPolicy,
@@ -255,17 +256,7 @@ export const Values = z.strictObject({
     .default('info')
     .describe('Log level of the operator and the hub.'),
   operator: Operator,
-  api: z
-    .strictObject({
-      enabled: z
-        .boolean()
-        .default(true)
-        .describe(
-          "If true, the operator serves and registers it. The API server must reach the operator's pods on port 10250.",
-        ),
-    })
-    .prefault({})
-    .describe('The aggregated API behind `kubectl tributary push`, `pull` and `versions`.'),
+  api: Api,
   hub: Hub,
   agent: Agent,
   training: Training,

@@ -4,8 +4,20 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import type { AgentState, DriftState, ServedDetails } from '#federation/wire/generated/tributary.ts'
 import { listDirectory, readRecord, removeTree, writeFileDurably } from '#lib/files/records.ts'
-import { AgentRecord as ReportedRecord } from '#federation/coordinator/store/records.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
+
+/** An agent's last report about a model. */
+const ReportedRecord = z.object({
+  node: z.string(),
+  version: z.number(),
+  digest: z.string(),
+  failureReason: z.string(),
+  failureMessage: z.string(),
+  failedVersion: z.number(),
+  lastReportMs: z.number(),
+  /** When the agent began serving this version. */
+  sinceMs: z.number().optional(),
+})
 
 const AgentRecord = ReportedRecord.extend({
   formatVersion,

@@ -5,6 +5,7 @@
 //   blobs/sha256/<hex>                       models, graphs, parameters, signed manifests
 //   spares/                                  recycled update files; removed at startup
 //   models/<uid>/plan.json admission.json versions/<n>.json agents.json rollout.json history.json
+//   models/<uid>/pruned/<n>.json             records of versions whose files were deleted
 //   models/<uid>/publishing.json             completed and pending exports
 //   campaigns/<uid>/plan.json start.json failure.json
 //   campaigns/<uid>/rounds/<n>/plan.json     the current attempt
@@ -294,17 +295,3 @@ export const AdmissionRecord = z.object({
   memoryBytes: z.number().optional(),
 })
 export type AdmissionRecord = z.infer<typeof AdmissionRecord>
-
-/** An agent's last report about a model. */
-export const AgentRecord = z.object({
-  node: z.string(),
-  version: z.number(),
-  digest: z.string(),
-  failureReason: z.string(),
-  failureMessage: z.string(),
-  failedVersion: z.number(),
-  lastReportMs: z.number(),
-  /** When the agent began serving this version. */
-  sinceMs: z.number().optional(),
-})
-export type AgentRecord = z.infer<typeof AgentRecord>
