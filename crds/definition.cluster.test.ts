@@ -147,7 +147,12 @@ describe('the CRDs on an API server', () => {
     })
 
     it.each(VALID_CHANGES)('accept a change to $name', async (change) => {
-      expect((await patchSpec(change)).spec).toMatchObject(change.change)
+      const { spec } = await patchSpec(change)
+      // In a merge patch, null removes the field.
+      const removed = Object.entries(change.change).flatMap(([key, value]) => (value === null ? [key] : []))
+      expect({ ...Object.fromEntries(removed.map((key) => [key, null])), ...spec }).toMatchObject(
+        change.change,
+      )
     })
 
     // The task has the largest lists that are allowed, so its rules have their highest cost.

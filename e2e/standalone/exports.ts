@@ -77,5 +77,7 @@ async function save(request: (init: RequestInit) => Promise<Response>): Promise<
     return await response.arrayBuffer()
   }
   const body = await send({})
-  return async () => void (await send({ method: 'PUT', body }))
+  return async () => {
+    await send({ method: 'PUT', body })
+  }
 }

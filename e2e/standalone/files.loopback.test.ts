@@ -93,7 +93,7 @@ it('serves unsigned ONNX and TensorFlow Lite files, which a later start with --k
   await writeFile(file, '\xff\xff\xff\x7fTFL3', 'latin1')
   await device.waitForFailure('check', 'FileRejected')
   expect(await device.predict()).toEqual({ version: 1, factor: 7 })
-  await writeFile(file, await readFixture('mlp'))
+  await writeFile(file, readFixture('mlp'))
   await device.waitForVersion(2)
   const { values } = await device.infer([1, 2, 3, 4])
   expect([values.length, values.reduce((sum, value) => sum + value)]).toEqual([3, expect.closeTo(1, 5)])

@@ -46,7 +46,7 @@ class MemoryExport implements ExportReader {
   async downloadModel({ version, format }: ModelPointer & HasFormat, path: string, signal: AbortSignal) {
     if (format !== find(version).manifest.format) throw new Error('no such file')
     this.downloads.push(version)
-    if (version !== this.stalled) return await writeFile(path, find(version).model)
+    if (version !== this.stalled) return writeFile(path, find(version).model)
     await appendFile(`${path}.partial`, 'part ')
     if (!signal.aborted) await once(signal, 'abort')
     signal.throwIfAborted()

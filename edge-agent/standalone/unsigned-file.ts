@@ -79,7 +79,9 @@ export class UnsignedFile implements Source {
       model: manifest.model,
       mayDowngrade: true,
       readManifest: async () => await Promise.resolve(envelope),
-      saveModel: async (_path, stop) => void (await this.#copy(state, stop)),
+      saveModel: async (_path, stop) => {
+        await this.#copy(state, stop)
+      },
     }
   }
 

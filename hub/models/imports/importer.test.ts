@@ -242,7 +242,7 @@ describe('a promotion', () => {
 
   it('does not reveal whether a model or version exists to a namespace that is not allowed', async () => {
     const describeFailure = async (...args: Parameters<typeof promote>): Promise<unknown> => {
-      const { phase, reason, message, versions } = (await promote(...args)).state()
+      const { phase, reason, message, versions } = buildModelState(await promote(...args))
       return { phase, reason, message, versions }
     }
     const absent = await describeFailure(undefined, 'edgemodel://staging/traffic:1')
