@@ -28,6 +28,9 @@ describe('revisionHistoryLimit', () => {
     await fleet.waitUntilServing(5)
     await expectStored(5, 4, 3, 2, 1)
     await update({ revisionHistoryLimit: 1 })
+    // The running campaign started from version 1 and published version 2.
+    await expectStored(5, 4, 2, 1)
+    await fleet.finishCampaign()
     await expectStored(5, 4)
     await expect.poll(async () => (await fleet.scenario.blob(computeDigest(file(3)))).status).toBe(404)
     await fleet.backUp()
@@ -42,6 +45,7 @@ describe('revisionHistoryLimit', () => {
 
   it('keeps the version of an offline node until the node has moved on', async () => {
     fleet = await TestFleet.start(FAST)
+    await fleet.finishCampaign()
     fleet.nodes[1].disconnect()
     await importVersions(3, 4)
     await update({ revisionHistoryLimit: 0 })
@@ -52,6 +56,7 @@ describe('revisionHistoryLimit', () => {
 
   it('keeps the previous stable version, so that a rejection still rolls back', async () => {
     fleet = await TestFleet.start(FAST)
+    await fleet.finishCampaign()
     const steps = [{ nodes: '100%', minReadySeconds: 0 }]
     await update(rollout({ steps }))
     for (const version of [3, 4]) {
@@ -66,6 +71,7 @@ describe('revisionHistoryLimit', () => {
 
   it('keeps a version that is pinned together with the limit', async () => {
     fleet = await TestFleet.start(FAST)
+    await fleet.finishCampaign()
     await importVersions(3, 4)
     await fleet.waitUntilServing(4)
     await update({ revisionHistoryLimit: 0, ...rollout({ version: 1 }) })

@@ -231,6 +231,13 @@ export class TestFleet {
     return (await call<PublishRequest, ModelVersion>(publish, request, operatorToken)).version
   }
 
+  /** Marks the last campaign as finished, as the operator does after its final round. */
+  async finishCampaign(): Promise<void> {
+    await this.scenario.applyCampaign(
+      campaignPlan({ modelUid: this.uid, uid: this.#campaignUid, finished: true }),
+    )
+  }
+
   /** Simulates a restore from Git or Velero: the object has a new UID and no status. */
   recreateObject(): void {
     this.uid = randomUUID()
