@@ -15,7 +15,7 @@ function createModel(versions: number[], status: EdgeModelStatus = {}): EdgeMode
       rollout: { stableVersion: 1, heldNodes: 0 },
       ...status,
     },
-  } as EdgeModelResource
+  }
 }
 
 const FEW = [6, 5, 1]
