@@ -1,5 +1,5 @@
 // Brings an offer's files into the download directory, from which the installer takes them.
-import { mkdir, rm, statfs } from 'node:fs/promises'
+import { mkdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
 import {
@@ -13,6 +13,7 @@ import { digestHex } from '#lib/digest.ts'
 import { isDiskFull } from '#lib/files/disk-errors.ts'
 import { fsyncPath } from '#lib/files/durable.ts'
 import { listDirectory, writeFileDurably } from '#lib/files/records.ts'
+import { readVolumeUsage } from '#lib/files/volume-usage.ts'
 
 import type { Offer } from './source.ts'
 
@@ -52,10 +53,9 @@ export async function pruneDownloads(folder: string, kept: readonly BlobReferenc
 }
 
 export async function assertFreeSpace(folder: string, bytes: number): Promise<void> {
-  const { bavail, bsize, blocks } = await statfs(folder)
-  const [free, needed] = [bavail * bsize, bytes + RESERVED_BYTES]
-  // Some file systems, such as ramfs, report no size.
-  if (blocks === 0 || free >= needed) return
+  const { sizeBytes, freeBytes: free } = await readVolumeUsage(folder)
+  const needed = bytes + RESERVED_BYTES
+  if (sizeBytes === 0 || free >= needed) return
   const message = `${folder} has ${free} bytes free, but the new version needs ${needed}; free some space`
   throw new DownloadError('DiskUnusable', message)
 }

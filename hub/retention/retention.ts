@@ -1,13 +1,13 @@
 // Periodically prunes old versions and checks the free space of the hub's volume.
-import { statfs } from 'node:fs/promises'
 import type { Logger } from 'pino'
 import { Gauge, type Registry } from 'prom-client'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { readVolumeUsage, type VolumeUsage } from '#lib/files/volume-usage.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { Model } from '../models/stored-model.ts'
 import { selectPrunable } from './select.ts'
-import { describeLowSpace, type VolumeUsage } from './volume.ts'
+import { describeLowSpace } from './volume.ts'
 
 export interface RetentionOptions {
   readonly directory: string
@@ -78,9 +78,4 @@ function updateWarning(model: Model, volume: VolumeUsage, { onChange }: Retentio
   if (warning === model.volumeWarning) return
   model.volumeWarning = warning
   onChange(model)
-}
-
-async function readVolumeUsage(directory: string): Promise<VolumeUsage> {
-  const { blocks, bavail, bsize } = await statfs(directory)
-  return { sizeBytes: blocks * bsize, freeBytes: bavail * bsize }
 }

@@ -1,19 +1,18 @@
 // Reserves disk space for uploads. An update is admitted only if it leaves room for records and a merge. A merge frees
 // more than it uses, so a disk filled by updates recovers on its own. The whole update must fit, so that started
 // uploads can finish. Idle partial uploads are evicted when space is short.
-import { statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { RequestError } from '../errors.ts'
 import { getFileSize } from '#lib/files/records.ts'
 import { reclaimSpace } from '#lib/files/reclaim-space.ts'
+import { readVolumeUsage } from '#lib/files/volume-usage.ts'
 import type { WallClock } from '#lib/clock.ts'
 
 /** Space reserved for records (plans, acceptances, commits), a few hundred bytes per node and round. */
 export const RECORDS_RESERVE_BYTES = 8 * 1024 * 1024
 
 export async function freeBytes(directory: string): Promise<number> {
-  const { bavail, bsize } = await statfs(directory)
-  return bavail * bsize
+  return (await readVolumeUsage(directory)).freeBytes
 }
 
 export function formatMiB(bytes: number): string {
