@@ -17,6 +17,7 @@ import { hubMetrics, type HubMetrics } from '#federation/coordinator/server/metr
 import { Mirrors } from './fleet/mirrors.ts'
 import { getModelStage } from './models/model-state.ts'
 import { Models } from './models/models.ts'
+import type { Model } from './models/stored-model.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 import type { HubOptions, RunningHub } from './options.ts'
@@ -107,7 +108,7 @@ class Hub {
     hub.#stopRetention = startRetention(options, {
       ...{ models: hub.#models, campaigns: hub.#campaigns, blobs: hub.#blobs },
       sweep: () => hub.#sweep(),
-      onChange: (model) => hub.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs),
+      onChange: (model) => hub.#notifyModelChange(model),
     })
     return hub
   }
@@ -125,8 +126,7 @@ class Hub {
       clock,
       logger,
       findMirror: (uid, node) => this.#mirrors.find(uid, node),
-      onAgentChange: (model) =>
-        this.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs),
+      onAgentChange: (model) => this.#notifyModelChange(model),
       onStaleManifest: (model, node) => this.#models.renewManifestFor(model, node),
     })
     options.memory?.setExpected(
@@ -145,7 +145,7 @@ class Hub {
       orphanGraceMs: options.orphanGraceMs,
       updateNodes: (nodes) => (nodes ? this.#agents.update(nodes) : this.#agents.updateAll()),
       onChange: (model, nodes) => {
-        this.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs)
+        this.#notifyModelChange(model)
         this.#agents.update(nodes)
         this.#campaigns.modelChanged(model.plan.uid)
       },
@@ -264,6 +264,10 @@ class Hub {
     return (
       isController && (this.#models.get(campaign.plan.modelUid)?.referencedBlobs() ?? []).includes(digest)
     )
+  }
+
+  #notifyModelChange(model: Model): void {
+    this.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs)
   }
 
   #sweep(): void {
