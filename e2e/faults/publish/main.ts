@@ -6,18 +6,16 @@ import { row, type Row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { registryHostsFolder } from '#e2e/cluster/netns/node-config.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
-import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
-import { waitForCompletion, waitForRollout } from '#e2e/product/campaign-status.ts'
-import { cloudNode, edgeNodes, installRelease, listObjects, NAMESPACE } from '#e2e/product/install.ts'
+import { cloudNode, installRelease, listObjects, NAMESPACE } from '#e2e/product/install.ts'
 import { step } from '#e2e/product/up.ts'
 import { startRegistry, type TestRegistry } from '#e2e/storage/registry.ts'
 import packageDescription from '../../../package.json' with { type: 'json' }
+import { trainAndServe } from '../installed-release.ts'
 import { runOnCluster } from '../on-cluster.ts'
 
 const MINUTE = 60_000
 const ROUNDS = 2
 const TOPOLOGY = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 3) }
-const REF = { namespace: 'publish', name: EXAMPLE }
 /** The test registry lets anybody pull from this path, but only its user push. */
 const PREFIX = 'public/tributary'
 
@@ -80,17 +78,5 @@ async function install(cluster: Cluster, { host, caFile }: TestRegistry): Promis
 }
 
 async function runCampaign(cluster: Cluster): Promise<{ rows: Row[] }> {
-  const nodes = edgeNodes(cluster).length
-  const completion = { minUpdates: nodes, deadlineSeconds: 300 }
-  await startCampaign(cluster, REF.namespace, { rounds: ROUNDS, completion })
-  const { status } = await waitForCompletion(cluster, REF, 10 * MINUTE)
-  const { status: model } = await waitForRollout(cluster, REF, 5 * MINUTE, 'v2')
-  const [serving = 0] = (model?.updated ?? '').split('/').map(Number)
-  return {
-    rows: [
-      ...rows,
-      row({ name: 'rounds completed', value: status?.history?.length ?? 0, goal: ROUNDS, unit: 'rounds' }),
-      row({ name: 'nodes that serve the merged model', value: serving, goal: nodes, unit: 'nodes' }),
-    ],
-  }
+  return { rows: [...rows, ...(await trainAndServe(cluster, 'publish', ROUNDS))] }
 }

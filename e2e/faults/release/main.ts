@@ -9,39 +9,22 @@ import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { imageArchive } from '#build/images/build.ts'
 import { images } from '#build/images/bundle.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
-import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
-import { waitForCompletion, waitForRollout } from '#e2e/product/campaign-status.ts'
-import { edgeNodes, installRelease } from '#e2e/product/install.ts'
+import { installRelease } from '#e2e/product/install.ts'
 import { step } from '#e2e/product/up.ts'
 import { scanImageBinaries } from '#build/release/elf-architecture.ts'
 import { buildRelease, releaseFiles } from '#build/release/release.ts'
+import { trainAndServe } from '../installed-release.ts'
 import { runOnCluster } from '../on-cluster.ts'
 
-const MINUTE = 60_000
 const ROUNDS = 5
 const RELEASE_DIR = path.join(checkoutFolder, 'dist', 'release')
 const TOPOLOGY = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 3) }
-const REF = { namespace: 'release', name: EXAMPLE }
 
 const rows: Row[] = []
 
 await runOnCluster(
   { name: 'release', topology: TOPOLOGY },
-  async (cluster) => {
-    const nodes = edgeNodes(cluster).length
-    const completion = { minUpdates: nodes, deadlineSeconds: 300 }
-    await startCampaign(cluster, REF.namespace, { rounds: ROUNDS, completion })
-    const { status } = await waitForCompletion(cluster, REF, 10 * MINUTE)
-    const { status: model } = await waitForRollout(cluster, REF, 5 * MINUTE, 'v2')
-    const [serving = 0] = (model?.updated ?? '').split('/').map(Number)
-    return {
-      rows: [
-        ...rows,
-        row({ name: 'rounds completed', value: status?.history?.length ?? 0, goal: ROUNDS, unit: 'rounds' }),
-        row({ name: 'nodes that serve the merged model', value: serving, goal: nodes, unit: 'nodes' }),
-      ],
-    }
-  },
+  async (cluster) => ({ rows: [...rows, ...(await trainAndServe(cluster, 'release', ROUNDS))] }),
   async (cluster, progress) => {
     rows.push(await checkReproducible(progress), await checkArm64Images())
     await install(cluster, progress)
