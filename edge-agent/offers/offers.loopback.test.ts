@@ -100,7 +100,7 @@ async function serve({ manifest, envelope, model }: Published): Promise<void> {
   catalog.activate({ manifest, manifestDigest: computeDigest(envelope), thread: NO_RUNTIME })
 }
 
-/** What a device that connects now is told. A retained message arrives before the test's own. */
+/** Returns what a device that connects now receives. A retained message arrives before the test's own. */
 async function readRetained(): Promise<{ version: number } | undefined> {
   const client = await connectAsync(`mqtt://127.0.0.1:${broker.port}`, { reconnectPeriod: 0 })
   const { promise, resolve } = Promise.withResolvers<string>()

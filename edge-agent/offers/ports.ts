@@ -1,4 +1,4 @@
-// Opens the CoAP and HTTP ports. A port that is taken stops nothing else: it is reported and tried again.
+// Opens the CoAP and HTTP ports. A port that is taken stops nothing else: it is reported and retried.
 import { isIPv6 } from 'node:net'
 
 import { type FileServerOptions, openCoapPort } from './coap-server.ts'

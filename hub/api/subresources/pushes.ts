@@ -118,7 +118,7 @@ export class Pushes {
     if (!known) return undefined
     await sleepUnlessAborted(POLL_MS, known.running.signal)
     if (!known.ended || known.ended.result) return known.ended?.result
-    // The file is still in the spool, so the next request tries again.
+    // The file is still in the spool, so the next request retries.
     if (this.#imports.get(path) === known) this.#imports.delete(path)
     throw known.ended.error
   }
