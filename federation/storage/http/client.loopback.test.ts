@@ -5,13 +5,14 @@ import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { createServer as createPlainServer } from 'node:http'
 import { createServer, type Server } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { TestProxy } from '#federation/wire/testing/test-proxy.ts'
+import { bytesContent } from '../content.ts'
 import { createFetch, createSend } from './client.ts'
 import { SourceDeniedError } from './source-policy.ts'
 
@@ -91,7 +92,62 @@ it("fails with the resolver's error when the resolver denies a host name", async
   await expect(fetch(`https://${host}/model`, { method: 'GET', signal })).rejects.toBe(denied)
 })
 
+describe.each([
+  { name: 'never responds', response: '' },
+  { name: 'opens a silent tunnel', response: 'HTTP/1.1 200 OK\r\n\r\n' },
+])('a request through a proxy that $name', ({ response }) => {
+  async function request(windowMs: number, signal: AbortSignal, onConnect = (): void => undefined) {
+    const silent = createTcpServer((socket) => {
+      onTestFinished(() => void socket.destroy())
+      socket.on('error', () => undefined).once('data', () => socket.write(response, onConnect))
+    }).listen(0, '127.0.0.1')
+    onTestFinished(() => void silent.close())
+    await once(silent, 'listening')
+    const environment = { HTTPS_PROXY: `http://127.0.0.1:${(silent.address() as AddressInfo).port}` }
+    const fetch = createFetch(environment, undefined, { windowMs, minimumBytes: 1 })
+    return fetch(`https://${host}/model`, { method: 'GET', signal })
+  }
+
+  it('times out', async () => {
+    await expect(request(200, new AbortController().signal)).rejects.toThrow(
+      'no connection through the proxy',
+    )
+  })
+
+  it('can be aborted', async () => {
+    const stop = new AbortController()
+    await expect(request(3_600_000, stop.signal, () => stop.abort())).rejects.toThrow('aborted')
+  })
+})
+
 describe('upload', () => {
+  it.each([
+    { name: 'rejects it', status: 413, bytes: 0 },
+    { name: 'asks for it', status: 200, bytes: 2_000_000 },
+    { name: 'ignores Expect', status: 201, bytes: 2_000_000 },
+  ])('sends $bytes bytes of a large body to a server that $name', async ({ status, bytes }) => {
+    const other = createPlainServer().listen(0, '127.0.0.1')
+    onTestFinished(() => other.close().closeAllConnections())
+    other.on('checkContinue', (request, response) => {
+      if (status === 200) response.writeContinue()
+      if (status === 413) response.writeHead(status).end()
+      else request.resume().on('end', () => response.writeHead(status).end())
+    })
+    await once(other, 'listening')
+    const { size, write } = bytesContent(Buffer.alloc(2_000_000))
+    let sent = 0
+    const answer = await createSend({})(`http://127.0.0.1:${(other.address() as AddressInfo).port}/file`, {
+      method: 'PUT',
+      headers: { 'content-length': String(size) },
+      body: async (outgoing) => {
+        sent = size
+        await write(outgoing)
+      },
+      signal: AbortSignal.timeout(60_000),
+    })
+    expect([answer.status, sent]).toEqual([status, bytes])
+  })
+
   it('sends the whole body and returns a redirect without following it', async () => {
     const received: Buffer[] = []
     const other = createPlainServer((request, response) => {

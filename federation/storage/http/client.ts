@@ -2,10 +2,11 @@
 // the proxy variables. It sends exactly one request; redirects.ts follows redirects.
 import { lookup } from 'node:dns'
 import { type ClientRequest, type IncomingHttpHeaders, request as plainRequest } from 'node:http'
-import { Agent, request } from 'node:https'
+import { request } from 'node:https'
 import type { LookupFunction } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls'
+import { CONNECT_OPTIONS, createAgent } from '#federation/wire/transfer/agent.ts'
 import { exchange, abortOnStall } from '#federation/wire/transfer/http.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
@@ -46,6 +47,10 @@ const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 const UPLOAD_PACE = { windowMs: 5 * 60_000, minimumBytes: 1 }
 /** There is no limit on the total time, which a slow link could never meet. */
 const DOWNLOAD_PACE = { windowMs: 2 * 60_000, minimumBytes: 1024 }
+/** A server that rejects a large upload closes the connection, and the failed write would hide its response. */
+const EXPECT_CONTINUE_BYTES = 1024 * 1024
+/** Some servers ignore `Expect`. */
+const CONTINUE_TIMEOUT_MS = 3_000
 
 /** `resolve` looks up the server's host name. It is not used when a proxy is configured. */
 export function createFetch(
@@ -54,16 +59,31 @@ export function createFetch(
   downloadPace = DOWNLOAD_PACE,
 ): Fetch {
   return async (url, { method, headers = {}, body, signal }) => {
-    const outgoing = openRequest(environment, url, { method, headers, signal }, resolve)
+    const isLarge = Number(headers['content-length']) > EXPECT_CONTINUE_BYTES
+    const options = { method, headers: { ...headers, ...(isLarge && { expect: '100-continue' }) }, signal }
+    const outgoing = openRequest(url, options, { environment, resolve, timeoutMs: downloadPace.windowMs })
     abortOnStall(outgoing, method === 'GET' || method === 'HEAD' ? downloadPace : UPLOAD_PACE)
-    const incoming = await exchange(outgoing, body && (async () => body(outgoing)))
+    const write = async (): Promise<void> => {
+      if (isLarge) await waitForContinue(outgoing)
+      await body?.(outgoing)
+    }
+    const incoming = await exchange(outgoing, body && write, signal)
     // Otherwise the reader would see only "aborted". After an early response, a failed upload is expected.
     if (!body) outgoing.on('error', (error) => incoming.destroy(error))
     return { url, status: incoming.statusCode ?? 0, headers: incoming.headers, body: incoming }
   }
 }
 
-export function toSend(fetch: Fetch): Send {
+/** Never settles if the server responds without asking for the body. */
+async function waitForContinue(outgoing: ClientRequest): Promise<void> {
+  await new Promise((resolve) => {
+    const timer = setTimeout(resolve, CONTINUE_TIMEOUT_MS).unref()
+    outgoing.once('continue', resolve)
+    for (const event of ['response', 'close']) outgoing.once(event, () => clearTimeout(timer))
+  })
+}
+
+function toSend(fetch: Fetch): Send {
   return async (url, outgoing) => readResponse(await fetch(url, outgoing))
 }
 
@@ -82,6 +102,13 @@ interface OpenOptions {
   readonly signal: AbortSignal
 }
 
+interface Route {
+  readonly environment: Environment
+  readonly resolve: LookupFunction
+  /** For opening a proxy's tunnel. */
+  readonly timeoutMs: number
+}
+
 /** By the list of default CAs, which Node.js replaces when it changes. */
 const secureContexts = new WeakMap<readonly string[], SecureContext>()
 
@@ -95,18 +122,23 @@ function getSecureContext(): SecureContext {
 }
 
 function openRequest(
-  environment: Environment,
   url: string,
   options: OpenOptions,
-  resolve: LookupFunction,
+  { environment, resolve, timeoutMs }: Route,
 ): ClientRequest {
   const { protocol, hostname, port } = new URL(url)
-  const headers = { accept: '*/*', 'user-agent': 'tributary', ...options.headers }
-  if (protocol === 'http:') return plainRequest(url, { ...options, headers, lookup: resolve })
+  const headers = {
+    accept: '*/*',
+    'accept-encoding': 'identity',
+    'user-agent': 'tributary',
+    ...options.headers,
+  }
+  if (protocol === 'http:')
+    return plainRequest(url, { ...CONNECT_OPTIONS, ...options, headers, lookup: resolve })
   const proxy = proxyFor({ host: hostname, port: Number(port || 443) }, environment)
-  const agent = new Agent({
-    secureContext: getSecureContext(),
-    ...(proxy ? { proxyEnv: { HTTPS_PROXY: proxy.href } } : { lookup: resolve }),
-  })
+  const agent = createAgent(
+    { secureContext: getSecureContext(), ...(!proxy && { lookup: resolve }) },
+    proxy && { proxy, timeoutMs },
+  )
   return request(url, { ...options, agent, headers })
 }

@@ -2,7 +2,7 @@
 // fixed server name. Every request carries the current bearer token, and a watchdog aborts stalled connections.
 import { once } from 'node:events'
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { Agent, request } from 'node:https'
+import { type Agent, request } from 'node:https'
 import type { Writable } from 'node:stream'
 
 import { z } from 'zod'
@@ -10,6 +10,7 @@ import { z } from 'zod'
 import { readStreamBounded } from '#lib/files/bounded.ts'
 import { type HubEndpoint, serverIdentity } from '../endpoint.ts'
 import { TRANSFER_LIMIT_HEADER } from '../protocol.ts'
+import { createAgent } from './agent.ts'
 import type { Pacer } from './pacer.ts'
 
 const MAX_PROBLEM_BYTES = 64 * 1024
@@ -62,14 +63,11 @@ export class HubHttp {
     this.#pacer = pacer
     const identity = serverIdentity(hub)
     this.#serverName = identity.servername
-    this.#agent = new Agent({
-      keepAlive: true,
-      keepAliveMsecs: PROBE_IDLE_MS,
-      maxSockets: 4,
-      ...identity,
-      ALPNProtocols: ['http/1.1'],
-      ...(hub.proxy && { proxyEnv: { HTTPS_PROXY: hub.proxy.href } }),
-    })
+    const pool = { keepAlive: true, keepAliveMsecs: PROBE_IDLE_MS, maxSockets: 4 }
+    this.#agent = createAgent(
+      { ...pool, ...identity, ALPNProtocols: ['http/1.1'] },
+      hub.proxy && { proxy: hub.proxy, timeoutMs: DEFAULT_MIN_THROUGHPUT.windowMs },
+    )
   }
 
   /** Resolves once the headers arrive. The caller must read or destroy the body; the stall watchdog still applies. */
@@ -91,8 +89,8 @@ export class HubHttp {
       },
     })
     abortOnStall(outgoing, hubRequest.pace ?? DEFAULT_MIN_THROUGHPUT)
-    const { body } = hubRequest
-    const response = await exchange(outgoing, body && (async () => body(outgoing, this.#pacer)))
+    const { body, signal } = hubRequest
+    const response = await exchange(outgoing, body && (async () => body(outgoing, this.#pacer)), signal)
     if (response.statusCode === 401) this.#hub.onTokenRejected?.()
     return response
   }
@@ -111,8 +109,10 @@ export class HubHttp {
 export async function exchange(
   outgoing: ClientRequest,
   body: (() => Promise<void>) | undefined,
+  signal: AbortSignal,
 ): Promise<IncomingMessage> {
-  const answered = once(outgoing, 'response')
+  // The request has the signal too, but emits no error while it waits for a proxy's tunnel.
+  const answered = once(outgoing, 'response', { signal })
   // Connection errors after the response has arrived surface on the response stream.
   outgoing.on('error', () => {})
   if (body) {
