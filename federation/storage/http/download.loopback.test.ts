@@ -53,6 +53,25 @@ describe('a download whose connection breaks', () => {
       resumed: [false, true],
     },
     {
+      name: 'continues under a digest on a server with another ETag',
+      answers: [serveFile(NEW, { etag: '"a"', cutAfter }), serveFile(NEW, { etag: '"b"' })],
+      digest: computeDigest(NEW),
+      resumed: [false, true],
+    },
+    {
+      name: 'continues with a range that has status 200',
+      answers: [
+        serveFile(NEW, { etag: '"new"', cutAfter }),
+        serveFile(NEW, { etag: '"new"', rangeStatus: 200 }),
+      ],
+      resumed: [false, true],
+    },
+    ...[400, 403, 412, 501].map((status) => ({
+      name: `starts over if a range gets status ${status}`,
+      answers: [cutOld, reply(status), serveFile(NEW)],
+      resumed: [false, true, false],
+    })),
+    {
       name: 'starts over if it has only a weak ETag',
       answers: [serveFile(OLD, { etag: 'W/"a"', cutAfter }), serveFile(NEW, { etag: 'W/"a"' })],
       resumed: [false, false],
@@ -156,6 +175,13 @@ describe('redirects', () => {
     const hasSecret = ({ headers }: { headers: object }) => JSON.stringify(headers).includes('secret')
     expect(server.requests.map(hasSecret)).toEqual([true, true, false])
     expect(other.requests.map(hasSecret)).toEqual([false])
+  })
+
+  it('read an unescaped location as UTF-8', async () => {
+    server.answer(reply(302, { location: Buffer.from('/modèle').toString('latin1') }), serveFile(NEW))
+    await download()
+    expect(server.requests[1]?.url).toBe('/mod%C3%A8le')
+    expect(server.requests[1]?.headers['accept-encoding']).toBe('identity')
   })
 
   it.each([

@@ -3,6 +3,7 @@
 import { pipeline, type Readable, type Transform } from 'node:stream'
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib'
 import { computeFileDigest } from '#lib/digest.ts'
+import { StorageError } from '../storage-error.ts'
 import type { HttpStream } from './client.ts'
 import { PartialFile } from './partial-file.ts'
 
@@ -56,7 +57,8 @@ class InterruptedError extends Error {
 /** A call gives up after this many requests in a row that got less than MIN_PROGRESS_BYTES further. */
 const MAX_FUTILE_REQUESTS = 5
 const MIN_PROGRESS_BYTES = 64 * 1024
-const IDENTITY = { 'accept-encoding': 'identity' }
+/** How servers and proxies that do not support ranges reject them. */
+const RANGE_REJECTIONS = [400, 403, 412, 501]
 const DECODERS = new Map<string, () => Transform>([
   ['gzip', createGunzip],
   ['x-gzip', createGunzip],
@@ -87,7 +89,7 @@ export async function downloadFile(
   await file.discard()
   if (!isJoined) throw new DigestMismatchError(digest, options.digest)
   // The file may have changed between the parts, or the kept part may be damaged. Only one whole response can tell.
-  return await downloadFile(async () => request(IDENTITY), path, options)
+  return await downloadFile(async () => request({}), path, options)
 }
 
 /** Returns whether the file consists of several responses. */
@@ -108,17 +110,34 @@ async function complete(request: RequestFile, file: PartialFile, options: Downlo
 
 /** Sends one request. Returns whether it continued the file. */
 async function transfer(request: RequestFile, file: PartialFile, options: DownloadOptions): Promise<boolean> {
-  const [offset, { etag }] = [file.resumeOffset, file.identity]
-  const range = offset > 0 && { range: `bytes=${offset}-`, ...(etag !== undefined && { 'if-range': etag }) }
-  const response = await request({ ...IDENTITY, ...range })
+  const ranged = file.resumeOffset > 0 ? await requestRest(request, file) : undefined
+  const response = ranged ?? (await request({}))
   try {
-    const isRest = offset > 0 && (response.status === 206 || response.status === 416)
+    const isRest = ranged !== undefined && isPartial(ranged)
     if (isRest) await receiveRest(response, file, options)
     else await receiveWhole(response, file, options)
     return isRest
   } finally {
     response.body.destroy()
   }
+}
+
+/** Returns undefined if the server may have rejected the range as such. */
+async function requestRest(request: RequestFile, file: PartialFile): Promise<HttpStream | undefined> {
+  const { etag } = file.identity
+  try {
+    const response = await request({ range: `bytes=${file.size}-`, ...(etag && { 'if-range': etag }) })
+    if (!RANGE_REJECTIONS.includes(response.status)) return response
+    response.body.destroy()
+  } catch (error) {
+    if (!(error instanceof StorageError && RANGE_REJECTIONS.includes(error.status))) throw error
+  }
+  return undefined
+}
+
+/** Some servers send a range with status 200. */
+function isPartial({ status, headers }: HttpStream): boolean {
+  return status === 206 || status === 416 || (status === 200 && 'content-range' in headers)
 }
 
 async function receiveWhole(
@@ -130,7 +149,9 @@ async function receiveWhole(
   // Some servers compress although the request forbids it. Their ranges count compressed bytes, so there is no resuming.
   const decoder = getDecoder(response)
   if (!decoder) assertFits(Number(response.headers['content-length'] ?? 0), options)
-  await file.restart(decoder ? {} : { digest: options.digest, etag: getStrongEtag(response) })
+  // A digest makes the ETag unnecessary, which may differ between the servers behind one address.
+  const identity = options.digest ? { digest: options.digest } : { etag: getStrongEtag(response) }
+  await file.restart(decoder ? {} : identity)
   const body = decoder ? pipeline(response.body, decoder(), () => undefined) : response.body
   await file.append(readBody(body, 0, options))
 }
@@ -138,7 +159,7 @@ async function receiveWhole(
 async function receiveRest(response: HttpStream, file: PartialFile, options: DownloadOptions): Promise<void> {
   const [, start, total] = /^bytes (\d+)-\d+\/(\d+)$/.exec(response.headers['content-range'] ?? '') ?? []
   // A server may honor Range and ignore If-Range.
-  const isSameFile = getStrongEtag(response) === file.identity.etag
+  const isSameFile = file.identity.digest !== undefined || getStrongEtag(response) === file.identity.etag
   if (Number(start) !== file.size || !isSameFile || getDecoder(response)) {
     await file.discard()
     throw new InterruptedError('the server did not continue the same file')

@@ -39,7 +39,8 @@ function isFollowed({ status, headers }: HttpStream, { method }: HttpRequest): b
 
 /** Errors name only origins, because a location is often a presigned URL. */
 function resolveLocation(from: URL, location: string): URL {
-  const next = URL.parse(location, from.href)
+  // Node.js decodes headers as Latin-1, but servers send unescaped names as UTF-8.
+  const next = URL.parse(Buffer.from(location, 'latin1').toString(), from.href)
   if (next?.protocol !== 'https:' && next?.protocol !== 'http:')
     throw new Error(`${from.origin} redirected to a location that is not an HTTP URL`)
   if (from.protocol === 'https:' && next.protocol === 'http:')

@@ -47,17 +47,20 @@ interface Behavior {
   /** Closes the connection after this many bytes of the body. */
   readonly cutAfter?: number
   readonly ignores?: 'range' | 'if-range'
+  /** Replaces 206. */
+  readonly rangeStatus?: number
   readonly headers?: OutgoingHttpHeaders
 }
 
-export function serveFile(file: Uint8Array, { etag, cutAfter, ignores, headers }: Behavior = {}): Handler {
+export function serveFile(file: Uint8Array, behavior: Behavior = {}): Handler {
+  const { etag, cutAfter, ignores, headers, rangeStatus = 206 } = behavior
   return (request, response) => {
     const { range, 'if-range': validator = etag } = request.headers
     const isRange =
       range !== undefined && ignores !== 'range' && (ignores === 'if-range' || validator === etag)
     const start = isRange ? Number(/\d+/.exec(range)?.[0]) : 0
     if (isRange && start >= file.length) return void response.writeHead(416).end()
-    response.writeHead(isRange ? 206 : 200, {
+    response.writeHead(isRange ? rangeStatus : 200, {
       ...{ 'content-length': file.length - start, ...(etag !== undefined && { etag }), ...headers },
       ...(isRange && { 'content-range': `bytes ${start}-${file.length - 1}/${file.length}` }),
     })
