@@ -101,9 +101,13 @@ function openRegistry(
       cached = { key, repository: new OciRepository({ host, name, fetch, config, plainHttp }) }
     return cached.repository
   }
+  let manifest: Buffer | undefined
   return {
     readPointer: async (signal) => {
-      const manifest = await (await connect()).getManifest(POINTER_TAG, signal)
+      const repository = await connect()
+      // Registries count a GET of a manifest against their pull limits, but not a HEAD.
+      if (!manifest || (await repository.getManifestDigest(POINTER_TAG, signal)) !== computeDigest(manifest))
+        manifest = await repository.getManifest(POINTER_TAG, signal)
       const envelope = manifest && extractPointer(manifest)
       if (manifest && !envelope) throw new StorageError('Failed', `the tag ${POINTER_TAG} is not a pointer`)
       return envelope

@@ -19,7 +19,7 @@ export interface Login {
 
 /** Returns the `authorization` header, or undefined if the registry wants a password and there is none. */
 export async function logIn(fetch: Fetch, login: Login): Promise<string | undefined> {
-  const { challenge, entry, scope, signal } = login
+  const { challenge, entry, signal } = login
   const basic = entry?.login && `Basic ${entry.login}`
   const realm = readParameter(/\bbearer\s.*/i.exec(challenge)?.[0] ?? '', 'realm')
   if (realm === undefined) return basic
@@ -27,15 +27,28 @@ export async function logIn(fetch: Fetch, login: Login): Promise<string | undefi
   if (url?.protocol !== 'https:' && url?.protocol !== 'http:')
     throw new StorageError('Failed', "the address of the registry's token service is not an HTTP URL")
   const service = readParameter(challenge, 'service')
-  const parameters = { ...(service !== undefined && { service }), scope }
+  const parameters = { ...(service !== undefined && { service }) }
+  const scopes = listScopes(login)
   if (entry?.identityToken !== undefined) {
     const grant = { grant_type: 'refresh_token', refresh_token: entry.identityToken, client_id: 'tributary' }
     // The body holds the credential, so it must not follow a redirect.
-    return requestToken(fetch, url, toFormRequest({ ...parameters, ...grant }, signal))
+    return requestToken(
+      fetch,
+      url,
+      toFormRequest({ ...parameters, scope: scopes.join(' '), ...grant }, signal),
+    )
   }
   for (const [name, value] of Object.entries(parameters)) url.searchParams.set(name, value)
+  for (const scope of scopes) url.searchParams.append('scope', scope)
   const headers = basic ? { authorization: basic } : {}
   return requestToken(followRedirects(fetch), url, { method: 'GET', headers, signal })
+}
+
+/** The challenge may name another repository, such as the one behind a virtual repository. */
+function listScopes({ challenge, scope }: Login): string[] {
+  const resource = scope.slice(0, scope.lastIndexOf(':') + 1)
+  const demanded = readParameter(challenge, 'scope')?.split(' ') ?? []
+  return [scope, ...demanded.filter((each) => each !== '' && !each.startsWith(resource))]
 }
 
 function readParameter(challenge: string, name: string): string | undefined {
@@ -53,5 +66,5 @@ async function requestToken(fetch: Fetch, url: URL, request: HttpRequest): Promi
   const response = await readResponse(await fetch(url.href, request))
   if (response.status !== 200) throw toRegistryError('the request for a token', response)
   const { token, access_token: accessToken } = parseResponse(Token, response.body)
-  return `Bearer ${token ?? accessToken ?? ''}`
+  return `Bearer ${[token, accessToken].find(Boolean) ?? ''}`
 }

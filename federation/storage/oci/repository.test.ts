@@ -72,6 +72,36 @@ it('exchanges an identity token', async () => {
   expect(requests[2]).toMatch(/ Bearer T$/)
 })
 
+it.each([400, 401, 403])('logs in again if an expired token gets %i without a challenge', async (status) => {
+  const logIn = (token: string) => [
+    challenge('https://registry.example/token'),
+    { body: `{"token":"${token}"}` },
+  ]
+  const { repository, requests } = script(
+    [...logIn('OLD'), {}, { status }, ...logIn('NEW'), { body: 'v2' }],
+    {},
+  )
+  await repository.getManifest('current', signal)
+  expect(String(await repository.getManifest('current', signal))).toBe('v2')
+  expect(requests.at(-1)).toMatch(/ Bearer NEW$/)
+})
+
+it('also asks for the scopes that the challenge names, and skips an empty token', async () => {
+  const header =
+    'Bearer realm="https://registry.example/token",scope="repository:digits:pull repository:real:pull"'
+  const replies = [
+    { status: 401, headers: { 'www-authenticate': header } },
+    { body: '{"token":"","access_token":"T"}' },
+  ]
+  const { repository, requests } = script(replies, {})
+  await repository.getManifest('v1', signal)
+  expect(new URL(requests[1] ?? '').searchParams.getAll('scope')).toEqual([
+    'repository:digits:pull',
+    'repository:real:pull',
+  ])
+  expect(requests[2]).toMatch(/ Bearer T$/)
+})
+
 it.each<[string, Reply[], object]>([
   ['from HTTPS to http://registry.example', [challenge('http://registry.example/token')], {}],
   [`another manifest than ${DIGEST}`, [{ body: 'different' }], {}],

@@ -31,6 +31,7 @@ const MANIFEST_TYPES = [
   'application/vnd.docker.distribution.manifest.v2+json',
   'application/vnd.docker.distribution.manifest.list.v2+json',
 ]
+const ACCEPT_MANIFEST = { accept: MANIFEST_TYPES.join(', ') }
 /** A blob's path in the API, as opposed to its path in a storage backend. */
 const BLOB_PATH = /^\/v2\/.+\/blobs\/sha256(:|%3A)[0-9a-f]{64}$/i
 
@@ -65,13 +66,20 @@ export class OciRepository {
 
   /** `reference` is a tag or a digest, which is verified. Returns undefined if the manifest does not exist. */
   async getManifest(reference: string, signal: AbortSignal): Promise<Buffer | undefined> {
-    const headers = { accept: MANIFEST_TYPES.join(', ') }
-    const response = await this.#send(`manifests/${reference}`, { method: 'GET', headers, signal })
+    const request = { method: 'GET', headers: ACCEPT_MANIFEST, signal } as const
+    const response = await this.#send(`manifests/${reference}`, request)
     if (response.status === 404) return undefined
     if (response.status !== 200) throw this.#toError('GET', response)
     if (reference.startsWith('sha256:') && computeDigest(response.body) !== reference)
       throw new StorageError('Failed', `the registry returned another manifest than ${reference}`)
     return response.body
+  }
+
+  /** Returns the digest of a tag's manifest, or undefined if the registry does not report one. */
+  async getManifestDigest(tag: string, signal: AbortSignal): Promise<string | undefined> {
+    const request = { method: 'HEAD', headers: ACCEPT_MANIFEST, signal } as const
+    const { status, headers } = await this.#send(`manifests/${tag}`, request)
+    return status === 200 ? headers['docker-content-digest']?.toString() : undefined
   }
 
   /** Returns a response with status 200, 206 or 416. The caller verifies the digest. */
@@ -159,9 +167,15 @@ export class OciRepository {
         ...request,
         headers: { ...request.headers, ...(authorization && { authorization }) },
       })
-    const response = await send(this.#authorizations.get(origin))
-    const challenge = response.headers['www-authenticate']
-    if (response.status !== 401 || challenge === undefined) return response
+    const cached = this.#authorizations.get(origin)
+    const response = await send(cached)
+    const challenge = response.status === 401 ? response.headers['www-authenticate'] : undefined
+    if (challenge === undefined) {
+      if (cached === undefined || !mayBeExpired(request, response)) return response
+      response.body.destroy()
+      this.#authorizations.delete(origin)
+      return this.#authenticate(url, request)
+    }
     response.body.destroy()
     const scope = `repository:${this.#name}:${this.#options.push ? 'pull,push' : 'pull'}`
     const login = { challenge, entry: this.#findEntry(url), scope, signal: request.signal }
@@ -195,4 +209,9 @@ export class OciRepository {
     const message = `${error.message}, and there are no credentials for ${this.#options.host}${helper}`
     return new StorageError('Unauthenticated', message, { status: error.status })
   }
+}
+
+/** Some registries reject an expired token without a challenge. A write is not repeated, as it may have had an effect. */
+function mayBeExpired({ method }: HttpRequest, { status }: HttpStream): boolean {
+  return (method === 'GET' || method === 'HEAD') && [400, 401, 403].includes(status)
 }
