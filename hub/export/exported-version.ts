@@ -5,6 +5,7 @@ import type { HasFormat } from '#federation/artifact/model-format.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { type Content, fileContent } from '#federation/storage/content.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 export interface ExportedVersion extends HasFormat {
   /** Namespace and name of the EdgeModel. */
@@ -82,7 +83,5 @@ export class ExportError extends Error {
 
 export function toExportError(error: unknown): ExportError {
   if (error instanceof ExportError) return error
-  const { message, code } = error as Partial<NodeJS.ErrnoException>
-  // A connection that fails on several addresses throws an AggregateError with an empty message.
-  return new ExportError('PublishFailed', [message, code, String(error)].find((text) => text) ?? '')
+  return new ExportError('PublishFailed', getErrorMessage(error))
 }

@@ -268,6 +268,19 @@ describe('a bucket', () => {
     expect(restored).toMatchObject({ version: 3, sequence: NOW + 103 })
   })
 
+  it('recognizes its model, and no other, in a copy without metadata', async () => {
+    const model = 'm'.repeat(5_000_000)
+    const version = { ...aVersion('copied', 1), model: content(model) }
+    await s3.put('models/city/copied/1/model.onnx', Buffer.from(`${model.slice(1)}x`))
+    await expect(hub().exportVersion('s3://models', version, signal)).rejects.toMatchObject({
+      reason: 'VersionTaken',
+    })
+    await s3.put('models/city/copied/1/model.onnx', Buffer.from(model))
+    expect(await hub().exportVersion('s3://models', version, signal)).toBe(
+      's3://models/city/copied/1/model.onnx',
+    )
+  })
+
   it('reports a wrong key as such', async () => {
     const variables = { ...s3.variables, AWS_SECRET_ACCESS_KEY: 'wrong' }
     await expect(

@@ -1,6 +1,7 @@
 // Exports a version to NAMESPACE/NAME/N/model.onnx, the layout that Triton and OpenVINO Model Server read, or to
 // model.safetensors. Creating the model file claims the version number: only the writer that succeeds may replace the
 // files beside it. A manifest is written first, so a model never appears without one.
+import { createHash } from 'node:crypto'
 import { getModelFileName, isWeightsOnly, ModelFormat } from '#federation/artifact/model-format.ts'
 import { bytesContent, type Content } from '#federation/storage/content.ts'
 import { POINTER_FILE, SIGNED_MANIFEST_FILE, TFLITE_FILE } from '#federation/storage/export-layout.ts'
@@ -14,6 +15,8 @@ interface Directory {
   readonly signal: AbortSignal
 }
 
+/** Responses from a destination are buffered, up to a limit. */
+const PART_BYTES = 4 * 1024 * 1024
 const TAKEN_REMEDY = "delete the version's directory, or change the storageUri"
 
 /** `directory` is the model's, and `address` the bucket's. */
@@ -53,7 +56,9 @@ async function putVersion(directory: Directory, exported: ExportedVersion): Prom
       'PublishFailed',
       `${file} is missing after its upload; another upload may be running`,
     )
-  if (existing !== digestHex(model.digest))
+  // A copy or restore of the bucket may have dropped the metadata. Uploading the same bytes again restores it.
+  if (existing === '' && (await hasContent(directory, file, model))) await put(directory, file, model)
+  else if (existing !== digestHex(model.digest))
     throw new ExportError('VersionTaken', `${file} already exists with different content: ${TAKEN_REMEDY}`)
   await putIfDifferent(directory, SIGNED_MANIFEST_FILE, manifest)
   if (tflite) await putIfDifferent(directory, TFLITE_FILE, tflite)
@@ -70,6 +75,25 @@ async function assertNoOtherFormat(directory: Directory, exported: ExportedVersi
 async function getDigest({ bucket, prefix, signal }: Directory, file: string): Promise<string | undefined> {
   const headers = await bucket.headObject(`${prefix}/${file}`, signal)
   return headers && String(headers[DIGEST_HEADER] ?? '')
+}
+
+async function hasContent(
+  { bucket, prefix, signal }: Directory,
+  file: string,
+  content: Content,
+): Promise<boolean> {
+  const key = `${prefix}/${file}`
+  if (Number((await bucket.headObject(key, signal))?.['content-length']) !== content.size) return false
+  const hash = createHash('sha256')
+  for (let start = 0; start < content.size; start += PART_BYTES) {
+    const { body } = await bucket.openObject(
+      key,
+      { range: `bytes=${start}-${start + PART_BYTES - 1}` },
+      signal,
+    )
+    for await (const chunk of body) hash.update(chunk as Buffer)
+  }
+  return hash.digest('hex') === digestHex(content.digest)
 }
 
 async function putIfDifferent(directory: Directory, file: string, content: Content): Promise<void> {

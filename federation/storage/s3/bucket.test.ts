@@ -19,7 +19,13 @@ function script(replies: Reply[], variables: Record<string, string> = {}, name =
   const requests: Record<string, string | undefined>[] = []
   const fetch: Fetch = async (url, { headers = {} }) => {
     const region = /Credential=key\/\d+\/([^/]+)/.exec(headers['authorization'] ?? '')?.[1]
-    requests.push({ url, region, token: headers['x-amz-security-token'], ifMatch: headers['if-match'] })
+    requests.push({
+      url,
+      region,
+      token: headers['x-amz-security-token'],
+      ifMatch: headers['if-match'],
+      checksum: headers['x-amz-checksum-sha256'],
+    })
     const { status = 200, headers: replied = {}, body = '' } = replies.shift() ?? {}
     return Promise.resolve({ url, status, headers: replied, body: Readable.from([Buffer.from(body)]) })
   }
@@ -105,6 +111,17 @@ it('tries an ETag without quotes before it reports a conflict', async () => {
   const options = { type: 'text/plain', condition: { etag: '"e"' }, signal }
   expect(await bucket.putObject('a', bytesContent(Buffer.from('a')), options)).toBe(false)
   expect(requests.map(({ ifMatch }) => ifMatch)).toEqual(['"e"', 'e'])
+})
+
+it('adds the checksum that a bucket with Object Lock requires', async () => {
+  const { bucket, requests } = script([{ status: 400, body: '<Code>InvalidRequest</Code>' }])
+  expect(await bucket.putObject('a', bytesContent(Buffer.from('a')), { type: 'text/plain', signal })).toBe(
+    true,
+  )
+  expect(requests.map(({ checksum }) => checksum)).toEqual([
+    undefined,
+    'ypeBEsobvcr6wjGzmiPcTaeG7/gUfE5yuYB3ha/uSLs=',
+  ])
 })
 
 it('tells a missing bucket from a missing object', async () => {

@@ -104,9 +104,18 @@ export class S3Bucket {
     const headers = { 'content-type': type, 'content-length': String(content.size), ...condition }
     const hex = digestHex(content.digest)
     const signed = { 'x-amz-content-sha256': hex, [DIGEST_HEADER]: hex }
-    return readResponse(
-      await this.#request(key, { method: 'PUT', headers, body: content.write, signal }, signed),
-    )
+    const send = async (more: Headers): Promise<HttpResponse> =>
+      readResponse(
+        await this.#request(
+          key,
+          { method: 'PUT', headers, body: content.write, signal },
+          { ...signed, ...more },
+        ),
+      )
+    const response = await send({})
+    if (getErrorCode(response) !== 'InvalidRequest') return response
+    // A bucket with Object Lock requires a checksum, which some other servers reject.
+    return send({ 'x-amz-checksum-sha256': Buffer.from(hex, 'hex').toString('base64') })
   }
 
   async #request(key: string, request: HttpRequest, signed: Headers = {}): Promise<HttpStream> {
