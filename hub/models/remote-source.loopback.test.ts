@@ -117,6 +117,7 @@ describe('https://', () => {
     [reply(404), retried('NotFound', 'check spec.source.storageUri')],
     [reply(200, {}, '\n<!DOCTYPE html>\n<title>Sign in'), retried('NotAModel', 'HTML page')],
     [reply(200, {}, 'version https://git-lfs.github.com/spec/v1\n'), retried('NotAModel', 'Git LFS pointer')],
+    [reply(200), retried('NotAModel', 'not its directory')],
     [reply(200, {}, 'another file'), rejected('DigestMismatch', `expected ${DIGEST}`)],
     [serveFile(Buffer.alloc(2_000_000)), rejected('ModelTooLarge', '1000000 bytes')],
   ])('explains failure %# without the query', async (answer, expected) => {
@@ -164,6 +165,11 @@ describe('hf://', () => {
       'Bearer hf_token',
       undefined,
     ])
+  })
+
+  it('finds the commit on a mirror that redirects to its own storage', async () => {
+    server.answer(reply(302, { ...toCdn, location: '/blob' }), serveFile(MODEL))
+    expect(await load('hf://a/b/m')).toEqual({ digest: DIGEST, reference: `hf://a/b:${COMMIT}/m` })
   })
 
   it('resumes from a mirror that has an ETag only in its response to HEAD', async () => {

@@ -25,10 +25,9 @@ export async function resolveHuggingFace(uri: string, context: SourceContext): P
   const { fetch, variables, signal } = context
   const file = parseUri(uri)
   const [endpoint, authorization] = [getEndpoint(variables), getAuthorization(variables)]
-  const headers = { 'accept-encoding': 'identity', ...authorization }
   const head = await followRedirects(stayOnOrigin(fetch))(toUrl(endpoint, file), {
     method: 'HEAD',
-    headers,
+    headers: authorization,
     signal,
   })
   head.body.destroy()
@@ -82,7 +81,7 @@ function stayOnOrigin(fetch: Fetch): Fetch {
     const response = await fetch(url, request)
     const { location, ...headers } = response.headers
     const isElsewhere = location !== undefined && URL.parse(location, url)?.origin !== new URL(url).origin
-    return isElsewhere ? { ...response, headers } : response
+    return isElsewhere || 'x-linked-etag' in headers ? { ...response, headers } : response
   }
 }
 

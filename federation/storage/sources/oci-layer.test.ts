@@ -31,6 +31,7 @@ it.each<[string, object]>([
   ['an index of 2 manifests', { manifests: [layer('1', ''), layer('2', '')] }],
   ['has 2 files', { layers: ['1', '2'].map((digit) => layer(digit, `${MODEL_PACK}.weight.v1.raw`)) }],
   ['is an archive', { layers: [layer('1', `${MODEL_PACK}.weight.v1.tar`)] }],
+  ["an export's pointer", { layers: [layer('1', 'application/vnd.dsse.envelope.v1+json')] }],
   ['has no file', { layers: [layer('1', 'application/vnd.oci.empty.v1+json')] }],
   ['not an OCI manifest', { layers: [{ digest: '../../other/blobs/x' }] }],
 ])('fails with "%s"', (message, manifest) => {

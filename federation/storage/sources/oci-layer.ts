@@ -35,6 +35,8 @@ export function selectModel(bytes: Uint8Array): Selection {
     throw unsupported(
       `the artifact has ${others.length + 1} files (${list([file, ...others], getName)}); ${REMEDY}`,
     )
+  if (file.mediaType.includes('vnd.dsse.envelope'))
+    throw unsupported("it is an export's pointer or signature; name a version's tag, such as v3")
   if (isArchive(file)) throw unsupported(`its layer ${list([file], getName)} is an archive; ${REMEDY}`)
   return { layer: file.digest }
 }

@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers'
 import { SourceError } from './source.ts'
 
 const PLACEHOLDERS = [
+  { start: /^$/, message: 'the file is empty; name the model file, not its directory' },
   {
     start: /^version https:\/\/git-lfs\.github\.com\/spec\//,
     message:
