@@ -2,6 +2,7 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
+import { DigestMismatchError, FileTooLargeError } from '#federation/storage/http/download.ts'
 import {
   type BlobReference,
   DownloadError,
@@ -69,6 +70,9 @@ async function saveModel(folder: string, offer: Offer, signal: AbortSignal): Pro
   try {
     await offer.saveModel(path, signal)
   } catch (error) {
+    // Unlike a failed transfer, this is retried rarely: every attempt downloads the whole file.
+    if (error instanceof DigestMismatchError || error instanceof FileTooLargeError)
+      throw new DownloadError('DigestMismatch', `the source's file is altered: ${error.message}`)
     // Something else filled the disk meanwhile. The rest of the device needs the space more.
     if (isDiskFull(error)) await pruneDownloads(folder, [offer.manifest])
     throw error

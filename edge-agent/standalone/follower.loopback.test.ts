@@ -8,6 +8,7 @@ import { beforeEach, expect, it } from 'vitest'
 
 import { getWeightsPath, type HasFormat } from '#federation/artifact/model-format.ts'
 import { type ModelPointer, signPointer } from '#federation/artifact/pointer.ts'
+import { DigestMismatchError } from '#federation/storage/http/download.ts'
 import { digestHex } from '#lib/digest.ts'
 
 import type { ServerContext } from '../server/install/shadow-models.ts'
@@ -32,6 +33,7 @@ class MemoryExport implements ExportReader {
   readonly downloads: number[] = []
   /** The version whose download never ends. */
   stalled: number | undefined
+  damaged: number | undefined
 
   async readPointer(): Promise<Buffer> {
     this.checks += 1
@@ -46,6 +48,7 @@ class MemoryExport implements ExportReader {
   async downloadModel({ version, format }: ModelPointer & HasFormat, path: string, signal: AbortSignal) {
     if (format !== find(version).manifest.format) throw new Error('no such file')
     this.downloads.push(version)
+    if (version === this.damaged) throw new DigestMismatchError('sha256:a', 'sha256:b')
     if (version !== this.stalled) return writeFile(path, find(version).model)
     await appendFile(`${path}.partial`, 'part ')
     if (!signal.aborted) await once(signal, 'abort')
@@ -139,6 +142,15 @@ it('keeps the old version if the new one does not load, and downloads the new on
   exported.pointer = signPointer(pointer, KEYS.privateKey)
   await device.expectMetric('tributary_serve_failing{step="install",reason="ManifestMismatch"} 1')
   expect(exported.downloads).toEqual([1, 4])
+})
+
+it('treats a damaged file as a rejected version, which is retried rarely', async () => {
+  exported.damaged = 1
+  await using device = await start()
+  await device.expectMetric('tributary_serve_failing{step="install",reason="DigestMismatch"} 1')
+  const { checks } = exported
+  await expect.poll(() => exported.checks).toBeGreaterThan(checks + 10)
+  expect(exported.downloads).toEqual([1])
 })
 
 it('holds a version on request, and applies the accepted pointer offline after a restart', async () => {
