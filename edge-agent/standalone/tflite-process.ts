@@ -2,9 +2,9 @@
 import { readFile, writeFile } from 'node:fs/promises'
 
 import { serveParent } from '#lib/process/serve-parent.ts'
-import { toOnnx } from '#training/tflite/import.ts'
+import { toDescribedOnnx } from '#training/tflite/import.ts'
 
 await serveParent(async (work) => {
   const path = work as string
-  await writeFile(path, toOnnx(await readFile(path)))
+  await writeFile(path, toDescribedOnnx(await readFile(path)))
 })

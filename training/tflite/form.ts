@@ -17,11 +17,16 @@ import { AddedOperators } from './added-operators.ts'
 import { listPorts, listTensors, type Port, type Tensor, type TfliteModel } from './file/model.ts'
 import { readTflite } from './file/read.ts'
 import { writeTflite } from './file/write.ts'
-import { applyRecipe, FORM_KEY, type Piece, SOURCE_KEY, writeOmission, writeRecipe } from './recipe.ts'
+import {
+  applyRecipe,
+  DESCRIPTION,
+  FORM_KEY,
+  type Piece,
+  SOURCE_KEY,
+  writeOmission,
+  writeRecipe,
+} from './recipe.ts'
 import { isSupported, OPSET, translate } from './translate.ts'
-
-/** The data description goes into the .tflite file's metadata too: a device needs its classes and thresholds. */
-const DESCRIPTION = 'tributary.data'
 
 /**
  * Records the .tflite form, or the reason why there can be none. Call it after the last change to a version. Returns

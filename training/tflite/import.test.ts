@@ -11,7 +11,7 @@ import { listTensors, type TfliteModel } from './file/model.ts'
 import { readTflite } from './file/read.ts'
 import { writeTflite } from './file/write.ts'
 import { withTfliteForm } from './form.ts'
-import { importTflite, toOnnx } from './import.ts'
+import { importTflite, toDescribedOnnx, toOnnx } from './import.ts'
 import { applyRecipe, FORM_KEY, readOmission, writeRecipe } from './recipe.ts'
 import { readFixture } from './testing/fixtures.ts'
 import { fuzzImport } from './testing/fuzz.ts'
@@ -43,6 +43,7 @@ describe('importing a .tflite file', () => {
 
   it.each([
     ['RFFT2D', /unsupported operators \(RFFT2D\): replace the layers/],
+    ['UNSORTED_SEGMENT_PROD', /a fixed length/],
     ['CUSTOM', /custom operators/],
   ])('rejects the operator %s', (name, message) => {
     const file = editMlp(({ operators }) => ({ operators: operators.map((each) => ({ ...each, name })) }))
@@ -68,6 +69,35 @@ describe('importing a .tflite file', () => {
     const published = extract(admit(readFixture('mlp'), SCALED))
     expect(() => admit(published, SCALED)).toThrow('would be applied twice')
     expect(extract(admit(published))).not.toHaveLength(0)
+  })
+
+  it.each(['mlp', 'cnn', 'two-inputs', 'transformer', 'rescaling'])(
+    'keeps the names in a published %s',
+    (name) => {
+      const again = readModel(toOnnx(extract(admit(readFixture(name)))))
+      expect([...again.initializers.keys()]).toEqual(listWeights(name))
+    },
+  )
+
+  it('keeps the description of a published file only for serving it alone', () => {
+    const version = admit(readFixture('mlp'), SCALED)
+    const expected = readModel(version).dataDescription ?? expect.fail()
+    expect(readModel(toDescribedOnnx(extract(version))).dataDescription).toEqual(expected)
+    expect(readModel(toOnnx(extract(version))).dataDescription).toBeUndefined()
+  })
+
+  it('does not pad a 1 × 1 convolution of a variable size', () => {
+    const { attributes } =
+      readModel(toOnnx(readFixture('strided'))).nodes.find(({ op }) => op === 'Conv') ?? {}
+    expect(attributes).toMatchObject({ pads: { value: [0, 0, 0, 0] } })
+  })
+
+  it('rejects a variable size whose padding would become negative', () => {
+    const model = readTflite(readFixture('strided'), isSupported)
+    const toPool = { name: 'MAX_POOL_2D', options: { strideH: 4, strideW: 4, filterH: 2, filterW: 2 } }
+    const operators = model.operators.map((each, index) => (index === 0 ? { ...each, ...toPool } : each))
+    const file = Buffer.concat(writeTflite({ ...model, operators }).map(({ bytes }) => bytes))
+    expect(() => importTflite(file)).toThrow('its stride exceeds its window')
   })
 
   it('rejects a small file that expands into huge weights', () => {

@@ -8,7 +8,7 @@ import { writeModel } from '../onnx/write.ts'
 import { isTflite, listTensors, type TfliteModel } from './file/model.ts'
 import { assertDataWithinLimit, readTflite } from './file/read.ts'
 import { writeTflite } from './file/write.ts'
-import { SOURCE_KEY, writeRecipe } from './recipe.ts'
+import { DESCRIPTION, SOURCE_KEY, writeRecipe } from './recipe.ts'
 import { unfoldRescaling } from './rescaling.ts'
 import { isSupported, OPSET, toTensorValue, translate } from './translate.ts'
 import { separateWeights } from './weights.ts'
@@ -17,12 +17,14 @@ export interface ImportedModel {
   readonly onnx: Uint8Array
   /** What the import changed, for the user. */
   readonly notes: readonly string[]
+  /** The data description of a published version. `onnx` lacks it, because an EdgeModel has its own settings. */
+  readonly description: string | undefined
 }
 
 /** These entries describe the layout of the original file, or the data settings of an earlier version. */
 const OUTDATED_METADATA = new Set([
   ...['buffer_location', 'OfflineMemoryAllocation', 'model_control_dependencies'],
-  ...['debug_metadata', 'tributary.data'],
+  ...['debug_metadata', DESCRIPTION],
 ])
 
 /**
@@ -31,6 +33,12 @@ const OUTDATED_METADATA = new Set([
  */
 export function toOnnx(bytes: Uint8Array, data = ''): Uint8Array {
   return isTflite(bytes) ? importTflite(bytes, data).onnx : bytes
+}
+
+/** For serving a file without an EdgeModel: a published version keeps its columns, classes and thresholds. */
+export function toDescribedOnnx(bytes: Uint8Array): Uint8Array {
+  const { onnx, description } = importTflite(bytes)
+  return description === undefined ? onnx : withMetadata(onnx, DESCRIPTION, description)
 }
 
 /** Throws a ModelError if the file cannot be imported. */
@@ -61,7 +69,9 @@ export function importTflite(bytes: Uint8Array, data = ''): ImportedModel {
     ),
     ...dropped.map(({ name }) => `metadata ${quote(name)} describes the original file only, and was dropped`),
   ]
-  return { onnx: withMetadata(recorded, SOURCE_KEY, writeRecipe(writeTflite(model, weights))), notes }
+  const onnx = withMetadata(recorded, SOURCE_KEY, writeRecipe(writeTflite(model, weights)))
+  const described = dropped.find(({ name }) => name === DESCRIPTION)
+  return { onnx, notes, description: described && Buffer.from(described.data).toString() }
 }
 
 function withinLimit<Separated extends { model: TfliteModel }>(

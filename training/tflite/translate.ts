@@ -29,9 +29,10 @@ import { Context, type NodeSink } from './operators/context.ts'
 import { applyFusedActivation, elementwise } from './operators/elementwise.ts'
 import { layers } from './operators/layers.ts'
 import { movement } from './operators/movement.ts'
+import { resizing } from './operators/resize.ts'
 
 export const OPSET = 20
-export const TRANSLATIONS = new Map(Object.entries({ ...elementwise, ...layers, ...movement }))
+export const TRANSLATIONS = new Map(Object.entries({ ...elementwise, ...layers, ...resizing, ...movement }))
 
 export function isSupported(operator: string): boolean {
   return TRANSLATIONS.has(operator)

@@ -37,6 +37,8 @@ const ARITHMETIC_ROLES: Readonly<Record<string, string>> = { ADD: 'offset', SUB:
 /** Additive attention masks use -1e4 or less. */
 const MASK_MAGNITUDE = 1e4
 const MAX_LAYER_NAME = 200
+/** The names that an earlier import gave. Manifests refer to them. */
+const IMPORTED_NAME = /\.(kernel|bias|embeddings|alpha|offset|scale)(\.\d+)?$/
 
 export function separateWeights(model: TfliteModel): SeparatedModel {
   const ports = [...listPorts(model, 'inputs'), ...listPorts(model, 'outputs')]
@@ -51,6 +53,7 @@ class Separator {
   addedBiases = 0
   copies = 0
   readonly #names: FreshNames
+  readonly #keepable: Set<string>
   readonly #tied = new Map<Tensor, Tensor>()
   /** For each kernel, the weight that replaces each of its biases. A layer that is called twice keeps one bias. */
   readonly #biases = new Map<Tensor, Map<Tensor | undefined, Tensor>>()
@@ -61,6 +64,11 @@ class Separator {
 
   constructor(taken: readonly string[]) {
     this.#names = new FreshNames(taken)
+    const imported = Map.groupBy(
+      taken.filter((name) => IMPORTED_NAME.test(name)),
+      (name) => name,
+    )
+    this.#keepable = new Set([...imported].filter(([, uses]) => uses.length === 1).map(([name]) => name))
   }
 
   rewrite(operator: Operator, index: number): Operator {
@@ -116,7 +124,10 @@ class Separator {
   #copy(source: Tensor, name: string): Tensor {
     if (this.#copied.has(source)) this.copies += 1
     this.#copied.add(source)
-    const weight = { ...source, name: this.#names.from(name) }
+    const weight = {
+      ...source,
+      name: this.#keepable.delete(source.name) ? source.name : this.#names.from(name),
+    }
     this.weights.add(weight)
     this.#learned.add(weight)
     return weight

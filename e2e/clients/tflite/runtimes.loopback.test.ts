@@ -30,7 +30,10 @@ const PLAIN =
 
 const CASES: (Training & { name: string; fixture?: string })[] = [
   ...[...PLAIN.split(' '), 'fixed-batch', 'outside-buffers'].map((name) => ({ name })),
-  ...['regression', 'autoencoder', 'upsampling'].map((name) => ({ name, configuration: squared })),
+  ...['regression', 'autoencoder', 'upsampling', 'resizing'].map((name) => ({
+    name,
+    configuration: squared,
+  })),
   ...['embedding', 'text-transformer'].map((name) => ({ name, toInput: token })),
   { name: 'unet', configuration: { loss: { type: 'BinaryCrossEntropy' } } },
   { name: 'two-inputs', configuration: { output: 'score' } },
@@ -150,23 +153,23 @@ async function askAgent({ name, request }: Version): Promise<{ name: string; dat
   return outputs.filter(({ datatype }) => datatype === 'FP32')
 }
 
-describe.each(CASES.map(({ name }, index) => ({ name, index })))('$name', ({ index }) => {
+describe.each(CASES.map(({ name }, index) => ({ name, index })))('$name', ({ name: model, index }) => {
+  // In a .tflite file, OpenVINO breaks ties between nearest pixels differently from LiteRT.
+  const runtimes = ['LiteRT', 'OpenVINO, ONNX', ...(model === 'resizing' ? [] : ['OpenVINO, .tflite'])]
+
   it('learns with plain SGD', () => {
     const losses = versions[index]?.losses ?? []
     expect(losses.at(-1)).toBeLessThan(losses[0] ?? 0)
   })
 
-  it.each(['LiteRT', 'OpenVINO, .tflite', 'OpenVINO, ONNX'])(
-    'gives the answers of the agent in %s',
-    async (runtime) => {
-      const outputs = await askAgent(versions[index] ?? expect.fail())
-      const got = answers[index]?.[runtime] ?? {}
-      if (typeof got === 'string') expect.fail(got)
-      expect(outputs).not.toEqual([])
-      for (const { name, data } of outputs) {
-        expect(got[name], `${name} among ${Object.keys(got).join()}`).toHaveLength(data.length)
-        expect(maxAbsoluteError(got[name] ?? [], data)).toBeLessThan(TOLERANCE)
-      }
-    },
-  )
+  it.each(runtimes)('gives the answers of the agent in %s', async (runtime) => {
+    const outputs = await askAgent(versions[index] ?? expect.fail())
+    const got = answers[index]?.[runtime] ?? {}
+    if (typeof got === 'string') expect.fail(got)
+    expect(outputs).not.toEqual([])
+    for (const { name, data } of outputs) {
+      expect(got[name], `${name} among ${Object.keys(got).join()}`).toHaveLength(data.length)
+      expect(maxAbsoluteError(got[name] ?? [], data)).toBeLessThan(TOLERANCE)
+    }
+  })
 })

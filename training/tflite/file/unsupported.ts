@@ -35,6 +35,11 @@ const REMEDIES: readonly { pattern: RegExp; what: string; remedy: string }[] = [
     what: 'quantization operators',
     remedy: 'convert the float model, without converter.optimizations or quantization-aware training',
   },
+  {
+    pattern: /^UNSORTED_SEGMENT_PROD$/,
+    what: 'operators for attention over a variable length',
+    remedy: "give the model's input a fixed length",
+  },
   { pattern: /^/, what: 'unsupported operators', remedy: `replace the layers that use them, ${USE_ONNX}` },
 ]
 
@@ -57,8 +62,8 @@ export function assertFloat(tensors: readonly Table[]): void {
   )
   if (!found) return
   throw new ModelError(
-    `the .tflite file is quantized: tensor ${quote(found.string(TENSOR.name))} is ${getTypeName(found)}. Training ` +
-      'needs float32 weights: convert without converter.optimizations, and quantize the trained version afterwards',
+    `the .tflite file is quantized: tensor ${quote(found.string(TENSOR.name))} is ${getTypeName(found)}. Only ` +
+      'float32 files can be imported: convert without converter.optimizations, and quantize a published version afterwards',
   )
 }
 

@@ -18,6 +18,9 @@ export interface NodeSink {
 /** Bounds the constants that are read as lists: axes, sizes and paddings. */
 const MAX_LIST = 1_024
 
+export const TO_CHANNELS_FIRST = [0, 3, 1, 2]
+export const TO_CHANNELS_LAST = [0, 2, 3, 1]
+
 export const text = (value: string): Attributes[string] => ({ kind: 'string', value })
 
 export class Context {

@@ -1,12 +1,17 @@
 /*
- * Products, convolutions, pooling and resizing. Values keep TensorFlow's channels-last layout between operators, and
+ * Products, convolutions and pooling. Values keep TensorFlow's channels-last layout between operators, and
  * weights keep theirs behind a Transpose, so that a trained initializer has the bytes that the .tflite file needs.
  */
 import { type Attributes, int, ints } from '../../graph/graph.ts'
-import { type Context, text, type Translate, type Translations } from './context.ts'
+import {
+  type Context,
+  text,
+  TO_CHANNELS_FIRST,
+  TO_CHANNELS_LAST,
+  type Translate,
+  type Translations,
+} from './context.ts'
 
-const TO_CHANNELS_FIRST = [0, 3, 1, 2]
-const TO_CHANNELS_LAST = [0, 2, 3, 1]
 const LAST_AXIS_FIRST = [3, 0, 1, 2]
 const SAME_PADDING = 0
 
@@ -35,12 +40,18 @@ function describeWindow(
   const window = { kernel_shape: ints(kernel), strides: ints(strides) }
   if (c.option('padding') !== SAME_PADDING) return window
   const sizes = c.tensor(0).shape.slice(1, 3)
+  const extents = kernel.map((size, axis) => (size - 1) * (dilations[axis] ?? 1) + 1)
   const totals = strides.map((stride, axis) => {
-    const size = stride === 1 ? 1 : (sizes[axis] ?? -1)
-    const extent = ((kernel[axis] ?? 1) - 1) * (dilations[axis] ?? 1) + 1
+    const extent = extents[axis] ?? 1
+    const size = stride === 1 || extent === 1 ? 1 : (sizes[axis] ?? -1)
     return size < 0 ? NaN : Math.max(0, extent - (size % stride || stride))
   })
-  if (totals.some(Number.isNaN)) return { ...window, auto_pad: text('SAME_UPPER') }
+  if (totals.some(Number.isNaN)) {
+    // ONNX Runtime would let the padding become negative, which shifts the image.
+    if (strides.some((stride, axis) => stride > (extents[axis] ?? 1)))
+      c.fail(`its stride exceeds its window; give the model's input fixed sizes, or use padding="valid"`)
+    return { ...window, auto_pad: text('SAME_UPPER') }
+  }
   const begins = totals.map((total) => Math.floor(total / 2))
   return { ...window, pads: ints([...begins, ...totals.map((total) => Math.ceil(total / 2))]) }
 }
@@ -116,20 +127,6 @@ const pool =
   (c) =>
     c.transpose(c.add(op, [readImage(c, 0)], describeWindow(c, readPair(c, 'filter'))), TO_CHANNELS_LAST)
 
-function resize(c: Context, mode: 'linear' | 'nearest'): string {
-  const plain = c.option('halfPixel') ? 'half_pixel' : 'asymmetric'
-  const coordinates = c.option('alignCorners') ? 'align_corners' : plain
-  const image = readImage(c, 0)
-  const result = c.add('Resize', [image, '', '', c.join([c.sizes(image, 0, 2), c.indices(1)])], {
-    mode: text(mode),
-    coordinate_transformation_mode: text(coordinates),
-    ...(mode === 'nearest' && {
-      nearest_mode: text(coordinates === 'asymmetric' ? 'floor' : 'round_prefer_ceil'),
-    }),
-  })
-  return c.transpose(result, TO_CHANNELS_LAST)
-}
-
 export const layers: Translations = {
   CONV_2D: (c) => {
     const perGroup = readFilterShape(c, 4)[3] ?? 1
@@ -142,6 +139,4 @@ export const layers: Translations = {
   BATCH_MATMUL: (c) => c.add('MatMul', [readMatrices(c, 0, 'adjointX'), readMatrices(c, 1, 'adjointY')]),
   MAX_POOL_2D: pool('MaxPool'),
   AVERAGE_POOL_2D: pool('AveragePool'),
-  RESIZE_BILINEAR: (c) => resize(c, 'linear'),
-  RESIZE_NEAREST_NEIGHBOR: (c) => resize(c, 'nearest'),
 }

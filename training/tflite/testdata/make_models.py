@@ -28,7 +28,7 @@ def model(build: Callable[[], Any]) -> Callable[[], Any]:
 
 
 def chain(
-    shape: tuple[int, ...], *steps: Callable[[Tensor], Tensor], dtype: str = "float32"
+    shape: tuple[int | None, ...], *steps: Callable[[Tensor], Tensor], dtype: str = "float32"
 ) -> Any:
     x = source = keras.Input(shape, name="x", dtype=dtype)
     for step in steps:
@@ -221,6 +221,18 @@ def upsampling() -> Any:
         layers.UpSampling2D(interpolation="bilinear"),
     ]
     return chain((8, 8, 3), *down, *up, layers.Cropping2D(1), layers.Conv2D(2, 1))
+
+
+@model
+def resizing() -> Any:
+    """Some output pixels lie exactly between two input pixels."""
+    nearest = layers.Resizing(9, 12, interpolation="nearest")
+    return chain((30, 40, 1), layers.Conv2D(2, 1), nearest, layers.Conv2D(2, 1))
+
+
+@model
+def strided() -> Any:
+    return chain((None, None, 3), layers.Conv2D(4, 1, 4, padding="same"), classify)
 
 
 @model
