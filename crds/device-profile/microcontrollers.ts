@@ -40,7 +40,7 @@ export const Microcontrollers = z
     )
       .optional()
       .describe(
-        "Address to listen on and to announce, such as the one that each node has in its device network. Requires the chart value collector.hostNetwork. If unset, nodes listen on all interfaces and announce the node's address.",
+        "Address to listen on and to announce, such as the one that each node has in its device network. Requires the chart value collector.hostNetwork. If unset, nodes announce the node's address, and HTTP listens on all interfaces.",
       ),
   })
   .meta(validations(rule('has(self.coapPort) || has(self.httpPort)', 'set coapPort, httpPort or both')))

@@ -1409,8 +1409,8 @@ spec:
                       maximum: 65535
                     address:
                       description: Address to listen on and to announce, such as the one that each node has in its device network.
-                        Requires the chart value collector.hostNetwork. If unset, nodes listen on all
-                        interfaces and announce the node's address.
+                        Requires the chart value collector.hostNetwork. If unset, nodes announce the node's
+                        address, and HTTP listens on all interfaces.
                       type: string
                       maxLength: 45
                       x-kubernetes-validations:

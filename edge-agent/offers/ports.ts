@@ -6,13 +6,13 @@ import { openHttpPort } from './http-server.ts'
 import { FILES_PATH, OfferError } from './offer.ts'
 import type { OfferSettings } from './settings.ts'
 
-const OPENERS = { coap: openCoapPort, http: openHttpPort }
-type Scheme = keyof typeof OPENERS
+type Scheme = 'coap' | 'http'
 
 export class OfferPorts {
   problem: OfferError | undefined
   readonly #wanted: readonly { scheme: Scheme; port: number; url: string }[]
   readonly #options: Omit<FileServerOptions, 'port'>
+  readonly #announced: string
   readonly #open = new Map<Scheme, () => void>()
 
   constructor(
@@ -20,6 +20,7 @@ export class OfferPorts {
     { nodeAddress, find, log }: Pick<FileServerOptions, 'find' | 'log'> & { nodeAddress: string },
   ) {
     const announced = address ?? nodeAddress
+    this.#announced = announced
     const isIpv6 = isIPv6(announced)
     const host = isIpv6 ? `[${announced}]` : announced
     const want = (scheme: Scheme, port: number | undefined) =>
@@ -37,7 +38,10 @@ export class OfferPorts {
     let problem: OfferError | undefined
     for (const { scheme, port } of this.#wanted.filter((each) => !this.#open.has(each.scheme))) {
       try {
-        this.#open.set(scheme, await OPENERS[scheme]({ ...this.#options, port }))
+        this.#open.set(
+          scheme,
+          await (scheme === 'coap' ? this.#openCoap(port) : openHttpPort({ ...this.#options, port })),
+        )
       } catch (error) {
         const remedy = 'choose a free port, and an address of this node'
         problem ??= new OfferError(
@@ -47,6 +51,17 @@ export class OfferPorts {
       }
     }
     this.problem = problem
+  }
+
+  /** A socket on all interfaces may respond from another address than the announced one, and clients then drop the response. */
+  async #openCoap(port: number): Promise<() => void> {
+    try {
+      return await openCoapPort({ ...this.#options, host: this.#announced, port })
+    } catch (error) {
+      // Without the host network, the node's address is forwarded to the pod's.
+      if ((error as NodeJS.ErrnoException).code !== 'EADDRNOTAVAIL') throw error
+      return await openCoapPort({ ...this.#options, port })
+    }
   }
 
   close(): void {

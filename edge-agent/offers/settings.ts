@@ -13,7 +13,7 @@ const OfferedModel = z.strictObject({
 export type OfferedModel = z.infer<typeof OfferedModel>
 
 export const OfferSettings = z.strictObject({
-  /** The address to listen on and to announce. If absent: all interfaces, and the node's address. */
+  /** The address to listen on and to announce. If absent, the node's address is announced. */
   address: z.string().min(1).max(253).optional(),
   coapPort: Port,
   httpPort: Port,
