@@ -23,6 +23,7 @@ export interface User {
   readonly extra: Record<string, string[]>
 }
 
+const ONLY_API_SERVER = 'only the Kubernetes API server may call this port'
 const List = z.array(z.string()).nullable()
 
 /** Returns undefined if the cluster has no aggregation layer. */
@@ -43,8 +44,9 @@ export function parseFrontProxy(data: Record<string, string> = {}): FrontProxy |
 
 /** The TLS server must have verified the client's certificate against `proxy.authority` alone. */
 export function authenticate(request: IncomingMessage, proxy: FrontProxy | undefined): User {
-  if (!proxy || !isFrontProxy(request, proxy))
-    throw unauthorized('only the Kubernetes API server may call this port')
+  if (!proxy) throw unauthorized(ONLY_API_SERVER)
+  const problem = checkCertificate(request, proxy)
+  if (problem !== undefined) throw unauthorized(`${ONLY_API_SERVER}: ${problem}`)
   // Node.js decodes headers as Latin-1; Kubernetes sends UTF-8.
   const read = (...names: readonly string[]): string[] =>
     names
@@ -61,13 +63,15 @@ export function authenticate(request: IncomingMessage, proxy: FrontProxy | undef
   return { user, uid, groups: read(...proxy.groupHeaders), extra: Object.fromEntries(extra) }
 }
 
-function isFrontProxy({ socket }: IncomingMessage, { names }: FrontProxy): boolean {
-  if (!(socket instanceof TLSSocket)) return false
+function checkCertificate({ socket }: IncomingMessage, { names }: FrontProxy): string | undefined {
   // A resumed TLS session can be `authorized` without any certificate.
-  const certificate = socket.getPeerX509Certificate()
-  if (!socket.authorized || !certificate) return false
+  const certificate = socket instanceof TLSSocket && socket.getPeerX509Certificate()
+  if (!certificate) return 'the client has no certificate'
+  if (!socket.authorized)
+    return `its certificate fails with ${String(socket.authorizationError)}; requestheader-client-ca-file must include the root CA`
   const name: unknown = certificate.toLegacyObject().subject.CN
-  return names.length === 0 || names.some((allowed) => allowed === name)
+  const isAllowed = names.length === 0 || names.some((allowed) => allowed === name)
+  return isAllowed ? undefined : 'the name in its certificate is not in requestheader-allowed-names'
 }
 
 function unauthorized(message: string): ApiError {

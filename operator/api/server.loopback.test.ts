@@ -1,6 +1,6 @@
 // Checks which client certificates the server accepts as the front proxy's settings change.
 import { Agent, get } from 'node:https'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { CertificateAuthority, type PemPair } from '#e2e/cluster/certificates.ts'
 import { API_PATH } from '#federation/wire/subresources.ts'
 import { createServerCertificates } from '../bootstrap/certificates.ts'
@@ -17,12 +17,14 @@ const [before, after] = [
 ]
 /** Reuses connections and TLS sessions, which must not keep their trust. */
 const agent = new Agent({ keepAlive: true, ca: certificates.authority, servername: HOST })
+const { log } = createHarness()
+const warn = vi.spyOn(log, 'warn')
 let server: SubresourceServer
 
 beforeAll(async () => {
   const tls = { cert: certificates.certificate, key: certificates.key }
   // Discovery uses neither the API server nor the hub.
-  server = await startSubresourceServer({ ...({} as RouteContext), port: 0, tls, log: createHarness().log })
+  server = await startSubresourceServer({ ...({} as RouteContext), port: 0, tls, log })
 })
 afterAll(async () => {
   agent.destroy()
@@ -41,7 +43,7 @@ function trust(authorities: CertificateAuthority[], names: string[]): void {
 /** Repeats a request whose idle connection the server has just closed. */
 function discover(
   client?: PemPair,
-  headers: Record<string, string> = { 'x-remote-user': 'ada' },
+  headers: Record<string, string | string[]> = { 'x-remote-user': 'ada' },
 ): Promise<number | undefined> {
   const options = { host: '127.0.0.1', port: server.port, path: API_PATH, headers, agent }
   return new Promise((resolve, reject) => {
@@ -66,6 +68,21 @@ it('requires a certificate with an allowed name, and a user', async () => {
   expect(await discover(proxy, {})).toBe(401)
   expect(await discover(await before.user('other', []))).toBe(401)
   expect(await discover(await after.user('proxy', []))).toBe(401)
+})
+
+it('logs each cause of a rejection once', async () => {
+  trust([before], ['proxy'])
+  const stranger = await after.user('proxy', [])
+  expect([await discover(stranger), await discover(stranger)]).toEqual([401, 401])
+  const logged = warn.mock.calls.filter((call) => JSON.stringify(call).includes('must include the root CA'))
+  expect(logged).toHaveLength(1)
+})
+
+it('accepts a user with thousands of groups', async () => {
+  trust([before], ['proxy'])
+  const groups = Array.from({ length: 3000 }, (_, index) => `CN=group-${index},OU=teams,DC=example`)
+  const headers = { 'x-remote-group': groups, 'x-remote-user': 'ada' }
+  expect(await discover(await before.user('proxy', []), headers)).toBe(200)
 })
 
 it('accepts any name if none is listed, but never a client without a certificate', async () => {

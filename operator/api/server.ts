@@ -4,9 +4,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { SubresourceResponse } from '#federation/wire/generated/tributary.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { ApiError } from '../kube/errors.ts'
 import type { Logger } from '../kube/types.ts'
-import { authenticate, type FrontProxy } from './front-proxy.ts'
+import { authenticate, type FrontProxy, type User } from './front-proxy.ts'
 import { isDiscovery, route, type RouteContext, toJsonResponse } from './routes.ts'
 
 /** Bounds the memory for request and response bodies. Discovery is exempt. */
@@ -15,6 +16,8 @@ const MAX_REQUESTS = 32
 const REQUEST_TIMEOUT_MS = 60_000
 /** Longer than Go's 90 s, so that the API server never reuses a connection that is being closed. */
 const KEEPALIVE_MS = 120_000
+/** The API server's own limit. Each of a user's groups is a header. */
+const MAX_HEADER_BYTES = 2 ** 20
 
 export interface ApiServerOptions extends RouteContext {
   readonly port: number
@@ -32,8 +35,9 @@ export interface SubresourceServer {
 export async function startSubresourceServer(options: ApiServerOptions): Promise<SubresourceServer> {
   let proxy: FrontProxy | undefined
   let running = 0
+  const identify = logRejections((request) => authenticate(request, proxy), options.log)
   const answer = async (request: IncomingMessage): Promise<SubresourceResponse> => {
-    const user = authenticate(request, proxy)
+    const user = identify(request)
     if (running >= MAX_REQUESTS && !isDiscovery(request))
       throw new ApiError({ status: 429, reason: 'TooManyRequests', message: 'the operator is busy' })
     running += 1
@@ -41,12 +45,16 @@ export async function startSubresourceServer(options: ApiServerOptions): Promise
   }
   const timeouts = { requestTimeout: REQUEST_TIMEOUT_MS, keepAliveTimeout: KEEPALIVE_MS }
   const tls = { ...options.tls, requestCert: true, rejectUnauthorized: false, handshakeTimeout: 10_000 }
-  const server = createServer({ ...tls, ...timeouts }, (request, response) => {
-    answer(request).then(
-      (result) => send(response, 200, result),
-      (error: unknown) => sendFailure(response, error, options.log),
-    )
-  })
+  const server = createServer(
+    { ...tls, ...timeouts, maxHeaderSize: MAX_HEADER_BYTES },
+    (request, response) => {
+      answer(request).then(
+        (result) => send(response, 200, result),
+        (error: unknown) => sendFailure(response, error, options.log),
+      )
+    },
+  )
+  server.maxHeadersCount = 0
   // Unlike closeAllConnections(), this includes connections in their handshake.
   const sockets = new Set<Socket>()
   server.on('connection', (socket: Socket) => {
@@ -70,6 +78,22 @@ export async function startSubresourceServer(options: ApiServerOptions): Promise
       disconnect()
       await closed
     },
+  }
+}
+
+/** The API server reports only the status of a failed check. Each cause is logged once, so nobody can flood the log. */
+function logRejections(identify: (request: IncomingMessage) => User, log: Logger): typeof identify {
+  const logged = new Set<string>()
+  return (request) => {
+    try {
+      return identify(request)
+    } catch (error) {
+      const detail = getErrorMessage(error)
+      if (!logged.has(detail))
+        log.warn({ detail }, 'rejected an unauthenticated request to the aggregated API')
+      logged.add(detail)
+      throw error
+    }
   }
 }
 
