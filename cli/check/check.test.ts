@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { minimalModel, minimalRound, profileWithSensor } from '#crds/testing/manifests.ts'
+import { readFixture } from '#training/tflite/testing/fixtures.ts'
 
 it('prints a warning in text and JSON output and exits with 0 when a profile is valid but unusable', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
@@ -45,6 +46,17 @@ it("warns if a campaign's local model needs more memory than its pods have", asy
     '5 valid, 0 skipped (other API groups)',
     '',
   ])
+})
+
+it('warns of a model that the hub would reject', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
+  onTestFinished(async () => await rm(folder, { recursive: true }))
+  await writeFile(join(folder, 'model.onnx'), readFixture('int8'))
+  const objects = [minimalModel(), minimalRound()]
+  await writeFile(join(folder, 'all.yaml'), objects.map((object) => JSON.stringify(object)).join('\n---\n'))
+  const main = join(import.meta.dirname, '../main.ts')
+  const { stdout } = await promisify(execFile)(process.execPath, [main, 'check', folder])
+  expect(stdout).toMatch(/warning: the .tflite file is quantized.*\n2 valid/)
 })
 
 it('warns if a served model is too large for the agents, even without a campaign', async () => {

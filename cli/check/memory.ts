@@ -12,6 +12,7 @@ import { checkMemory, getPlanningLimit } from '#operator/federated-round/memory.
 import { buildTrainingConfig } from '#operator/federated-round/plan.ts'
 import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { loadModelBytes } from '#simulation/model-bytes.ts'
+import { BatchSizeError } from '#training/compiler/batch-size.ts'
 import {
   compileForPod,
   estimateEvaluationPod,
@@ -36,11 +37,13 @@ export interface LocalModel {
   readonly dirs: readonly string[]
 }
 
-/** Returns nothing if the model's file is not here, or takes a table and cannot be trained. `run` explains those cases. */
+/** Returns nothing if the model's file is not here, or takes a table and is admitted but cannot be trained. `run` explains those cases. */
 export async function listModelWarnings(spec: FederatedRoundSpec, local: LocalModel): Promise<string[]> {
   const { manifest, others, dirs } = local
+  let isAdmitted = false
   try {
     const bytes = await loadModelBytes(await readModelSources([manifest], others, dirs), manifest)
+    isAdmitted = true
     if (isSafetensors(bytes)) return [NO_GRAPH]
     const model = readModel(bytes)
     const { podBytes, slowdown } = await compile(spec, manifest.spec, model)
@@ -51,7 +54,9 @@ export async function listModelWarnings(spec: FederatedRoundSpec, local: LocalMo
     )
   } catch (error) {
     const takesFiles = manifest.spec.inputs?.some(({ image, audio }) => image ?? audio)
-    return error instanceof (takesFiles ? ModelError : PodMemoryError) ? [error.message] : []
+    if (!(error instanceof ModelError)) return []
+    const isCertain = !isAdmitted || error instanceof PodMemoryError || error instanceof BatchSizeError
+    return isCertain || takesFiles ? [error.message] : []
   }
 }
 

@@ -70,3 +70,19 @@ it.each([
     expect.stringMatching(want),
   ])
 })
+
+it.each([
+  {
+    name: 'only its exported batch size',
+    first: [node('Reshape', ['x', 'flat'], 'v'), node('Reshape', ['v', 'rows'], 'h')],
+    isWarned: true,
+  },
+  { name: 'any batch size', first: [node('Relu', ['x'], 'h')], isWarned: false },
+])('warns only where needed about a model that runs with $name', async ({ first, isWarned }) => {
+  const nodes = [...first, node('MatMul', ['h', 'square'], 'y')]
+  const initializers = { square: weight(3, 3), flat: int64Tensor([3]), rows: int64Tensor([-1, 3]) }
+  const model = readModel(modelBytes({ ...MLP, nodes, initializers, output: 'y' }))
+  const inputs = model.inputs.map((input) => ({ ...input, shape: [1, 3] }))
+  const { problems, warnings } = await checkTrainability({ ...model, inputs })
+  expect([problems, warnings.join().includes('set batchSize to 1')]).toEqual([[], isWarned])
+})

@@ -89,15 +89,28 @@ async function compileOnce(model: Model, settings: TrialSettings): Promise<Train
     }
   }
   try {
-    return await compile(chooseBatchSize(model))
+    const size = chooseBatchSize(model)
+    const result = await compile(size)
+    if (size !== model.inputs[0]?.shape[0]) return result
+    // The exported size works, but it may be the only one that does.
+    return await compile(size + 1).then(
+      () => result,
+      (error: unknown) => {
+        if (!(error instanceof ModelError)) throw error
+        return error instanceof BatchSizeError
+          ? { ...result, warnings: [warnOfSize(size), ...result.warnings] }
+          : result
+      },
+    )
   } catch (error) {
     if (!(error instanceof BatchSizeError)) throw error
     const { workingSize } = error
-    return await compile(
-      workingSize,
-      `the model does not run with every batch size: set batchSize to ${workingSize}`,
-    )
+    return await compile(workingSize, warnOfSize(workingSize))
   }
+}
+
+function warnOfSize(batchSize: number): string {
+  return `the model does not run with every batch size: set batchSize to ${batchSize}`
 }
 
 /** Prefers the exported size, unless that is too small for BatchNormalization. */
