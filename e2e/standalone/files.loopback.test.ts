@@ -95,6 +95,7 @@ it('serves unsigned ONNX and TensorFlow Lite files, which a later start with --k
   expect(await device.predict()).toEqual({ version: 1, factor: 7 })
   await writeFile(file, readFixture('mlp'))
   await device.waitForVersion(2)
+  await expect.poll(() => device.log).toContain('inputs differ from the previous')
   const { values } = await device.infer([1, 2, 3, 4])
   expect([values.length, values.reduce((sum, value) => sum + value)]).toEqual([3, expect.closeTo(1, 5)])
   await expect.poll(async () => await readdir(join(state, 'downloads'))).toEqual([])

@@ -197,7 +197,19 @@ async function activate(context: InstallerContext, candidate: Candidate, signal:
   catalog.activate(serving)
   const { namespace, name, version } = manifest
   log.info({ namespace, name, version, before: before?.manifest.version }, 'model version activated')
+  const [previousInputs, inputs] = [before ?? serving, serving].map(formatInputs)
+  if (inputs !== previousInputs)
+    log.warn(
+      { namespace, name, version, inputs, previousInputs },
+      "the version's inputs differ from the previous one's",
+    )
   await before?.thread.retire()
+}
+
+function formatInputs({ thread }: ActiveModel): string {
+  return thread.description.inputs
+    .map(({ name, type, shape }) => `${name}: ${type} [${shape.join(', ')}]`)
+    .join('; ')
 }
 
 async function loadCandidate(context: InstallerContext, candidate: Candidate): Promise<ActiveModel> {
