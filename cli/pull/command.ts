@@ -11,7 +11,12 @@ export function createPullCommand(): Command {
   const formats = ['onnx', 'safetensors', 'tflite']
   return addTimeoutOption(addModelArguments(command))
     .option('--version <version>', 'version to download (default: the stable version)', parseVersion)
-    .addOption(new Option('--format <format>', "file format (default: the version's own)").choices(formats))
+    .addOption(
+      new Option(
+        '--format <format>',
+        'file format (default: the extension of --out, else onnx, or safetensors for a model without a graph)',
+      ).choices(formats),
+    )
     .option('-o, --out <file>', 'file to write (default: NAME-vVERSION.FORMAT)')
     .option('--key <file>', "public key (PEM) that must have signed the version (default: the cluster's)")
     .option('--save-manifest', 'also write the signed manifest, to the output path plus .manifest.json')

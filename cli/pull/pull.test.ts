@@ -8,7 +8,7 @@ import { computeDigest } from '#lib/digest.ts'
 import type { ModelApi } from '../cluster/model-api.ts'
 import { ProgressBar } from '../cluster/progress-bar.ts'
 import { download } from './download.ts'
-import { chooseDownload, parsePublicKey, verifyVersion } from './verify.ts'
+import { chooseDownload, chooseFormat, parsePublicKey, verifyVersion } from './verify.ts'
 
 const keys = generateKeyPairSync('ed25519')
 const FILE = Buffer.from('0123456789')
@@ -24,6 +24,18 @@ function verify(changes: Partial<ModelVersionManifest>): ModelVersionManifest {
   const response = { uid: 'restored', signedUid: 'u', version: signed.version, manifest, publicKey: '' }
   return verifyVersion(response, keys.publicKey, WANTED)
 }
+
+it.each([
+  [{ out: 'a.TFLite' }, 'tflite'],
+  [{ out: 'a.bin', format: 'safetensors' }, 'safetensors'],
+  [{ out: 'a.bin' }, undefined],
+] as const)('takes the format of %o to be %s', (flags, format) => {
+  expect(chooseFormat(flags)).toBe(format)
+})
+
+it('rejects an extension that contradicts --format', () => {
+  expect(() => chooseFormat({ out: 'a.tflite', format: 'onnx' })).toThrow('does not fit --format onnx')
+})
 
 it.each([{}, { uid: undefined }])('accepts the requested version (%o)', (changes) => {
   expect(verify(changes)).toMatchObject(WANTED)

@@ -11,7 +11,14 @@ import { fsyncPath, writeDurably } from '#lib/files/durable.ts'
 import { ModelApi, type ModelApiFlags } from '../cluster/model-api.ts'
 import { ProgressBar } from '../cluster/progress-bar.ts'
 import { download } from './download.ts'
-import { chooseDownload, type Download, type Format, parsePublicKey, verifyVersion } from './verify.ts'
+import {
+  chooseDownload,
+  chooseFormat,
+  type Download,
+  type Format,
+  parsePublicKey,
+  verifyVersion,
+} from './verify.ts'
 
 export interface PullFlags extends ModelApiFlags {
   version?: number
@@ -26,6 +33,7 @@ export interface PullFlags extends ModelApiFlags {
 const MAX_KEY_BYTES = 16 * 1024
 
 export async function pull(name: string, flags: PullFlags): Promise<void> {
+  const format = chooseFormat(flags)
   const pinned = flags.key === undefined ? undefined : await readKey(flags.key)
   using bar = new ProgressBar()
   using api = new ModelApi(name, flags, (message) => bar.note(message))
@@ -33,7 +41,7 @@ export async function pull(name: string, flags: PullFlags): Promise<void> {
   const key = pinned ?? parsePublicKey(signed.publicKey, "the cluster's key")
   const manifest = verifyVersion(signed, key, { namespace: api.namespace, name, version: flags.version })
   const { version } = manifest
-  const wanted = chooseDownload(manifest, flags.format, signed.tfliteOmission)
+  const wanted = chooseDownload(manifest, format, signed.tfliteOmission)
   const out = flags.out ?? `${name}-v${version}.${wanted.format}`
   const extras = listExtras(flags, { out, wanted, signed, key })
   const paths = [out, ...extras.map(([path]) => path)]
@@ -46,9 +54,10 @@ export async function pull(name: string, flags: PullFlags): Promise<void> {
   for (const [path, bytes] of extras) await withFileErrors(path, 'write', () => writeDurably(path, bytes))
   await (wanted.extractsWeights ? writeWeights(partial, out, bar) : moveIntoPlace(partial, out))
   bar[Symbol.dispose]()
+  const what = wanted.extractsWeights ? 'weights of the onnx file' : `${wanted.format} file`
   const source = flags.key ?? 'the cluster; pin it with --key'
   process.stdout.write(
-    `EdgeModel ${name}: pulled version ${version} (${wanted.digest})\n` +
+    `EdgeModel ${name}: pulled version ${version} (${what} ${wanted.digest})\n` +
       `verified with key ${keyId(key)} from ${source}\n` +
       paths.map((path) => `wrote ${path}\n`).join(''),
   )

@@ -4,7 +4,8 @@ import { EnvelopeError, keyId } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import type { SignedVersion } from '#federation/wire/subresources.ts'
 
-export type Format = 'onnx' | 'safetensors' | 'tflite'
+const FORMATS = ['onnx', 'safetensors', 'tflite'] as const
+export type Format = (typeof FORMATS)[number]
 
 export interface Download {
   readonly file: 'model' | 'tflite'
@@ -49,6 +50,14 @@ function verifySignature({ manifest, version }: SignedVersion, key: KeyObject): 
       cause: error,
     })
   }
+}
+
+/** Returns undefined if neither flag names a format. */
+export function chooseFormat({ format, out }: { format?: Format; out?: string }): Format | undefined {
+  const implied = FORMATS.find((each) => out?.toLowerCase().endsWith(`.${each}`))
+  if (format !== undefined && implied !== undefined && format !== implied)
+    throw new Error(`--out ${out} does not fit --format ${format}; change the extension to .${format}`)
+  return format ?? implied
 }
 
 /** @param omission why the version has no TensorFlow Lite form */

@@ -26,7 +26,7 @@ export async function push(name: string, file: string, flags: PushFlags): Promis
   if (result.warning !== undefined) process.stderr.write(`warning: ${result.warning}\n`)
   const summary =
     result.outcome === 'Published'
-      ? `pushed version ${result.version} (${digest})`
+      ? `pushed version ${result.version} (from the file ${digest})`
       : `unchanged, ${file} is already version ${result.version}; --force makes it the next version`
   process.stdout.write(`EdgeModel ${name}: ${summary}\n`)
 }

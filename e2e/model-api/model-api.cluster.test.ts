@@ -96,7 +96,7 @@ describe('push', () => {
   it('publishes a file of several chunks as the next version, and leaves the spec alone', async () => {
     const model = await writePadded('second.onnx', 3_000_000)
     const digest = computeDigest(await readFile(model))
-    const output = `EdgeModel digits: pushed version 2 (${digest})\n`
+    const output = `EdgeModel digits: pushed version 2 (from the file ${digest})\n`
     expect(await as('editor', 'push', 'digits', model)).toEqual({ status: 0, output, errors: '' })
     expect(await listVersions('digits')).toMatchObject([
       { version: 2, origin: { type: 'Push', digest } },
