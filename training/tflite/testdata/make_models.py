@@ -1,7 +1,6 @@
 """Records small Keras models as .tflite files, converted in the ways that users convert them.
 
-    python make_models.py            # the fixtures, into this directory
-    python make_models.py full DIR   # full-size MobileNets, for the benchmark
+    python make_models.py [NAME...]   # writes into this directory
 
 Needs tensorflow-cpu. The models are untrained on purpose: the converter then merges and drops their zero biases.
 """
@@ -357,14 +356,6 @@ def variants() -> dict[str, Callable[[], bytes]]:
 
 
 def main() -> None:
-    if sys.argv[1:2] == ["full"]:
-        for name in ["MobileNetV2", "MobileNetV3Small"]:
-            keras.utils.set_random_seed(1)
-            full = getattr(keras.applications, name)(
-                weights=None, input_shape=(96, 96, 3), classes=3
-            )
-            Path(sys.argv[2], f"{name}.tflite").write_bytes(convert(full))
-        return
     jobs = {
         name: lambda build=build: convert(build()) for name, build in MODELS.items()
     } | variants()
