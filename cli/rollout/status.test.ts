@@ -40,3 +40,22 @@ it('shows the value of a latency gate as a fraction of requests, not as seconds'
     'measured a share of 0 within the limit over 8 predictions',
   )
 })
+
+it.each([
+  { reason: 'Imported', status: 'True', createdAt: '2026-01-01T00:00:00Z', outcome: 'succeeded' },
+  { reason: 'Importing', status: 'Unknown', createdAt: '2026-01-01T00:00:00Z', outcome: 'running' },
+  { reason: 'SourceUnreachable', status: 'False', createdAt: '2026-01-01T00:00:00Z', outcome: 'running' },
+  { reason: 'SourceRejected', status: 'False', createdAt: '2026-01-01T00:00:00Z', outcome: 'failed' },
+  { reason: 'SourceRejected', status: 'False', createdAt: '2026-03-01T00:00:00Z', outcome: 'succeeded' },
+])(
+  'is $outcome with $reason in February and a version from $createdAt',
+  ({ createdAt, outcome, ...source }) => {
+    const conditions = [
+      { type: 'RolledOut', status: 'True', reason: 'AllAgentsUpdated', message: '' },
+      { type: 'SourceImported', ...source, message: 'the cause', lastTransitionTime: '2026-02-01T00:00:00Z' },
+    ]
+    const status = { observedGeneration: 1, conditions, versions: [{ createdAt }] }
+    const report = describeRollout({ metadata: { generation: 1 }, status } as EdgeModelResource)
+    expect([report.outcome, report.text.includes('the cause')]).toEqual([outcome, source.status !== 'True'])
+  },
+)

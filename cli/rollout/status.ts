@@ -9,7 +9,34 @@ interface RolloutReport {
   readonly outcome: 'succeeded' | 'failed' | 'running'
 }
 
-export function describeRollout({ metadata, status }: EdgeModelResource): RolloutReport {
+const SOURCE_OUTCOMES: Readonly<Record<string, RolloutReport['outcome']>> = {
+  Importing: 'running',
+  SourceUnreachable: 'running',
+  SourceRejected: 'failed',
+}
+
+/** A finished rollout of the old version is no success while spec.source has not become a version. */
+export function describeRollout(model: EdgeModelResource): RolloutReport {
+  const report = describeVersions(model)
+  const { conditions, versions } = model.status ?? {}
+  const source = conditions?.find(({ type }) => type === 'SourceImported')
+  const outcome = source && SOURCE_OUTCOMES[source.reason]
+  if (!outcome) return report
+  // The user is then following a version that was pushed or trained after the failure.
+  const isOvertaken =
+    source.status === 'False' && isLater(versions?.[0]?.createdAt, source.lastTransitionTime)
+  const line = `${source.reason}: ${source.message}`
+  if (report.outcome !== 'succeeded' || isOvertaken)
+    return { ...report, text: `${report.text}\n  spec.source: ${line}` }
+  return { text: `${line}\n  ${report.text}`, outcome }
+}
+
+/** Conditions have whole seconds. */
+function isLater(time: string | undefined, other: string): boolean {
+  return Date.parse(time ?? '') > Date.parse(other) + 1000
+}
+
+function describeVersions({ metadata, status }: EdgeModelResource): RolloutReport {
   const find = (type: string) => status?.conditions?.find((each) => each.type === type)
   const rolledOut = find('RolledOut')
   if (
