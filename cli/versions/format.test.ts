@@ -46,3 +46,8 @@ it('shows all metrics, the digest and node names in the wide form', () => {
     'a,b +10 more',
   ])
 })
+
+it('shows the warnings of versions that are in use', () => {
+  const items = [TRAINED, { ...common, version: 2 }].map((item) => ({ ...item, warning: 'no scales' }))
+  expect(formatVersions(items, false).split('\n').slice(3)).toEqual(['warning: v3: no scales'])
+})

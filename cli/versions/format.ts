@@ -18,7 +18,15 @@ export function formatVersions(items: readonly VersionSummary[], isWide: boolean
     ]
     return [...cells, formatMetrics(item, isWide), ...(isWide ? wide : [])].map((cell) => cell || NONE)
   })
-  return alignColumns([isWide ? [...header, 'CREATED', 'FORMATS', 'DIGEST', 'NODE NAMES'] : header, ...rows])
+  const table = alignColumns([
+    isWide ? [...header, 'CREATED', 'FORMATS', 'DIGEST', 'NODE NAMES'] : header,
+    ...rows,
+  ])
+  const warnings = items.flatMap(({ version, warning, states, nodes }) => {
+    const isInUse = nodes.count > 0 || states.includes('Stable') || states.includes('RollingOut')
+    return warning && isInUse ? [`warning: v${version}: ${warning}`] : []
+  })
+  return [table, ...warnings].join('\n')
 }
 
 function formatParent({ parent }: VersionSummary): string {

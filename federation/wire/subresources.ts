@@ -85,6 +85,8 @@ export const VersionSummary = z.looseObject({
   parent: z.object({ digest: z.string(), version: count.optional() }).optional(),
   metrics: z.record(z.string(), z.number().nullable()).optional(),
   participants: count.optional(),
+  /** What an imported file lacks until it is trained. */
+  warning: z.string().optional(),
   samples: count.optional(),
 })
 export type VersionSummary = z.infer<typeof VersionSummary>

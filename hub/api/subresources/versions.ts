@@ -63,6 +63,7 @@ function describe(
   const { size, format = 'onnx', tflite, parentDigest, metrics, participants, samples } = record
   return {
     ...{ size, formats: tflite ? [format, 'tflite'] : [format], metrics, participants, samples },
+    warning: record.warning,
     origin: getOrigin(record, findCampaign),
     parent: parentDigest === '' ? undefined : { digest: parentDigest, version: parent?.version },
   }
