@@ -120,6 +120,14 @@ describe('push', () => {
     expect((await as('editor', 'push', 'empty', file('second.onnx'))).output).toContain('pushed version 1')
   })
 
+  it('warns if an unchanged file is not the one that nodes serve', async () => {
+    await as('editor', 'push', 'empty', await writePadded('third.onnx', 1000))
+    expect(await as('editor', 'push', 'empty', file('second.onnx'))).toMatchObject({
+      status: 0,
+      errors: 'warning: version 1 was replaced; the stable version is 2\n',
+    })
+  })
+
   it('reports why the hub rejects a file', async () => {
     const external = await writeModel('external.onnx', ({ graph }) => {
       const externalData = [

@@ -19,6 +19,7 @@ import type { Models } from '../../models/models.ts'
 import type { Model } from '../../models/stored-model.ts'
 import { getHighestVersion } from '../../recovery/lost-versions.ts'
 import { integer, parseParameters } from './parameters.ts'
+import { getStableVersion } from './pull.ts'
 import { Spool, SPOOL_LIMITS, type Upload } from './spool.ts'
 
 /** How long a request waits for an import. It stays well below the API server's timeout. */
@@ -164,7 +165,7 @@ export class Pushes {
       const { isNew, version } = await models.importVersion(model.plan.uid, request)
       return isNew
         ? { outcome: 'Published', version: version.version, warning: version.warning }
-        : { outcome: 'Unchanged', version: version.version }
+        : { outcome: 'Unchanged', version: version.version, warning: warnIfUnused(model, version.version) }
     } finally {
       release()
       await rm(path, { force: true })
@@ -196,6 +197,14 @@ function findPushedVersion({ lineage }: Model, digest: string, after: number): P
   const found = lineage.findLast(({ origin }) => origin?.type === 'Push' && origin.digest === digest)
   if (!found || found.version <= after) return undefined
   return { outcome: 'Published', version: found.version, warning: found.warning }
+}
+
+/** "Unchanged" alone would suggest that the nodes serve the file. */
+function warnIfUnused(model: Model, version: number): string | undefined {
+  const stable = getStableVersion(model)
+  const isRejected = model.rollout?.state?.refused.includes(version) === true
+  if (!isRejected && version >= stable) return undefined
+  return `version ${version} was ${isRejected ? 'rejected by a rollout' : 'replaced'}; the stable version is ${stable}`
 }
 
 function toRejection(error: unknown): PushResult {
