@@ -23,9 +23,13 @@ import { extractTflite } from '#federation/artifact/tflite-form.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { constantTensor } from '#training/tflite/file/model.ts'
+import { readTflite } from '#training/tflite/file/read.ts'
+import { writeTflite } from '#training/tflite/file/write.ts'
 import { withTfliteForm } from '#training/tflite/form.ts'
 import { toOnnx } from '#training/tflite/import.ts'
 import { readFixture } from '#training/tflite/testing/fixtures.ts'
+import { isSupported } from '#training/tflite/translate.ts'
 
 const CLI = [process.execPath, fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))]
 const WAIT = { timeout: 120_000 }
@@ -84,6 +88,16 @@ const toArguments = (flags: object) =>
 async function serve({ model, envelope }: Published): Promise<void> {
   await writeFile(join(dir, 'traffic.onnx'), model)
   await writeFile(join(dir, 'traffic.manifest.json'), envelope)
+}
+
+/** Returns the MLP with a multiplication by NaN in place of its softmax. */
+function diverge(): Uint8Array {
+  const model = readTflite(mlp, isSupported)
+  const [last] = model.operators.slice(-1)
+  const factor = constantTensor('factor', [], Float32Array.of(NaN))
+  const broken = { ...last!, name: 'MUL', options: {}, inputs: [last!.inputs[0], factor] }
+  const operators = [...model.operators.slice(0, -1), broken]
+  return Buffer.concat(writeTflite({ ...model, operators }).map(({ bytes }) => bytes))
 }
 
 async function stopClient(): Promise<void> {
@@ -180,6 +194,7 @@ it.each<[string, () => [Published, Uint8Array], string, string]>([
     'rejected',
     'is for town/',
   ],
+  ['NaN as its output', () => [publishTflite(9, diverge()), diverge()], 'rejected', 'is not finite'],
   ['a changed bit', () => [publishTflite(9, cnn), flip(cnn, 999)], 'interrupted', 'the signed digest'],
 ])('does not switch to a version with %s', async (_, create, event, reason) => {
   events = []

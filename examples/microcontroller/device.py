@@ -96,7 +96,10 @@ class Device:
             interpreter.invoke()
         except (RuntimeError, ValueError) as error:
             raise Rejected(f"TFLite Micro cannot run the model: {error}") from error
-        return [float(value) for value in interpreter.get_output(0).flatten()]
+        output = interpreter.get_output(0).flatten()
+        if not np.isfinite(output).all():
+            raise Rejected("the model's output for the sample is not finite")
+        return [float(value) for value in output]
 
 
 def parse_announcement(announcement: bytes, scheme: str) -> tuple[str, File]:
