@@ -26,7 +26,7 @@ it('rereads the registry credentials on every call', async () => {
 it('does not quote malformed registry credentials', async () => {
   await writeFile(join(dir, 'registries', '.dockerconfigjson'), 'password')
   await expect(mountedCredentials(dir).registries()).rejects.toThrow(
-    /^the Secret in hub.publish.registrySecret is not of type dockerconfigjson$/,
+    /^the Secret in hub.publish.registrySecret is not valid JSON$/,
   )
 })
 

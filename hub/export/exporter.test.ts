@@ -300,11 +300,7 @@ it.each<[string, TestExporterOptions, string]>([
     { dockerConfig: '{"auths":{}}' },
     'hub.publish.registrySecret has no entry for registry.example: add',
   ],
-  [
-    REGISTRY,
-    { dockerConfig: 'password' },
-    'is not of type dockerconfigjson: create it with kubectl create secret',
-  ],
+  [REGISTRY, { dockerConfig: '[]' }, 'is not of type dockerconfigjson: create it with kubectl create secret'],
   ['s3://models', { variables: {} }, 'needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'],
   [
     's3://models',

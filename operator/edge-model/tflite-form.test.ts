@@ -8,7 +8,7 @@ const ONLY = 'version 2 is published as ONNX only'
 it.each<[Partial<ModelVersion>[], string[]]>([
   [[], []],
   [[{ version: 1 }], []],
-  [[{ version: 1, tflite }], ['True: version 1 is published as ONNX and as .tflite']],
+  [[{ version: 1, tflite }], ['True: the newest version, 1, is published as ONNX and as .tflite']],
   [[{ version: 2, tfliteOmission: 'a cause' }], [`False: ${ONLY}: a cause`]],
   [
     [{ version: 2 }, { version: 1, tflite }],

@@ -18,7 +18,8 @@ export function buildTfliteConditions(
   const [latest] = state.versions
   const newestWithForm = state.versions.find(({ tflite }) => tflite !== undefined)
   if (!latest || (!newestWithForm && latest.tfliteOmission === undefined)) return []
-  if (latest.tflite) return [available(`version ${latest.version} is published as ONNX and as .tflite`)]
+  if (latest.tflite)
+    return [available(`the newest version, ${latest.version}, is published as ONNX and as .tflite`)]
   const cause = latest.tfliteOmission ?? 'it does not descend from a .tflite file'
   const other = newestWithForm ? `; version ${newestWithForm.version} is the newest with a .tflite form` : ''
   return [omitted(`version ${latest.version} is published as ONNX only: ${cause}${other}`)]

@@ -34,7 +34,8 @@ export function assertSourceAllowed(url: URL, allowed: readonly string[]): void 
   if (isLinkLocal(url.hostname))
     throw new SourceDeniedError(`${url.hostname} is a link-local address, which is always denied`)
   if (allowed.some((source) => matches(url, source))) return
-  const remedy = allowed.length > 0 ? `allows only ${allowed.join(', ')}` : 'allows no https source'
+  const listed = allowed.map((source) => (source === ALL_SOURCES ? 'HTTPS URLs' : source))
+  const remedy = allowed.length > 0 ? `allows only ${listed.join(', ')}` : 'allows no https source'
   const plain = url.protocol === 'http:' ? '; plain HTTP needs an entry that starts with http://' : ''
   throw new SourceDeniedError(`${url.origin} is denied: the chart value hub.allowedSources ${remedy}${plain}`)
 }

@@ -45,8 +45,10 @@ export function parseDockerConfig(text: string | undefined, source: string): Doc
   let config: z.infer<typeof ConfigFile>
   try {
     config = ConfigFile.parse(JSON.parse(text ?? '{}'))
-  } catch {
-    throw new StorageError('InvalidSettings', `${source} is not of type dockerconfigjson`)
+  } catch (error) {
+    // The parser's message would quote the passwords.
+    const problem = error instanceof SyntaxError ? 'is not valid JSON' : 'is not of type dockerconfigjson'
+    throw new StorageError('InvalidSettings', `${source} ${problem}`)
   }
   return {
     entries: Object.entries(config.auths).flatMap(([address, auth]) => parseEntry(address, auth)),
