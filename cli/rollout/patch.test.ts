@@ -64,3 +64,15 @@ it.each(['HubDataLost', 'AdoptionRequired'])(
     expect(planChange('abort', model, {}).patch).toEqual({ abort: { version: 6 } })
   },
 )
+
+it('names pruning as a cause if the history is limited', () => {
+  const limited = {
+    type: 'HistoryLimited',
+    status: 'True',
+    reason: '',
+    message: '',
+    lastTransitionTime: NOW,
+  } as const
+  const model = createModel([6, 5], { conditions: [limited] })
+  expect(() => planChange('undo', model, { toRevision: 1 })).toThrow('does not exist, or was pruned')
+})

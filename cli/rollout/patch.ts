@@ -65,9 +65,9 @@ function requireVersion({ status = {} }: EdgeModelResource, version: number): vo
   // The version may be too old to be listed in the status; only the hub can check it.
   if (listed.length === MAX_LISTED && version < Math.min(...listed)) return
   const newest = Math.max(...listed)
-  throw new Error(
-    `version ${version} does not exist; ${version > newest ? `the newest is ${newest}` : known}`,
-  )
+  if (version > newest) throw new Error(`version ${version} does not exist; the newest is ${newest}`)
+  const isLimited = status.conditions?.some(({ type }) => type === 'HistoryLimited')
+  throw new Error(`version ${version} does not exist${isLimited ? ', or was pruned' : ''}; ${known}`)
 }
 
 /** During recovery the status is frozen, and the hub discards any retry or promotion when it restores the rollout. */
