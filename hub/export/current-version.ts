@@ -8,7 +8,7 @@ export interface RolledOutModel {
   readonly versions: readonly VersionRecord[]
   /** The pinned or stable version; without a rollout, the latest. */
   readonly base: VersionRecord | undefined
-  readonly rollout: Pick<ModelRollout, 'isPinnedOrRejected'> | undefined
+  readonly rollout: Pick<ModelRollout, 'isPinnedOrRejected' | 'state'> | undefined
   readonly isFrozen: boolean
   readonly mayBeOutdated: boolean
 }
@@ -22,10 +22,15 @@ export function findCurrentVersion(model: RolledOutModel): VersionRecord | undef
   const { plan, versions, base, rollout } = model
   if (model.isFrozen || model.mayBeOutdated) return undefined
   const rolledOut = plan.publishing?.rolledOut ?? 0
-  if (base && base.version <= rolledOut) return base
+  if (base && (base.version <= rolledOut || isRolledBackTo(base, rollout?.state))) return base
   return rollout?.isPinnedOrRejected(rolledOut)
     ? undefined
     : versions.find(({ version }) => version === rolledOut)
+}
+
+/** The plan may then never name the version, as after the loss of the hub's volume. */
+function isRolledBackTo({ version }: VersionRecord, state: ModelRollout['state']): boolean {
+  return state?.stable === version && state.refused.some((rejected) => rejected > version)
 }
 
 /**

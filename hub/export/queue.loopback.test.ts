@@ -76,3 +76,17 @@ it.each([{ version: 1 }, { reject: { versions: [2] } }])(
     expect(back.sequence).toBeGreaterThan(forward.sequence)
   },
 )
+
+it('exports the stable version of a rolled-back model, although no plan names it', async () => {
+  const rollout = { steps: [{ nodes: '100%', minReadySeconds: 0 }] }
+  await scenario.applyModel(planWith(rollout))
+  agents = NODES.map((node) => new Agent(scenario, node, () => 0))
+  await until(() => agents.every(({ version }) => version === 1))
+  await scenario.publishNext()
+  await until(async () => (await scenario.model()).rollout?.stable === 2)
+  await scenario.applyModel({
+    ...planWith({ ...rollout, reject: { versions: [2] } }),
+    publishing: { storageUris: [REGISTRY], rolledOut: 0 },
+  })
+  expect(await waitForExport(1)).toMatchObject({ version: 1 })
+})

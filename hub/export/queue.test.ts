@@ -241,7 +241,7 @@ describe('the pointer', () => {
 
   it('does not return to a rejected version when a later one becomes stable', async () => {
     const model = aModel(planned(1, REGISTRY))
-    model.rollout = { isPinnedOrRejected: (version) => version === 1 }
+    model.rollout = { isPinnedOrRejected: (version) => version === 1, state: undefined }
     const hub = await startQueue(model)
     hub.publishing.poke()
     expect(hub.publishing.states).toMatchObject([{ next: 0 }])
