@@ -20,8 +20,8 @@ const SUBRESOURCE_TYPE = { ...edgeModels, apiVersion: `${API_GROUP}/${API_VERSIO
 const BRIEF_FAILURES = new Set(['ModelUnknown', 'TooManyPushes', 'TooManyRequests'])
 
 const API_MISSING =
-  `the cluster does not serve ${API_GROUP}: Tributary is 0.2.0 or older, its chart has api.enabled=false, or the ` +
-  "operator is stopped or has withdrawn the API; see the operator's log"
+  `the cluster does not serve ${API_GROUP}: the operator is stopped, restarting or has withdrawn the API (see its log), ` +
+  'the chart has api.enabled=false, or the installed release is too old'
 const API_UNAVAILABLE = `the API server cannot reach the operator; see kubectl describe apiservice ${API_SERVICE_NAME}`
 
 export interface ModelApiFlags extends ConnectionFlags {

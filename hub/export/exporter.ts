@@ -60,7 +60,7 @@ async function openRegistry(
 ): Promise<Destination> {
   const [config, name] = [await credentials.registries(), segments.join('/')]
   if (!findEntry(config, host, name)) {
-    const remedy = 'add one (without a user for anonymous access)'
+    const remedy = 'add one (without a user for anonymous access), and check that the chart value is set'
     throw new ExportError('CredentialsMissing', `${REGISTRY_SECRET} has no entry for ${host}: ${remedy}`)
   }
   const remedy = `add an entry for it to ${REGISTRY_SECRET}, without a user unless it needs one`

@@ -40,7 +40,7 @@ export class LostDuplicateError extends ModelRejectedError {
   readonly version: number
 
   constructor(version: number) {
-    const remedy = 'force the import to make it the next version'
+    const remedy = 'to make it the next version, use push --force or source.force'
     super('AlreadyInLineage', `the file was version ${version}, which the hub has lost; ${remedy}`)
     this.version = version
   }
