@@ -9,6 +9,7 @@ import { locateWeights, weightBytes } from '#federation/artifact/model-weights.t
 
 /** A time series and images. */
 const EXAMPLES = ['traffic', 'lights']
+const NODES = 4
 const TIMEOUT_MS = 30 * 60_000
 /** One short round amplifies rounding errors only a little. A wrong kernel would be off by far more. */
 const MAX_DIFFERENCE = 1e-3
@@ -22,7 +23,7 @@ export async function compareExamples(
   const rows: Row[] = []
   for (const example of EXAMPLES) {
     const folder = path.join(dir, example)
-    await run(process.execPath, [cli, 'new', example, folder, '--devices', 'a', 'b'])
+    await run(process.execPath, [cli, 'new', example, folder])
     await shorten(path.join(folder, 'manifests/federated-round.yaml'))
     const x64 = await train(process.execPath, cli, folder)
     for (const [processor, node] of Object.entries(nodes)) {
@@ -45,7 +46,7 @@ async function shorten(file: string): Promise<void> {
   const manifest = parseDocument(await readFile(file, 'utf8'))
   manifest.setIn(['spec', 'rounds'], 1)
   manifest.setIn(['spec', 'training', 'epochs'], 1)
-  manifest.setIn(['spec', 'completion'], { minUpdates: 2, deadlineSeconds: TIMEOUT_MS / 1000 })
+  manifest.setIn(['spec', 'completion'], { minUpdates: NODES, deadlineSeconds: TIMEOUT_MS / 1000 })
   await writeFile(file, manifest.toString())
 }
 
