@@ -69,7 +69,7 @@ export const RELIABILITY: Page = {
     },
     imports: {
       text:
-        'Pretrained ResNet-18 reaches four nodes, and their answers are compared with PyTorch’s. The hub is ' +
+        'Pretrained ResNet-18 reaches four nodes by four routes, and their answers are compared with PyTorch’s. The hub is ' +
         'killed during a second push. The operator is then stopped, and the aggregated API is turned off.',
     },
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
@@ -107,6 +107,16 @@ export const RELIABILITY: Page = {
       text:
         '`make release` runs twice and must produce identical files, which are then installed on a cluster ' +
         'without a registry.',
+    },
+    publish: {
+      text:
+        '`make publish` pushes a release to a real registry, twice. Helm installs the chart from there, the nodes ' +
+        'pull the images, and a campaign runs.',
+    },
+    arm64: {
+      text:
+        'The ARM64 package runs under QEMU as two processors. Each shares a campaign with an x64 node, and trains ' +
+        'two examples for one round.',
     },
     standalone: {
       text:
