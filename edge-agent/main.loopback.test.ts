@@ -1,7 +1,7 @@
 // Runs the commands as real processes, as in a pod, and kills and restarts them at arbitrary points.
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -33,6 +33,11 @@ afterEach(async () => {
   for (const running of processes) await running.kill('SIGKILL')
   await rm(folder, { recursive: true })
 })
+
+/** A recursive removal fails with ENOTEMPTY if the running process writes a file in the meantime. */
+async function removeAtomically(path: string): Promise<void> {
+  await rename(join(folder, path), join(folder, 'removed'))
+}
 
 describe('train', () => {
   let campaign: ScriptedCampaign
@@ -151,7 +156,7 @@ describe('train', () => {
   it.each(['work', 'work/blobs'])('exits if %s is deleted, and trains after the restart', async (path) => {
     const first = await startPod()
     await expect.poll(() => campaign.received('hello').length).toBe(1)
-    await rm(join(folder, path), { recursive: true })
+    await removeAtomically(path)
     expect(await first.exited).toBe(1)
     await first.silent
     expect(first.log()).toContain("in the campaign's directory was deleted on the node")
@@ -241,7 +246,7 @@ it('aggregate listens only on the address given by --host, and ends its epoch if
       await acceptsConnections('127.0.0.1', port()),
       await acceptsConnections('127.0.0.2', port()),
     ]).toEqual([true, false])
-    await rm(join(folder, 'zone'), { recursive: true })
+    await removeAtomically('zone')
     expect(await controller.exited).toBe(0)
   } finally {
     hub.close()
