@@ -6,7 +6,7 @@ import { request } from 'node:https'
 import type { LookupFunction } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls'
-import { CONNECT_OPTIONS, createAgent } from '#federation/wire/transfer/agent.ts'
+import { createAgent } from '#federation/wire/transfer/agent.ts'
 import { exchange, abortOnStall } from '#federation/wire/transfer/http.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
@@ -133,8 +133,7 @@ function openRequest(
     'user-agent': 'tributary',
     ...options.headers,
   }
-  if (protocol === 'http:')
-    return plainRequest(url, { ...CONNECT_OPTIONS, ...options, headers, lookup: resolve })
+  if (protocol === 'http:') return plainRequest(url, { ...options, headers, lookup: resolve })
   const proxy = proxyFor({ host: hostname, port: Number(port || 443) }, environment)
   const agent = createAgent(
     { secureContext: getSecureContext(), ...(!proxy && { lookup: resolve }) },

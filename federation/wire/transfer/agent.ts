@@ -1,12 +1,6 @@
 // Creates HTTPS agents whose connections neither hang nor give up too early while they are set up.
 import { Agent, type AgentOptions } from 'node:https'
 
-/**
- * Node.js abandons each address of a host but the last after 250 ms. A satellite link without IPv6 would then never
- * reach a host that has both kinds of address.
- */
-export const CONNECT_OPTIONS = { autoSelectFamilyAttemptTimeout: 3_000 }
-
 export interface Tunnel {
   readonly proxy: URL
   /** For the proxy's response and the TLS handshake together. */
@@ -14,7 +8,7 @@ export interface Tunnel {
 }
 
 export function createAgent(options: AgentOptions, tunnel: Tunnel | undefined): Agent {
-  return tunnel ? new TunnelAgent(options, tunnel) : new Agent({ ...CONNECT_OPTIONS, ...options })
+  return tunnel ? new TunnelAgent(options, tunnel) : new Agent(options)
 }
 
 /** A request has no socket until its tunnel is open, and destroying it has no effect before then. */
