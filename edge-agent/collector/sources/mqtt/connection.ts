@@ -3,6 +3,8 @@ import { Socket } from 'node:net'
 
 import { ErrorWithSubackPacket, type IClientOptions, type MqttClient, connect } from 'mqtt'
 
+import { getErrorMessage } from '#lib/errors.ts'
+
 import type { Problem } from '../../problems.ts'
 import { toClientOptions } from './client-options.ts'
 import { MqttInbox, type Subscription } from './inbox.ts'
@@ -97,7 +99,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     )
       end = await this.#negotiate(options, { ...subscription, expirySeconds: 0 }, signal)
     this.#recordDisconnect(end)
-    return describeCause(end.cause)
+    return end.cause ? getErrorMessage(end.cause) : 'the broker closed the connection'
   }
 
   async #negotiate(
@@ -230,10 +232,4 @@ function isRejection({ cause }: Disconnect): boolean {
 
 function isReset({ code }: Cause): boolean {
   return code === 'ECONNRESET' || code === 'EPIPE'
-}
-
-/** Uses the error code if there is no message, as in the AggregateError from trying several addresses. */
-function describeCause(error: Cause | undefined): string {
-  if (!error) return 'the broker closed the connection'
-  return error.message || String(error.code)
 }
