@@ -2,20 +2,20 @@
 import { Command, Option } from 'commander'
 import { addModelArguments, addTimeoutOption, parseVersion } from '../cluster/options.ts'
 import { runAndReportErrors } from '../errors.ts'
+import { FORMATS } from './formats.ts'
 import type { PullFlags } from './pull.ts'
 
 export function createPullCommand(): Command {
   const command = new Command('pull').description(
     'download a version of an EdgeModel from a cluster, and verify its signature',
   )
-  const formats = ['onnx', 'safetensors', 'tflite']
   return addTimeoutOption(addModelArguments(command))
     .option('--version <version>', 'version to download (default: the stable version)', parseVersion)
     .addOption(
       new Option(
         '--format <format>',
         'file format (default: the extension of --out, else onnx, or safetensors for a model without a graph)',
-      ).choices(formats),
+      ).choices(FORMATS),
     )
     .option('-o, --out <file>', 'file to write (default: NAME-vVERSION.FORMAT)')
     .option('--key <file>', "public key (PEM) that must have signed the version (default: the cluster's)")

@@ -11,14 +11,8 @@ import { fsyncPath, writeDurably } from '#lib/files/durable.ts'
 import { ModelApi, type ModelApiFlags } from '../cluster/model-api.ts'
 import { ProgressBar } from '../cluster/progress-bar.ts'
 import { download } from './download.ts'
-import {
-  chooseDownload,
-  chooseFormat,
-  type Download,
-  type Format,
-  parsePublicKey,
-  verifyVersion,
-} from './verify.ts'
+import type { Format } from './formats.ts'
+import { chooseDownload, chooseFormat, type Download, parsePublicKey, verifyVersion } from './verify.ts'
 
 export interface PullFlags extends ModelApiFlags {
   version?: number

@@ -3,9 +3,7 @@ import { createPublicKey, type KeyObject } from 'node:crypto'
 import { EnvelopeError, keyId } from '#federation/artifact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import type { SignedVersion } from '#federation/wire/subresources.ts'
-
-const FORMATS = ['onnx', 'safetensors', 'tflite'] as const
-export type Format = (typeof FORMATS)[number]
+import { type Format, FORMATS } from './formats.ts'
 
 export interface Download {
   readonly file: 'model' | 'tflite'

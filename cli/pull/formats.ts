@@ -1,0 +1,2 @@
+export const FORMATS = ['onnx', 'safetensors', 'tflite'] as const
+export type Format = (typeof FORMATS)[number]
