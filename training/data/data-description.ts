@@ -2,7 +2,7 @@
 import { z } from 'zod'
 
 import { ModelError } from '../errors.ts'
-import { readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
+import { DATA_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
 import { AudioDescription, ImageDescription } from './media.ts'
 
 /** Stored in published models, so this format must stay compatible. Unknown keys are stripped. */
@@ -44,19 +44,18 @@ export type DescribedColumn = NonNullable<DataDescription['columns']>[number]
 /** The output [batch] that an autoencoder gains: the mean squared error of its reconstruction. */
 export const ANOMALY_SCORE = 'anomaly_score'
 
-const KEY = 'tributary.data'
 /** Writers omit `formatVersion` while it is 1, so that no digest changes. */
 const FORMAT_VERSION = 1
 const Versioned = z.object({ formatVersion: z.number() })
 
 /** Returns a copy of the model with its description replaced. */
 export function withDescription(model: Uint8Array, description: DataDescription): Uint8Array {
-  return withMetadata(model, KEY, JSON.stringify(DataDescription.parse(description)))
+  return withMetadata(model, DATA_KEY, JSON.stringify(DataDescription.parse(description)))
 }
 
 /** Returns undefined if the description is missing or malformed. Throws a ModelError if a newer release wrote it. */
 export function descriptionIn(model: Uint8Array): DataDescription | undefined {
-  return parseDescription(readMetadata(model, KEY))
+  return parseDescription(readMetadata(model, DATA_KEY))
 }
 
 /** Like `descriptionIn`, for the value of the metadata entry. */
@@ -65,7 +64,7 @@ export function parseDescription(value: string | undefined): DataDescription | u
   const version = Versioned.safeParse(stored).data?.formatVersion ?? FORMAT_VERSION
   if (version > FORMAT_VERSION) {
     throw new ModelError(
-      `the model's metadata ${KEY}: format version ${version} was written by a newer release of Tributary; ` +
+      `the model's metadata ${DATA_KEY}: format version ${version} was written by a newer release of Tributary; ` +
         `this one reads version ${FORMAT_VERSION}. Upgrade it`,
     )
   }

@@ -11,6 +11,7 @@ import { type Graph, type Node, quote, type TensorValue, type ValueInfo } from '
 import { attachLoss, findLossGraph, type LossNames } from './loss-graph.ts'
 import { tryTensorRecord } from './tensor-record.ts'
 import { unrollLoops } from './unroll.ts'
+import { DATA_KEY } from './proto/metadata.ts'
 import { ML_DOMAIN, readNode } from './proto/node-proto.ts'
 import { describeTensor, toElementType, readTensor, type TensorLimits } from './proto/tensor-proto.ts'
 import { findConstantWeights } from './proto/constant-weights.ts'
@@ -129,7 +130,7 @@ function toModel(proto: ModelProto, all: ModelLimits): Model {
   )
   // Old exporters also list initializers as inputs; exclude them.
   const inputs = graph.input.filter(({ name }) => !initializers.has(name))
-  const described = proto.metadataProps.find(({ key }) => key === 'tributary.data')
+  const described = proto.metadataProps.find(({ key }) => key === DATA_KEY)
   const model: Model = {
     opset,
     inputs: inputs.map((info) => readValueInfo(info, 'input', all)),

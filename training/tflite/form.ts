@@ -9,7 +9,7 @@ import { type GraphProto, type NodeProto, NodeProtoSchema, type ValueInfoProto }
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
 import { writeNode } from '../onnx/proto/graph-proto.ts'
-import { readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
+import { DATA_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
 import { readNode } from '../onnx/proto/node-proto.ts'
 import { toDataType } from '../onnx/proto/tensor-proto.ts'
 import { decodeModel, DEFAULT_LIMITS } from '../onnx/read.ts'
@@ -17,15 +17,7 @@ import { AddedOperators } from './added-operators.ts'
 import { listPorts, listTensors, type Port, type Tensor, type TfliteModel } from './file/model.ts'
 import { readTflite } from './file/read.ts'
 import { writeTflite } from './file/write.ts'
-import {
-  applyRecipe,
-  DESCRIPTION,
-  FORM_KEY,
-  type Piece,
-  SOURCE_KEY,
-  writeOmission,
-  writeRecipe,
-} from './recipe.ts'
+import { applyRecipe, FORM_KEY, type Piece, SOURCE_KEY, writeOmission, writeRecipe } from './recipe.ts'
 import { isSupported, OPSET, translate } from './translate.ts'
 
 /**
@@ -56,8 +48,9 @@ function buildForm(onnx: Uint8Array): Piece[] {
   const source = readTflite(stored, isSupported)
   const weights = findWeights(source, graph)
   const model = extend(source, graph, locateSource(source, weights, graph))
-  const description = readMetadata(onnx, DESCRIPTION)
-  const described = description === undefined ? [] : [{ name: DESCRIPTION, data: Buffer.from(description) }]
+  // A device needs the classes and thresholds, so the .tflite file has the description too.
+  const description = readMetadata(onnx, DATA_KEY)
+  const described = description === undefined ? [] : [{ name: DATA_KEY, data: Buffer.from(description) }]
   return writeTflite({ ...model, metadata: [...model.metadata, ...described] }, weights)
 }
 

@@ -1,14 +1,14 @@
 /* Imports a .tflite file as an ONNX file that remembers its origin, so that form.ts can write it back. */
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
-import { withMetadata } from '../onnx/proto/metadata.ts'
+import { DATA_KEY, withMetadata } from '../onnx/proto/metadata.ts'
 import { isScale } from '../onnx/proto/scale-names.ts'
 import { TENSOR_RECORD } from '../onnx/tensor-record.ts'
 import { writeModel } from '../onnx/write.ts'
 import { isTflite, listTensors, type TfliteModel } from './file/model.ts'
 import { assertDataWithinLimit, readTflite } from './file/read.ts'
 import { writeTflite } from './file/write.ts'
-import { DESCRIPTION, SOURCE_KEY, writeRecipe } from './recipe.ts'
+import { SOURCE_KEY, writeRecipe } from './recipe.ts'
 import { unfoldRescaling } from './rescaling.ts'
 import { isSupported, OPSET, toTensorValue, translate } from './translate.ts'
 import { separateWeights } from './weights.ts'
@@ -24,7 +24,7 @@ export interface ImportedModel {
 /** These entries describe the layout of the original file, or the data settings of an earlier version. */
 const OUTDATED_METADATA = new Set([
   ...['buffer_location', 'OfflineMemoryAllocation', 'model_control_dependencies'],
-  ...['debug_metadata', DESCRIPTION],
+  ...['debug_metadata', DATA_KEY],
 ])
 
 /**
@@ -38,7 +38,7 @@ export function toOnnx(bytes: Uint8Array, data = ''): Uint8Array {
 /** For serving a file without an EdgeModel: a published version keeps its columns, classes and thresholds. */
 export function toDescribedOnnx(bytes: Uint8Array): Uint8Array {
   const { onnx, description } = importTflite(bytes)
-  return description === undefined ? onnx : withMetadata(onnx, DESCRIPTION, description)
+  return description === undefined ? onnx : withMetadata(onnx, DATA_KEY, description)
 }
 
 /** Throws a ModelError if the file cannot be imported. */
@@ -70,7 +70,7 @@ export function importTflite(bytes: Uint8Array, data = ''): ImportedModel {
     ...dropped.map(({ name }) => `metadata ${quote(name)} describes the original file only, and was dropped`),
   ]
   const onnx = withMetadata(recorded, SOURCE_KEY, writeRecipe(writeTflite(model, weights)))
-  const described = dropped.find(({ name }) => name === DESCRIPTION)
+  const described = dropped.find(({ name }) => name === DATA_KEY)
   return { onnx, notes, description: described && Buffer.from(described.data).toString() }
 }
 

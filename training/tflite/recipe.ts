@@ -13,8 +13,6 @@ import { decodeModel, DEFAULT_LIMITS } from '../onnx/read.ts'
 export const FORM_KEY = 'tributary.tflite'
 /** The recipe of the imported file, without the operators that data settings add. */
 export const SOURCE_KEY = 'tributary.tflite.source'
-/** The data description goes into the .tflite file's metadata too: a device needs its classes and thresholds. */
-export const DESCRIPTION = 'tributary.data'
 const FORMAT_VERSION = 1
 
 const Recipe = z.object({

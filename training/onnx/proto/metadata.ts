@@ -3,6 +3,9 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { BinaryReader } from '@bufbuild/protobuf/wire'
 import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'
 
+/** The key of a model's data description. */
+export const DATA_KEY = 'tributary.data'
+
 const METADATA = ModelProtoSchema.field.metadataProps.number
 
 export function readMetadata(model: Uint8Array, key: string): string | undefined {
