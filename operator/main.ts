@@ -1,16 +1,12 @@
 // Entry point of the cloud image (`operator` and `hub`). Injects the environment, clock and randomness.
+// Each command imports its own modules, because every compiler job of the hub also starts from this file.
 import { Command } from 'commander'
 import { pino } from 'pino'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { runOwnRole } from '#lib/process/role.ts'
-import { createFetch, createSend } from '#federation/storage/http/client.ts'
 import { LOG_FORMAT } from '#lib/log.ts'
 import { createClock } from '#lib/clock.ts'
 import { HUB_ROLES } from '#hub/roles.ts'
-import { parseOperatorEnvironment } from './settings.ts'
-import { startHub } from '#hub/start.ts'
-import { parseHubEnvironment } from '#hub/settings.ts'
-import { startOperator } from './start.ts'
 
 const program = new Command('tributary').description(
   'The cloud side of Tributary: federated learning as a Kubernetes resource',
@@ -20,6 +16,8 @@ program
   .command('operator')
   .description('reconcile FederatedRounds, EdgeModels and DeviceProfiles')
   .action(async () => {
+    const { parseOperatorEnvironment } = await import('./settings.ts')
+    const { startOperator } = await import('./start.ts')
     const environment = parseOperatorEnvironment(process.env)
     const dependencies = createDependencies(environment.TRIBUTARY_LOG_LEVEL)
     const operator = await startOperator(environment, dependencies)
@@ -33,6 +31,9 @@ program
   .command('hub')
   .description('store round data, merge updates, and publish and serve model versions')
   .action(async () => {
+    const { createFetch, createSend } = await import('#federation/storage/http/client.ts')
+    const { parseHubEnvironment } = await import('#hub/settings.ts')
+    const { startHub } = await import('#hub/start.ts')
     const environment = parseHubEnvironment(process.env)
     const dependencies = createDependencies(environment.TRIBUTARY_LOG_LEVEL)
     const compilerEntry = new URL(import.meta.url)
