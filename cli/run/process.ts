@@ -30,7 +30,8 @@ export async function runAndExit(
   dependencies: Dependencies,
 ): Promise<never> {
   const exit = (status: number): never => {
-    rmSync(root, { recursive: true, force: true })
+    // A child process that is still starting may write to the compile cache in `root`.
+    rmSync(root, { recursive: true, force: true, maxRetries: 3 })
     process.exit(status)
   }
   const interrupted = new AbortController()

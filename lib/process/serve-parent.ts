@@ -1,5 +1,6 @@
 // The child side of runInChild(): receives the task, replies, and waits to be killed.
 import { readFileSync, writeFileSync } from 'node:fs'
+import { flushCompileCache } from 'node:module'
 import { Worker } from 'node:worker_threads'
 import { limitData } from '#kernels/native-kernels.ts'
 
@@ -9,6 +10,9 @@ export type Reply =
 
 /** Call this before loading any memory-intensive module. */
 export async function serveParent(perform: (work: unknown) => Promise<unknown>): Promise<void> {
+  // If the compile cache is enabled, Node.js writes it on exit, but this process is always killed. It cannot use the
+  // parent's entries either, because its V8 flags differ.
+  flushCompileCache()
   const [bytes, parent] = process.argv.slice(4).map(Number)
   limitMemory(Number(bytes) + WATCH_BYTES)
   exitWithParent(Number(parent))
