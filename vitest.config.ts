@@ -10,7 +10,10 @@ const minutes = (n: number): number => seconds(60 * n)
 const suffixed = (suffix: string): string[] => [`**/*.${suffix}.test.ts`]
 const OTHER_SUITES = ['loopback', 'cluster', 'e2e'].flatMap(suffixed)
 const EXCLUDED = [...configDefaults.exclude, '.tributary/**', 'dist/**']
-const SEED_SETUP = './build/test-runner/seed.ts'
+const SETUP = ['./build/test-runner/seed.ts', './build/test-runner/compile-cache.ts']
+
+/** Node.js loads the sources itself. Vite's runner slows every call across modules, and bypasses the compile cache. */
+const NATIVE_IMPORTS = { viteModuleRunner: false, nodeLoader: false }
 
 /** Generous poll timeout: a loaded machine can stall for many seconds, which must not fail a test. */
 const LONG_POLL = { timeout: seconds(90) }
@@ -21,9 +24,10 @@ export default defineConfig({
       {
         test: {
           name: 'unit',
+          experimental: NATIVE_IMPORTS,
           include: ['**/*.test.ts'],
           exclude: [...EXCLUDED, ...OTHER_SUITES],
-          setupFiles: ['./build/test-runner/no-sockets.ts', SEED_SETUP],
+          setupFiles: ['./build/test-runner/no-sockets.ts', ...SETUP],
           env: { ...COMPILE_CACHE_ENV, ...SOFTWARE_GPU },
           // Test files share a worker process, because reloading modules for each file dominated the run time.
           isolate: false,
@@ -38,10 +42,11 @@ export default defineConfig({
       {
         test: {
           name: 'loopback',
+          experimental: NATIVE_IMPORTS,
           include: suffixed('loopback'),
           exclude: EXCLUDED,
           globalSetup: './build/test-runner/bundles.ts',
-          setupFiles: [SEED_SETUP],
+          setupFiles: SETUP,
           env: { ...COMPILE_CACHE_ENV, ...SOFTWARE_GPU },
           // These tests mostly wait for child processes, so one worker per CPU would leave the CPUs idle.
           maxWorkers: 3,
@@ -54,9 +59,11 @@ export default defineConfig({
       {
         test: {
           name: 'cluster',
+          experimental: NATIVE_IMPORTS,
           include: suffixed('cluster'),
           exclude: EXCLUDED,
-          setupFiles: [SEED_SETUP],
+          setupFiles: SETUP,
+          env: COMPILE_CACHE_ENV,
           fileParallelism: false,
           testTimeout: minutes(3),
           hookTimeout: minutes(5),
@@ -65,6 +72,7 @@ export default defineConfig({
       {
         test: {
           name: 'e2e',
+          experimental: NATIVE_IMPORTS,
           include: suffixed('e2e'),
           exclude: EXCLUDED,
           // Test files can run in parallel, because they do not share a cluster and spend most of their time waiting.
