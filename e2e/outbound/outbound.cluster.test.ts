@@ -37,8 +37,9 @@ describe('a campaign in an isolated network namespace', () => {
   it.each(PROGRAMS)(
     '$name connects only to $peers and creates no files outside its directories',
     ({ name, peers }) => {
-      // The test is only meaningful if ONNX Runtime was loaded. The fetcher is the only program that never loads it.
-      expect(reports[name]).toEqual({ peers, loadedOnnxRuntime: name !== 'fetcher', made: [] })
+      // The test is only meaningful if ONNX Runtime was loaded. The operator and the fetcher never load it.
+      const loadedOnnxRuntime = name !== 'operator' && name !== 'fetcher'
+      expect(reports[name]).toEqual({ peers, loadedOnnxRuntime, made: [] })
     },
   )
 })
