@@ -1,5 +1,7 @@
-// All cluster and build state is in one git-ignored directory, so deleting the checkout deletes the state too.
+// All cluster and build state is in one git-ignored directory, so deleting the checkout deletes the state too. Only
+// what is slow to make and independent of the checkout is in the user's cache directory.
 import { createHash } from 'node:crypto'
+import os from 'node:os'
 import path from 'node:path'
 
 export const checkoutFolder = path.resolve(import.meta.dirname, '..', '..')
@@ -7,6 +9,10 @@ export const stateFolder = path.join(checkoutFolder, '.tributary')
 export const binFolder = path.join(stateFolder, 'bin')
 export const imagesFolder = path.join(stateFolder, 'images')
 export const toolModulesFolder = path.join(checkoutFolder, 'build', 'tools', 'modules')
+
+const cacheHome = process.env['XDG_CACHE_HOME'] ?? path.join(os.homedir(), '.cache')
+export const cacheFolder = path.join(cacheHome, 'tributary')
+export const toolCacheFolder = path.join(cacheFolder, 'bin')
 
 export function clusterFolder(clusterName: string): string {
   return path.join(stateFolder, 'clusters', clusterName)

@@ -1,9 +1,8 @@
 // Cluster CLI used by the Makefile: up, down, status, tools, apiserver.
-import os from 'node:os'
-import path from 'node:path'
 import { Command, Option } from 'commander'
 import { startApiServer } from './api-server.ts'
 import type { ProviderName } from './cluster.ts'
+import { toolCacheFolder } from '#build/common/paths.ts'
 import { createProgress } from '#build/common/progress.ts'
 import { attachCluster, chooseProvider } from './providers.ts'
 import { apiServerTools, kindTools, netnsTools } from '#build/tools/tool-list.ts'
@@ -16,8 +15,6 @@ const progress = createProgress({
   write: (text) => process.stderr.write(text),
   now: () => performance.now(),
 })
-const cacheHome = process.env['XDG_CACHE_HOME'] ?? path.join(os.homedir(), '.cache')
-const toolCacheFolder = path.join(cacheHome, 'tributary', 'bin')
 
 interface ClusterFlags {
   readonly name: string

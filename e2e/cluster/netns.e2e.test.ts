@@ -12,6 +12,7 @@ import { listClusterResources } from './netns/cleanup.ts'
 import { netnsLayout } from './netns/layout.ts'
 import { netnsProvider } from './netns/provider.ts'
 import { killProcess } from './process-record.ts'
+import { toolCacheFolder } from '#build/common/paths.ts'
 import { silentProgress } from '#build/common/progress.ts'
 import { CommandError } from '#build/common/run.ts'
 import { edgeRoleLabel, type Topology } from './topology.ts'
@@ -28,12 +29,11 @@ const topology: Topology = {
 }
 const edges = ['edge-a1', 'edge-b1']
 const layout = netnsLayout(name)
-const cacheHome = process.env['XDG_CACHE_HOME'] ?? path.join(os.homedir(), '.cache')
 const settings = {
   name,
   topology,
   progress: silentProgress,
-  toolCacheFolder: path.join(cacheHome, 'tributary', 'bin'),
+  toolCacheFolder,
 }
 const nothing = { processes: [], links: [], namespaces: [], controlGroups: [], mounts: [], files: [] }
 const unavailable = await netnsProvider.unavailable()

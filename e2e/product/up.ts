@@ -1,7 +1,6 @@
 // Creates or reuses a cluster and installs Tributary on it, for the demo and the e2e tests. Idempotent.
-import os from 'node:os'
-import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { toolCacheFolder } from '#build/common/paths.ts'
 import type { Progress } from '#build/common/progress.ts'
 import { chooseProvider } from '#e2e/cluster/providers.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
@@ -25,19 +24,11 @@ const SHARED: ClusterChoice = { name: CLUSTER, topology: defaultTopology }
 export async function clusterUp(progress: Progress, choice = SHARED): Promise<Cluster> {
   const provider = await chooseProvider()
   progress.note(`cluster "${choice.name}" (provider: ${provider.name})`)
-  return provider.up({ ...settings(progress, choice.name), topology: choice.topology })
+  return provider.up({ name: choice.name, progress, toolCacheFolder, topology: choice.topology })
 }
 
 export async function clusterDown(progress: Progress, name = CLUSTER): Promise<void> {
-  await (await chooseProvider()).down(settings(progress, name))
-}
-
-function settings(
-  progress: Progress,
-  name: string,
-): { name: string; progress: Progress; toolCacheFolder: string } {
-  const cacheHome = process.env['XDG_CACHE_HOME'] ?? path.join(os.homedir(), '.cache')
-  return { name, progress, toolCacheFolder: path.join(cacheHome, 'tributary', 'bin') }
+  await (await chooseProvider()).down({ name, progress, toolCacheFolder })
 }
 
 /** Builds both images, loads them onto every node and installs the chart. */
