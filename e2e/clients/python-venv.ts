@@ -1,13 +1,14 @@
-// Caches one Python venv per set of pinned requirements, under .tributary/bench-venv. If TRIBUTARY_BENCH_PYTHON is set,
+// Caches one Python venv per set of pinned requirements, for all checkouts. If TRIBUTARY_BENCH_PYTHON is set,
 // benchmarks use that interpreter without checking its packages.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { access, chmod, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
+import { cacheFolder } from '#build/common/paths.ts'
 
 const run = promisify(execFile)
-const VENVS = new URL('../../.tributary/bench-venv/', import.meta.url).pathname
+const VENVS = join(cacheFolder, 'venvs')
 const INSTALL_TIMEOUT_MS = 30 * 60_000
 
 /** Disables telemetry in the compared frameworks and their libraries. */

@@ -1,10 +1,10 @@
 // Extracts a commit and builds it with its own lock file, so its programs can run alongside the current ones.
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, rename, rm, symlink } from 'node:fs/promises'
+import { mkdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isDeepStrictEqual } from 'node:util'
 
-import { checkoutFolder, stateFolder } from '#build/common/paths.ts'
+import { withLockWaiting } from '#build/common/lock.ts'
+import { cacheFolder, checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 
 /** The first release (0.1.0), which is the oldest version to upgrade from. */
@@ -37,11 +37,19 @@ export async function hasCommit(commit: string): Promise<boolean> {
   )
 }
 
-/** Returns a cached directory that contains the commit's sources and bundled programs. */
+/** Returns a directory that contains the commit's sources and bundled programs. All checkouts share it. */
 export async function ensureSources(commit: string): Promise<string> {
-  const folder = join(stateFolder, 'releases', commit)
+  const folder = join(cacheFolder, 'releases', commit)
   if (existsSync(folder)) return folder
-  const tempDir = `${folder}.${process.pid}`
+  const lock = { file: `${folder}.lock`, what: `building ${commit}`, limitMs: 2 * INSTALL_TIMEOUT_MS }
+  await withLockWaiting(lock, async () => {
+    if (!existsSync(folder)) await buildCommit(commit, folder)
+  })
+  return folder
+}
+
+async function buildCommit(commit: string, folder: string): Promise<void> {
+  const tempDir = `${folder}.partial`
   await rm(tempDir, { recursive: true, force: true })
   await mkdir(tempDir, { recursive: true })
   await git('archive', '--output', join(tempDir, 'sources.tar'), commit)
@@ -51,12 +59,7 @@ export async function ensureSources(commit: string): Promise<string> {
   await run(process.execPath, [findPath(tempDir, 'build/images/bundle.ts', 'e2e/images/bundle.ts')], {
     cwd: tempDir,
   })
-  // A concurrent test may have created the same directory first.
-  await rename(tempDir, folder).catch(async (error: unknown) => {
-    if (!existsSync(folder)) throw error
-    await rm(tempDir, { recursive: true, force: true })
-  })
-  return folder
+  await rename(tempDir, folder)
 }
 
 /** Finds a file that has moved since 0.2.0. Returns `current` if it exists in `sources`, otherwise `released`. */
@@ -74,24 +77,12 @@ export async function readFileAt(commit: string, path: string): Promise<string> 
 }
 
 async function installPackages(folder: string): Promise<void> {
-  const [wanted, present] = [await readLockedPackages(folder), await readLockedPackages(checkoutFolder)]
-  if (Object.entries(wanted).every(([path, entry]) => isDeepStrictEqual(entry, present[path]))) {
-    await symlink(join(checkoutFolder, 'node_modules'), join(folder, 'node_modules'))
-    return
-  }
   // Run npm in the extracted directory, so that it reads the commit's own .npmrc.
   await run('npm', ['ci', '--loglevel=error', '--prefix', folder], {
     cwd: folder,
     environment: { ONNXRUNTIME_NODE_INSTALL: 'skip' },
     timeoutMs: INSTALL_TIMEOUT_MS,
   })
-}
-
-/** Omits the lock file's root entry, whose version differs between releases. */
-async function readLockedPackages(folder: string): Promise<Record<string, unknown>> {
-  const lock = await readFile(join(folder, 'package-lock.json'), 'utf8')
-  const { packages } = JSON.parse(lock) as { packages: Record<string, unknown> }
-  return Object.fromEntries(Object.entries(packages).filter(([path]) => path !== ''))
 }
 
 async function git(...args: readonly string[]): Promise<string> {
