@@ -24,8 +24,6 @@ import { servePersonalized } from './personal-scenario.ts'
 import { deleteNamespaceWithoutHub, pushToNodes } from './push-scenario.ts'
 import { ALLOW_TRAINERS } from './trainer/campaign.ts'
 import { SECRET, trainInContainers } from './trainer/scenario.ts'
-import { reconnectZone } from './zone-partition.ts'
-import { loseControllerNode, partitionZone } from './zone-scenarios.ts'
 
 const MINUTE = 60_000
 
@@ -36,10 +34,7 @@ let wasUp: boolean
 let baselineDigest: string | undefined
 
 beforeAll(async () => {
-  const existing = await attachCluster(CLUSTER)
-  wasUp = existing !== undefined
-  // A killed test run may have left a zone partitioned, which would block cluster startup.
-  if (existing) await reconnectZone(existing, 'zone-b').catch(() => undefined)
+  wasUp = (await attachCluster(CLUSTER)) !== undefined
   cluster = await clusterUp(silentProgress)
   await productUp(cluster, silentProgress, ALLOW_TRAINERS)
   test = await copyDataToNodes(cluster, EXAMPLE, 1)
@@ -197,32 +192,6 @@ describe('nodes with sensors and actuators', () => {
     }))
 })
 
-describe('a campaign in zones', () => {
-  it("survives the loss of an edge controller's node without duplicate updates or serving downtime", () =>
-    withNamespace('e2e-controller', async (ref) => {
-      const result = await loseControllerNode(cluster, ref, 'zone-a')
-      expect(result.without).toMatchObject({ updates: 3 })
-      expect(result.serving).toBe(true)
-      expect(result.after.epoch).toBeGreaterThan(result.before.epoch)
-      expect(result.after.node).not.toBe(result.before.node)
-      expect(result.again).toMatchObject({ updates: 4, wanted: 4 })
-      expect(result.surplus).toBe(0)
-      expect(result.described).toContain('ControllerReplaced')
-    }))
-
-  it('continues during a zone partition and merges the late updates afterwards', () =>
-    withNamespace('e2e-zone', async (ref) => {
-      const result = await partitionZone(cluster, ref, 'zone-b')
-      // Do not check the expected update count: a second attempt, if one is needed, includes only Ready nodes.
-      expect(result.missed.updates).toBe(2)
-      // The zone has two nodes. On a slow machine, a node of the other zone can miss the next deadline and be late too.
-      expect(result.late.counted).toBeGreaterThanOrEqual(2)
-      expect(result.late.dropped).toBe(0)
-      expect(result.served.failures).toEqual([])
-      expect(result.served.asked).toBeGreaterThan(0)
-    }))
-})
-
 describe('a container trainer', () => {
   it('trains in zones despite kills, sees only its file, leaks no text, and runs only if it is allowed', () =>
     withNamespace('e2e-trainer', async (ref) => {
@@ -296,9 +265,6 @@ describe.concurrent('after the campaigns', () => {
 })
 
 afterAll(async () => {
-  // Reconnect all nodes, so that a failed run does not break the next one.
-  for (const node of edgeNodes(cluster)) await cluster.reconnectNode(node)
-  await reconnectZone(cluster, 'zone-b')
   // Delete the cluster only if the tests created it.
   if (!wasUp) await clusterDown(silentProgress)
 }, 10 * MINUTE)

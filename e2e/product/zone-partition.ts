@@ -19,7 +19,7 @@ export async function withZonePartition<T>(
 }
 
 /** Reconnects the zone. Does nothing if it is not partitioned. */
-export async function reconnectZone(cluster: Cluster, zone: string): Promise<void> {
+async function reconnectZone(cluster: Cluster, zone: string): Promise<void> {
   await updateFirewall(cluster, zone, '--delete')
 }
 

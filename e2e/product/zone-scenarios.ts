@@ -1,4 +1,4 @@
-// Scenarios in which a controller's node or a zone's uplink fails. The assertions are in main.e2e.test.ts.
+// Scenarios in which a controller's node or a zone's uplink fails. `make faults T=e2e/faults/outages` checks the results.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { fetchOnNode } from '../cluster/fetch-on-node.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'

@@ -1,6 +1,6 @@
 /*
  * `make faults T=e2e/faults/outages`: partitions a zone from the cloud for a whole round, then removes an edge
- * controller's node mid-round. Runs the same scenarios as `make test` on a dedicated cluster and records the numbers.
+ * controller's node mid-round.
  */
 import { row, type Row } from '#build/report/rows.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
@@ -46,7 +46,10 @@ function partitionRows({ missed, late, served }: ZonePartitionResult): Row[] {
     row({
       name: 'late updates from that zone counted under lateUpdates',
       ...{ value: late.counted, goal: NODES_PER_ZONE, unit: 'updates' },
-      note: `${String(late.dropped)} were dropped`,
+    }),
+    row({
+      name: 'late updates dropped',
+      ...{ value: late.dropped, goal: 0, unit: 'updates', direction: 'atMost' },
     }),
     row({
       name: 'availability of its agents during the partition',
@@ -56,12 +59,29 @@ function partitionRows({ missed, late, served }: ZonePartitionResult): Row[] {
   ]
 }
 
-function controllerLossRows({ before, after, without, surplus }: ControllerLossResult): Row[] {
+function controllerLossRows(result: ControllerLossResult): Row[] {
+  const { before, after, without, serving, again, surplus, described } = result
+  const missed = Object.entries({
+    'a new epoch': after.epoch > before.epoch,
+    'a controller on another node': after.node !== before.node,
+    'the event ControllerReplaced': described.includes('ControllerReplaced'),
+    'a ready agent on the lost node': serving,
+    'all nodes requested after its return': again.wanted === NODE_COUNT,
+  }).flatMap(([name, wasSeen]) => (wasSeen ? [] : [name]))
   return [
     row({
       name: 'updates after losing the controller node, from 3 connected nodes',
       ...{ value: without.updates, goal: NODE_COUNT - 1, unit: 'updates' },
       note: `the controller of ${before.zone} moved from ${before.node} to ${after.node}, epoch ${String(before.epoch)} to ${String(after.epoch)}`,
+    }),
+    row({
+      name: 'updates after that node returns',
+      ...{ value: again.updates, goal: NODE_COUNT, unit: 'updates' },
+    }),
+    row({
+      name: 'failed checks of the failover: epoch, node, event, agent readiness, rejoining',
+      ...{ value: missed.length, goal: 0, unit: 'checks', direction: 'atMost' },
+      note: missed.map((name) => `expected ${name}`).join(', '),
     }),
     row({
       name: 'updates beyond the requested number',
