@@ -10,7 +10,7 @@ import {
   loseControllerNode,
   type ZonePartitionResult,
   partitionZone,
-} from '#e2e/product/zone-scenarios.ts'
+} from './zone-scenarios.ts'
 import { step } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'
 

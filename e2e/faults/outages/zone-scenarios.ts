@@ -1,11 +1,17 @@
-// Scenarios in which a controller's node or a zone's uplink fails. `make faults T=e2e/faults/outages` checks the results.
+// Scenarios in which a controller's node or a zone's uplink fails. main.ts checks the results.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import { fetchOnNode } from '../cluster/fetch-on-node.ts'
+import { fetchOnNode } from '#e2e/cluster/fetch-on-node.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { startCampaign } from './campaign-namespace.ts'
-import { getRound, waitForCompletion, waitForRollout, waitForRound, type Ref } from './campaign-status.ts'
-import { listObjects } from './install.ts'
+import { startCampaign } from '#e2e/product/campaign-namespace.ts'
+import {
+  getRound,
+  waitForCompletion,
+  waitForRollout,
+  waitForRound,
+  type Ref,
+} from '#e2e/product/campaign-status.ts'
+import { listObjects } from '#e2e/product/install.ts'
 import { getZoneNodes, withZonePartition } from './zone-partition.ts'
 
 const MINUTE = 60_000
