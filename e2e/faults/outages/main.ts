@@ -44,6 +44,15 @@ function partitionRows({ missed, late, served }: ZonePartitionResult): Row[] {
       note: `${String(missed.wanted)} requested`,
     }),
     row({
+      name: 'updates in that round beyond those of the connected zone',
+      ...{
+        value: missed.updates - (NODE_COUNT - NODES_PER_ZONE),
+        goal: 0,
+        unit: 'updates',
+        direction: 'atMost',
+      },
+    }),
+    row({
       name: 'late updates from that zone counted under lateUpdates',
       ...{ value: late.counted, goal: NODES_PER_ZONE, unit: 'updates' },
     }),
