@@ -1,0 +1,59 @@
+// A comparison of campaigns, as plain JSON. Lists named `values` are in the order of `campaigns`.
+import type { Curve } from '../curve.ts'
+
+export const MAX_COMPARED = 10
+
+export interface ComparedCampaign {
+  /** Unique in the comparison: the name, with the namespace or the start of the UID where needed. */
+  label: string
+  namespace: string
+  name: string
+  uid: string
+  /** True if only the CampaignRecord remains. */
+  deleted: boolean
+  task: string
+  phase: string
+  model?: string | undefined
+  /** Such as v4. */
+  modelVersion?: string | undefined
+  /** RFC 3339. */
+  startedAt?: string | undefined
+  plannedRounds: number
+  /** Totals up to the last finished round. */
+  seconds?: number | undefined
+  bytes?: number | undefined
+  curve: Curve
+  /** The metrics of a trivial predictor. */
+  baseline?: { type: string; metrics: Record<string, number> } | undefined
+}
+
+export interface MetricSummary {
+  /** The value in the last round that has the metric. */
+  last: number
+  /** Among the curve's points. Absent if the metric's direction is unknown. */
+  best?: { round: number; value: number } | undefined
+}
+
+export interface ComparedMetric {
+  name: string
+  better?: 'Higher' | 'Lower' | undefined
+  /** Null for a campaign without this metric. */
+  values: (MetricSummary | null)[]
+}
+
+export interface DifferingSetting {
+  /** Below spec, such as training.optimizer.learningRate. */
+  path: string
+  /** Formatted for display; null where the field is unset. */
+  values: (string | null)[]
+}
+
+export interface Comparison {
+  formatVersion: 1
+  campaigns: ComparedCampaign[]
+  /** Every metric of any campaign. The first is the one to show by default. */
+  metrics: ComparedMetric[]
+  settings: DifferingSetting[]
+  /** Sentences on what limits the comparison: different tasks or data sets, missing metrics, omitted rounds. */
+  notes: string[]
+}

@@ -1,0 +1,54 @@
+// The output of the diagnosis. All strings are plain text, and may quote the cluster: escape them for display.
+
+/** Most urgent first. Critical: work has stopped. Warning: it continues, but degraded. Info: an expected wait. */
+export const SEVERITIES = ['Critical', 'Warning', 'Info'] as const
+export type Severity = (typeof SEVERITIES)[number]
+
+export type ObjectKind = 'FederatedRound' | 'EdgeModel' | 'DeviceProfile'
+
+/** What a finding is about. The namespace of Hub and Operator is the installation's, or empty if unknown. */
+export interface Subject {
+  kind: ObjectKind | 'Hub' | 'Operator'
+  namespace: string
+  name: string
+}
+
+/** An object that has a problem only because of a finding's cause. */
+export interface Effect {
+  object: Subject
+  /** The reason that this object's own status gives. */
+  reason: string
+}
+
+/** Nodes with the same problem. Statuses name at most 50 nodes, so a larger fleet may have more. */
+export interface NodeGroup {
+  reason: string
+  nodes: string[]
+  /** The report of the first node. */
+  message: string
+}
+
+/** One root cause. It is reported once, however many objects it affects. */
+export interface Finding {
+  /** Unique in a diagnosis, and the same for as long as the problem lasts. */
+  id: string
+  /** Where the cause is, and so where to act. */
+  object: Subject
+  severity: Severity
+  /** CamelCase: a condition's reason, or one that the diagnosis derives, such as OperatorDown. */
+  reason: string
+  /** One or two sentences. */
+  cause: string
+  /** The evidence, usually the condition's message. */
+  detail?: string | undefined
+  /** The next step, as a sentence. */
+  next: string
+  /** A shell command for the next step. */
+  command?: string | undefined
+  /** RFC 3339. */
+  since?: string | undefined
+  /** The largest group first. */
+  nodes: NodeGroup[]
+  /** Other objects that suffer from this cause. */
+  affected: Effect[]
+}

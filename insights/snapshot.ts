@@ -1,0 +1,81 @@
+// The input of the diagnosis: the objects that one user can read, at one moment. Objects from the API server fit as
+// they are.
+import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
+import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+
+export interface Metadata {
+  name: string
+  namespace?: string | undefined
+  uid?: string | undefined
+  generation?: number | undefined
+  creationTimestamp?: string | undefined
+  deletionTimestamp?: string | undefined
+  labels?: Record<string, string> | undefined
+}
+
+interface Resource<Spec, Status> {
+  metadata: Metadata
+  spec: Spec
+  status?: Status | undefined
+}
+
+export type Campaign = Resource<FederatedRoundSpec, FederatedRoundStatus>
+export type Model = Resource<EdgeModelSpec, EdgeModelStatus>
+export type Profile = Resource<DeviceProfileSpec, DeviceProfileStatus>
+
+/** A pod of the hub or the operator, which its label `app.kubernetes.io/component` tells apart. */
+export interface SystemPod {
+  metadata: Metadata
+  status?:
+    | {
+        phase?: string | undefined
+        conditions?: readonly PodCondition[] | undefined
+        containerStatuses?: readonly ContainerStatus[] | undefined
+      }
+    | undefined
+}
+
+interface PodCondition {
+  type: string
+  status: string
+  message?: string | undefined
+  lastTransitionTime?: string | undefined
+}
+
+interface ContainerStatus {
+  restartCount?: number | undefined
+  state?: { waiting?: { reason?: string | undefined } | undefined } | undefined
+  lastState?: { terminated?: { reason?: string | undefined; exitCode: number } | undefined } | undefined
+}
+
+/** The Lease that the leading operator renews. */
+export interface OperatorLease {
+  metadata: Metadata
+  spec?:
+    | {
+        holderIdentity?: string | null | undefined
+        leaseDurationSeconds?: number | null | undefined
+        renewTime?: string | null | undefined
+      }
+    | undefined
+}
+
+/** What is known of the installation. A part is absent if the user may not read it. */
+export interface SystemState {
+  namespace?: string | undefined
+  pods?: readonly SystemPod[] | undefined
+  lease?: OperatorLease | undefined
+  /** Unix milliseconds when the lease was read, if earlier than the snapshot's `now`. */
+  readAt?: number | undefined
+}
+
+/** Must hold all three kinds of each namespace that it covers: a missing object counts as deleted. */
+export interface FleetSnapshot {
+  /** Unix milliseconds. */
+  now: number
+  campaigns: readonly Campaign[]
+  models: readonly Model[]
+  profiles: readonly Profile[]
+  system?: SystemState | undefined
+}
