@@ -13,7 +13,7 @@ const TOKEN_HOLDERS = '^edge-agent/fetcher/|^federation/wire/((token|channel|str
 // Top-level directories, as regular expression alternatives.
 const PROGRAMS = 'operator|hub|edge-agent'
 const CLUSTER = `lib|crds|kernels|training|datasets|federation|${PROGRAMS}`
-const LOCAL = 'local|simulation|cli'
+const LOCAL = 'local|simulation|insights|dashboard|cli'
 const TOOLING = 'build|e2e|bench'
 
 const KINDS = ['federated-round', 'edge-model', 'device-profile']
@@ -48,7 +48,8 @@ const rules = [
   rule(
     'no-development-package-in-product',
     'Development dependencies are not shipped.',
-    sourcesUnder(`${CLUSTER}|${LOCAL}`),
+    // The pages are shipped as a bundle.
+    { ...under(`${CLUSTER}|${LOCAL}`), pathNot: `^dashboard/web/|${TEST}` },
     { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['type-only'] },
   ),
   rule('no-import-of-main', 'Importing an entry point would run it.', {}, { path: '(^|/)main\\.ts$' }),
@@ -83,7 +84,21 @@ const rules = [
     under(`${CLUSTER}|charts`),
     under(LOCAL),
   ),
-  rule('no-import-of-cli', 'The CLI is the top layer.', under('local|simulation'), under('cli')),
+  rule(
+    'no-import-of-cli',
+    'The CLI is the top layer.',
+    under('local|simulation|insights|dashboard'),
+    under('cli'),
+  ),
+  rule(
+    'insights-are-pure',
+    'The terminal, the dashboard server and the browser share this code.',
+    sourcesUnder('insights'),
+    { pathNot: '^(insights|crds)/', dependencyTypesNot: ['type-only'] },
+  ),
+  rule('no-node-in-pages', 'The pages run in a browser.', sourcesUnder('dashboard/web'), {
+    dependencyTypes: ['core'],
+  }),
   rule('no-simulation-in-local', 'Simulations build on local/.', sourcesUnder('local'), under('simulation')),
   rule('lib-is-independent', 'lib/ is general code; it may use only the kernels.', sourcesUnder('lib'), {
     pathNot: '^(lib|kernels)/|node_modules/',
@@ -238,7 +253,7 @@ export default {
   forbidden: rules,
   options: {
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '^(\\.tributary|dist)/' },
+    exclude: { path: '^(\\.tributary|dist|dashboard/assets)/' },
     tsPreCompilationDeps: true,
     enhancedResolveOptions: {
       exportsFields: ['exports'],

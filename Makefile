@@ -7,7 +7,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 
 # T limits a target to a directory or a file: make test T=operator/kube, make lint T=federation/wire.
 T ?=
-FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent local simulation cli charts build e2e examples bench)
+FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent local simulation insights dashboard cli charts build e2e examples bench)
 GENERATED := crds wire chart cli
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
@@ -64,6 +64,7 @@ lint: $(LINTS:%=lint-%) ## Check types, lint rules, import boundaries, dead code
 
 lint-types: deps
 	tsc --noEmit
+	tsc --noEmit --project dashboard/web
 
 lint-rules: deps
 	eslint --max-warnings 0 $(or $(T),.)
@@ -129,7 +130,7 @@ deps-demo:
 	@build/test-runner/install.sh demo
 
 clean: ## Remove build and test output, but keep the cluster tools (.tributary)
-	rm -rf dist coverage .tributary/test-results kernels/native/*.node
+	rm -rf dist coverage dashboard/assets .tributary/test-results kernels/native/*.node
 
 help: ## Print this help
 	@awk 'BEGIN { FS = ":.*## " } \

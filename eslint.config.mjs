@@ -3,6 +3,7 @@
 import comments from '@eslint-community/eslint-plugin-eslint-comments/configs'
 import js from '@eslint/js'
 import { defineConfig, globalIgnores } from 'eslint/config'
+import reactHooks from 'eslint-plugin-react-hooks'
 import tseslint from 'typescript-eslint'
 import { branchesRule } from './e2e/architecture/branches-rule.mjs'
 
@@ -27,6 +28,10 @@ const RANDOMNESS = {
 const MOCKED_MODULE = {
   selector: "CallExpression[callee.object.name='vi'][callee.property.name=/^(mock|doMock)$/]",
   message: 'Module mocks leak into other test files; inject the dependency as a parameter.',
+}
+const RAW_HTML = {
+  selector: '[name=/^(dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML)$/]',
+  message: 'Names and messages from the cluster must stay text; render them as children.',
 }
 const PURE = [
   {
@@ -59,13 +64,23 @@ const PRODUCT = [
   'edge-agent/**/*.ts',
   'local/**/*.ts',
   'simulation/**/*.ts',
+  'insights/**/*.ts',
+  'dashboard/**/*.{ts,tsx}',
   'cli/**/*.ts',
 ]
 const TESTS = ['**/*.test.ts', '**/testing/**/*.ts', '**/*.case.ts', '**/contract.ts']
-const ENTRIES = ['**/main.ts']
+const ENTRIES = ['**/main.{ts,tsx}']
 
 export default defineConfig(
-  globalIgnores(['node_modules/', '.tributary/', 'dist/', 'coverage/', '**/generated/', 'charts/tributary/']),
+  globalIgnores([
+    'node_modules/',
+    '.tributary/',
+    'dist/',
+    'coverage/',
+    '**/generated/',
+    'charts/tributary/',
+    'dashboard/assets/',
+  ]),
   js.configs.recommended,
   comments.recommended,
   {
@@ -75,7 +90,7 @@ export default defineConfig(
     },
   },
   {
-    files: ['**/*.ts'],
+    files: ['**/*.{ts,tsx}'],
     plugins: { tributary: { rules: { branches: branchesRule } } },
     extends: [tseslint.configs.strictTypeChecked, tseslint.configs.stylisticTypeChecked],
     languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
@@ -124,6 +139,15 @@ export default defineConfig(
         'error',
         { considerDefaultExhaustiveForUnions: false },
       ],
+    },
+  },
+  {
+    files: ['dashboard/web/**/*.{ts,tsx}'],
+    plugins: { 'react-hooks': reactHooks },
+    rules: {
+      'react-hooks/rules-of-hooks': 'error',
+      'react-hooks/exhaustive-deps': 'error',
+      'no-restricted-syntax': ['error', ENVIRONMENT, ...CLOCK, RANDOMNESS, RAW_HTML],
     },
   },
   { files: ENTRIES, rules: { 'no-restricted-syntax': 'off' } },

@@ -5,6 +5,7 @@ import path from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { SHIPPED_FILES } from '../../examples/shipped-files.ts'
 import { checkoutFolder } from '../common/paths.ts'
+import { buildAssets } from '../dashboard/assets.ts'
 
 export const images = ['operator', 'edge-agent'] as const
 export type ImageName = (typeof images)[number]
@@ -70,11 +71,12 @@ export async function bundleImages(): Promise<void> {
   )
 }
 
-/** Bundles the CLI and copies the examples and tributary-fl next to it, where `tributary new` looks for them. */
+/** Bundles the CLI, and puts the dashboard's pages, the examples and tributary-fl next to it, where it looks for them. */
 export async function bundleCli(dir: string): Promise<void> {
   const output = path.join(dir, 'main.mjs')
   await bundle(path.join(checkoutFolder, 'cli', 'main.ts'), output)
   await chmod(output, 0o755)
+  await buildAssets(path.join(dir, 'assets'))
   for await (const file of glob(SHIPPED_FILES, { cwd: checkoutFolder })) {
     await cp(path.join(checkoutFolder, file), path.join(dir, file))
   }

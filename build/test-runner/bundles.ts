@@ -4,7 +4,9 @@ import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { checkoutFolder } from '../common/paths.ts'
+import { buildAssets } from '../dashboard/assets.ts'
 import { bundleTogether } from '../images/bundle.ts'
+import { ASSET_DIRECTORY } from '#dashboard/asset-directory.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
 import { BUNDLES, bundleName, COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
 
@@ -15,7 +17,10 @@ export default async function setup(): Promise<void> {
   const dir = join(checkoutFolder, '.tributary', 'test-bundles')
   await mkdir(dir, { recursive: true })
   await ensureAddon()
-  await linkAddon(dir)
+  await buildAssets(ASSET_DIRECTORY)
+  // Bundles load the native add-on and the dashboard's pages from their own directory.
+  await replaceLink(join(dir, 'native'), join(checkoutFolder, 'kernels', 'native'))
+  await replaceLink(join(dir, 'assets'), ASSET_DIRECTORY)
   // Build in a staging directory and move the entry files last, so a concurrent run never sees a partial bundle.
   const staging = `${dir}.${process.pid}`
   const entries = [...PROGRAMS, ...TEST_PROGRAMS].map((entry) => [
@@ -39,9 +44,7 @@ async function warmCompileCache(program: string): Promise<void> {
   await promisify(execFile)(process.execPath, [program, '--help'], { env, timeout: 120_000 })
 }
 
-/** Bundles load the native add-on from their own directory. */
-async function linkAddon(dir: string): Promise<void> {
-  const link = join(dir, 'native')
+async function replaceLink(link: string, target: string): Promise<void> {
   await rm(link, { force: true })
-  await symlink(join(checkoutFolder, 'kernels', 'native'), link)
+  await symlink(target, link)
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # install.sh [cluster|demo]: installs missing system tools with apt-get if possible (npm; for clusters also Go), then
-# the packages in package-lock.json, including the Node.js that runs everything else, and compiles the native kernels.
+# the packages in package-lock.json, including the Node.js that runs everything else, and builds the native kernels
+# and the dashboard's pages.
 # The demo needs only npm and the production dependencies. Idempotent.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -92,3 +93,4 @@ fi
 if [ "${1-}" != demo ] || command -v cc > /dev/null; then
   node_modules/.bin/node kernels/native/build.ts
 fi
+node_modules/.bin/node build/dashboard/main.ts
