@@ -1,8 +1,8 @@
 // Defines the arguments of `tributary rollout`, which also runs as the plugin `kubectl tributary rollout`.
 import { Command, InvalidArgumentError } from 'commander'
+import type { Action } from '#crds/edge-model/rollout-change.ts'
 import { addModelArguments, parseDuration, parseVersion, stripLeadingEquals } from '../cluster/options.ts'
 import { runAndReportErrors } from '../errors.ts'
-import type { Action } from './patch.ts'
 import type { ChangeFlags, StatusFlags } from './rollout.ts'
 
 export function createRolloutCommand(): Command {

@@ -1,12 +1,12 @@
 // Watches and controls an EdgeModel rollout. The commands write only by patching spec.rollout.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Registry } from 'prom-client'
+import { planChange, type Action, type ActionFlags } from '#crds/edge-model/rollout-change.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import { isConflict } from '#operator/kube/errors.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { edgeModels, type EdgeModelResource } from '#operator/runtime/custom-resources.ts'
 import { type ConnectionFlags, loadConnection, USER_AGENT } from '../cluster/connection.ts'
-import { planChange, type Action, type ActionFlags } from './patch.ts'
 import { describeRollout } from './status.ts'
 
 export interface ChangeFlags extends ConnectionFlags, ActionFlags {}

@@ -1,12 +1,13 @@
 import { expect, it } from 'vitest'
-import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
-import { minimalModel } from '#crds/testing/manifests.ts'
-import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
-import { planChange, type Action, type ActionFlags } from './patch.ts'
+import type { EdgeModelStatus } from './edge-model.ts'
+import { minimalModel } from '../testing/manifests.ts'
+import { planChange, type Action, type ActionFlags } from './rollout-change.ts'
+
+type Model = Parameters<typeof planChange>[1]
 
 const NOW = '2026-01-02T03:04:05Z'
 
-function createModel(versions: number[], status: EdgeModelStatus = {}): EdgeModelResource {
+function createModel(versions: number[], status: EdgeModelStatus = {}): Model {
   return {
     ...minimalModel({ rollout: {} }),
     status: {

@@ -1,8 +1,7 @@
 // Turns a rollout command into a merge patch of spec.rollout. Pure. Throws if the current state forbids the command.
-import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
-import type { Rollout } from '#crds/edge-model/rollout.ts'
-import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
-import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
+import type { EdgeModelSpec, EdgeModelStatus } from './edge-model.ts'
+import type { Rollout } from './rollout.ts'
+import { RECOVERY_REASONS } from './recovery.ts'
 
 export type Action = 'abort' | 'reject' | 'retry' | 'promote' | 'undo'
 
@@ -12,7 +11,13 @@ export interface ActionFlags {
   full?: boolean
 }
 
-interface Change {
+interface Model {
+  readonly metadata: { readonly generation?: number | undefined }
+  readonly spec: EdgeModelSpec
+  readonly status?: EdgeModelStatus | undefined
+}
+
+export interface Change {
   /** A null value removes the field. */
   readonly patch: object
   readonly summary: string
@@ -21,7 +26,7 @@ interface Change {
 interface RolloutState {
   readonly spec: Rollout
   readonly status: NonNullable<EdgeModelStatus['rollout']>
-  readonly model: EdgeModelResource
+  readonly model: Model
   /** Request ID. It differs from the ID of every earlier retry or promotion. */
   readonly id: number
 }
@@ -31,7 +36,7 @@ const MAX_REJECTED = 64
 /** Maximum length of status.versions. */
 const MAX_LISTED = 10
 
-export function planChange(action: Action, model: EdgeModelResource, flags: ActionFlags): Change {
+export function planChange(action: Action, model: Model, flags: ActionFlags): Change {
   if (flags.toRevision !== undefined) {
     requireVersion(model, flags.toRevision)
     const patch = { ...clearRejections(model.spec.rollout, flags.toRevision), version: flags.toRevision }
@@ -43,7 +48,7 @@ export function planChange(action: Action, model: EdgeModelResource, flags: Acti
   return { abort, reject, retry, promote, undo }[action](readRolloutState(model), flags)
 }
 
-function readRolloutState(model: EdgeModelResource): RolloutState {
+function readRolloutState(model: Model): RolloutState {
   const { metadata, status } = model
   const spec = model.spec.rollout
   if (!spec)
@@ -55,7 +60,7 @@ function readRolloutState(model: EdgeModelResource): RolloutState {
   return { spec, status: status.rollout, model, id }
 }
 
-function requireVersion({ status = {} }: EdgeModelResource, version: number): void {
+function requireVersion({ status = {} }: Model, version: number): void {
   const listed = status.versions?.map((each) => each.version) ?? []
   if (listed.includes(version)) return
   if (listed.length === 0) throw new Error('the EdgeModel has no version yet; see `kubectl describe`')
@@ -71,7 +76,7 @@ function requireVersion({ status = {} }: EdgeModelResource, version: number): vo
 }
 
 /** During recovery the status is frozen, and the hub discards any retry or promotion when it restores the rollout. */
-function requireNoRecovery({ status }: EdgeModelResource): void {
+function requireNoRecovery({ status }: Model): void {
   const found = status?.conditions?.find(({ reason }) => RECOVERY_REASONS.some((each) => each === reason))
   if (found)
     throw new Error(
