@@ -1,3 +1,4 @@
+import { sanitize } from '#insights/sanitize.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 
 /** Runs a command. On error, prints one line to stderr and sets exit status 1. */
@@ -6,7 +7,7 @@ export async function runAndReportErrors(run: () => Promise<void>): Promise<void
     await run()
   } catch (error) {
     const message = getErrorMessage(error)
-    process.stderr.write(`tributary: ${toSingleLine(message)}\n`)
+    process.stderr.write(`tributary: ${sanitize(toSingleLine(message))}\n`)
     process.exitCode = 1
   }
 }

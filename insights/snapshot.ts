@@ -61,6 +61,8 @@ export interface OperatorLease {
     | undefined
 }
 
+export const DEFAULT_SYSTEM_NAMESPACE = 'tributary-system'
+
 /** What is known of the installation. A part is absent if the user may not read it. */
 export interface SystemState {
   namespace?: string | undefined

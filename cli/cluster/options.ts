@@ -1,16 +1,35 @@
-// The arguments that commands for an EdgeModel on a cluster share.
+// The arguments that commands for a cluster share.
 import { type Command, InvalidArgumentError, Option } from 'commander'
 
 const UNIT_SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600 }
 
 export function addModelArguments(command: Command): Command {
+  return addConnectionOptions(command.argument('<name>', 'name of the EdgeModel'))
+}
+
+/** The options of `ConnectionFlags`. */
+export function addConnectionOptions(command: Command): Command {
   return command
-    .argument('<name>', 'name of the EdgeModel')
     .option('-n, --namespace <name>', "namespace (default: the context's namespace)", stripLeadingEquals)
     .option('--context <name>', 'kubeconfig context to use')
     .option('--kubeconfig <file>', 'kubeconfig file to use instead of KUBECONFIG or ~/.kube/config')
     .option('--as <user>', 'user or service account to impersonate')
     .option('--as-group <group>', 'group to impersonate, with --as; can be repeated', appendValue)
+}
+
+/** The options of `ReaderFlags`. */
+export function addReaderOptions(command: Command): Command {
+  const description = 'how long to wait for each response of the API server; 0 waits forever'
+  return addConnectionOptions(command).addOption(
+    new Option('--request-timeout <duration>', description).argParser(parseDuration).default(10, '10s'),
+  )
+}
+
+/** Accepts `-o=json`, as kubectl does. */
+export function addOutputOption(command: Command, formats: readonly string[]): Command {
+  const option = new Option('-o, --output <format>', 'output format').choices(formats)
+  const validate = option.parseArg?.bind(option)
+  return command.addOption(option.argParser((text) => validate?.(stripLeadingEquals(text), text)))
 }
 
 /** kubectl accepts `-n=plant` for `-n plant`. */

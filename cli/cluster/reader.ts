@@ -1,0 +1,99 @@
+// Reads objects for commands that print once and exit. Nothing is retried, and errors name the remedy.
+import { Registry } from 'prom-client'
+import type { KubeClient, ListOptions } from '#operator/kube/api.ts'
+import { createKubeClient } from '#operator/kube/client.ts'
+import { ApiError } from '#operator/kube/errors.ts'
+import { createKubeMetrics } from '#operator/kube/metrics.ts'
+import { createTransport } from '#operator/kube/transport.ts'
+import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
+import { type ConnectionFlags, loadConnection, USER_AGENT } from './connection.ts'
+
+export interface ReaderFlags extends ConnectionFlags {
+  /** In seconds; 0 waits forever. */
+  requestTimeout?: number
+}
+
+/** Longer timers overflow and fire at once. */
+const MAX_TIMEOUT_MS = 2 ** 31 - 1
+
+export class ClusterReader implements Disposable {
+  readonly client: KubeClient
+  /** From --namespace or the context. */
+  readonly namespace: string
+  readonly #config: ReturnType<typeof loadConnection>['config']
+  readonly #timeoutMs: number
+
+  constructor(flags: ReaderFlags) {
+    const { config, namespace } = loadConnection(flags)
+    const { requestTimeout = 10 } = flags
+    this.namespace = namespace || 'default'
+    this.#config = config
+    this.#timeoutMs = Math.min(requestTimeout * 1000 || Infinity, MAX_TIMEOUT_MS)
+    const metrics = createKubeMetrics(new Registry())
+    this.client = createKubeClient(config, { metrics, userAgent: USER_AGENT, timeoutMs: this.#timeoutMs })
+  }
+
+  [Symbol.dispose](): void {
+    this.client.close()
+  }
+
+  /** Lists all namespaces unless `options` names one. */
+  async list<T extends KubeObject>(type: ResourceType<T>, options: ListOptions): Promise<T[]> {
+    try {
+      return await this.client.listAll(type, options)
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error
+      throw new Error(this.#explain(error, type, options.namespace), { cause: error })
+    }
+  }
+
+  /** For a kind that the command can do without: if the cluster lacks it or denies it, `problem` says so. */
+  async listIfAvailable<T extends KubeObject>(
+    type: ResourceType<T>,
+    options: ListOptions,
+  ): Promise<{ items: T[]; problem?: string }> {
+    try {
+      return { items: await this.list(type, options) }
+    } catch (error) {
+      const { cause, message } = error as Error
+      if (cause instanceof ApiError && [403, 404].includes(cause.status))
+        return { items: [], problem: message }
+      throw error
+    }
+  }
+
+  /** The API server's clock. On a laptop whose clock is wrong, a healthy lease would look expired. */
+  async readTime(): Promise<number | undefined> {
+    const transport = createTransport(this.#config, USER_AGENT)
+    try {
+      const response = await transport.stream({ method: 'GET', path: '/version', timeoutMs: this.#timeoutMs })
+      response.destroy()
+      return Date.parse(response.headers.date ?? '') || undefined
+    } catch {
+      return undefined
+    } finally {
+      transport.close()
+    }
+  }
+
+  #explain(error: ApiError, { kind, plural }: ResourceType<KubeObject>, namespace?: string): string {
+    const server = `the API server at ${this.#config.getCurrentCluster()?.server ?? '(no cluster in the context)'}`
+    const detail = error.message.replace(/^GET \S+: (\d{3} )?/, '').trim()
+    if (error.reason === 'Timeout')
+      return `${server} did not respond within ${this.#timeoutMs / 1000} s; check the network, or raise --request-timeout`
+    switch (error.status) {
+      case 0:
+        return `cannot read from ${server}: ${detail || 'the connection failed'}; check --context and --kubeconfig`
+      case 401:
+        return `${server} did not accept the kubeconfig's credentials; log in again`
+      case 403:
+        return namespace === undefined
+          ? `${detail}; to read one namespace, use --namespace`
+          : `${detail}; ask for the role view in namespace ${namespace}, or use --namespace`
+      case 404:
+        return `the cluster has no kind ${kind}; install or upgrade Tributary's chart, or check --context`
+      default:
+        return `${server} failed to list ${plural}: ${error.status} ${detail}`
+    }
+  }
+}

@@ -1,0 +1,10 @@
+/** Writes a command's whole output. A reader that has closed the pipe, such as `head`, is not an error. */
+export function print(text: string): Promise<void> {
+  const { promise, resolve, reject } = Promise.withResolvers<undefined>()
+  const finish = (error?: NodeJS.ErrnoException | null): void => {
+    if (error && error.code !== 'EPIPE') reject(new Error(`cannot write the output: ${error.message}`))
+    else resolve(undefined)
+  }
+  process.stdout.once('error', finish).write(text, finish)
+  return promise
+}
