@@ -1,28 +1,22 @@
 // Calls the subresources of one EdgeModel through the Kubernetes API server, and retries what can succeed later.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { z } from 'zod'
-import { API_GROUP, API_SERVICE_NAME, API_VERSION, type Subresource } from '#federation/wire/subresources.ts'
+import type { Subresource } from '#federation/wire/subresources.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
 import { ApiError } from '#operator/kube/errors.ts'
-import { objectPath, type Query, withQuery } from '#operator/kube/paths.ts'
+import type { Query } from '#operator/kube/paths.ts'
 import { createTransport, type Transport } from '#operator/kube/transport.ts'
-import { edgeModels } from '#operator/runtime/custom-resources.ts'
+import { explainApiError, getSubresourcePath, isApiMissing } from '#operator/runtime/subresource-requests.ts'
 import { type ConnectionFlags, loadConnection, USER_AGENT } from './connection.ts'
 
 /** Slightly longer than the API server's own limit. */
 const REQUEST_TIMEOUT_MS = 65_000
 const MAX_RESPONSE_BYTES = 8 * 2 ** 20
 const RETRY_MS = { first: 250, max: 5_000 }
-const SUBRESOURCE_TYPE = { ...edgeModels, apiVersion: `${API_GROUP}/${API_VERSION}` }
 
 /** These failures end by themselves, so even the first request waits for them. */
 const BRIEF_FAILURES = new Set(['ModelUnknown', 'TooManyPushes', 'TooManyRequests'])
-
-const API_MISSING =
-  `the cluster does not serve ${API_GROUP}: the operator is stopped, restarting or has withdrawn the API (see its log), ` +
-  'the chart has api.enabled=false, or the installed release is too old'
-const API_UNAVAILABLE = `the API server cannot reach the operator; see kubectl describe apiservice ${API_SERVICE_NAME}`
 
 export interface ModelApiFlags extends ConnectionFlags {
   /** Seconds to wait without progress; 0 waits forever. */
@@ -75,7 +69,7 @@ export class ModelApi implements Disposable {
         return await this.#send(subresource, prepare(shown !== undefined))
       } catch (error) {
         if (!(error instanceof ApiError)) throw error
-        const message = explain(error)
+        const message = explainApiError(error)
         if (!this.#canRetry(error)) throw new Error(message, { cause: error })
         if (performance.now() >= deadlineMs)
           throw new Error(`gave up after ${this.timeoutMs / 1000} s: ${message}`, { cause: error })
@@ -94,9 +88,10 @@ export class ModelApi implements Disposable {
   }
 
   async #send(subresource: Subresource, { query, body }: Call): Promise<Buffer> {
+    const { namespace, name } = this
     const response = await this.#transport.stream({
       method: body ? 'POST' : 'GET',
-      path: withQuery(objectPath(SUBRESOURCE_TYPE, this, subresource), query),
+      path: getSubresourcePath({ resource: 'edgemodels', subresource, namespace, name, query }),
       body: body && { contentType: 'application/octet-stream', value: body },
       timeoutMs: REQUEST_TIMEOUT_MS,
       signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
@@ -108,21 +103,4 @@ export class ModelApi implements Disposable {
     this.#hasConnected = true
     return bytes
   }
-}
-
-/** The API server answers for a missing group in plain text, or with a Status that names no object. */
-function isApiMissing({ status, reason, message }: ApiError): boolean {
-  return status === 404 && (reason === 'Http404' || message.endsWith('could not find the requested resource'))
-}
-
-function explain(error: ApiError): string {
-  if (isApiMissing(error)) return API_MISSING
-  const detail = error.message.replace(/^(GET|POST) \S+: (\d{3} )?/, '').trim()
-  if (error.status === 0) return `the request to the API server failed: ${detail}`
-  if (error.status === 503 && ['Http503', 'ServiceUnavailable'].includes(error.reason))
-    return `${API_UNAVAILABLE} (${detail})`
-  if (error.status === 401) return `the API server did not accept the kubeconfig's credentials: ${detail}`
-  if (error.status === 403 && detail.includes(API_GROUP))
-    return `${detail}; push and pull need the role edit in the namespace, and versions needs view`
-  return detail
 }
