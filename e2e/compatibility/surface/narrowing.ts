@@ -2,9 +2,9 @@
 // change if the release accepts too few samples for a comparison.
 import { pruneAndDefault } from '#crds/validation/prune-and-default.ts'
 import { validateRules } from '#crds/validation/rules.ts'
-import type { Schema } from '#crds/validation/schema.ts'
+import { isFields, type Schema } from '#crds/validation/schema.ts'
 
-import { sampleMatches, sampleValues } from './samples.ts'
+import { findFieldNames, sampleMatches, sampleValues } from './samples.ts'
 
 const MIN_ACCEPTED = 30
 
@@ -27,12 +27,12 @@ export function checkRules(before: Schema, after: Schema): string[] {
     .flatMap((rule) => {
       // Ignore unchanged rules: they refer to other fields, which the samples do not contain.
       const related = replaced.filter((old) => replaced.length === 1 || shareFields(old, rule))
-      const accepted = sampleChanges(before, [rule, ...related]).filter((change) =>
-        satisfiesRules(before, related, change),
-      )
+      const fields = findFieldNames([rule, ...related])
+      const accepted = sampleChanges(before, [rule, ...related]).filter(createCheck(before, related, fields))
       if (accepted.length < MIN_ACCEPTED)
         return [`too few accepted values were found to test the rule ${rule}`]
-      const lost = accepted.filter((change) => !satisfiesRules(after, [rule], change))
+      const isAccepted = createCheck(after, [rule], fields)
+      const lost = accepted.filter((change) => !isAccepted(change))
       if (lost.length === 0) return []
       return [
         `the rule ${rule} rejects ${formatShortest(lost.map(({ value }) => value))}, which was accepted`,
@@ -66,25 +66,37 @@ function sampleChanges(schema: Schema, rules: readonly string[]): Change[] {
 }
 
 /** Evaluates `rules` after applying defaults, as the API server does. Nested rules are compared at their own level. */
-function satisfiesRules(schema: Schema, rules: readonly string[], { value, stored }: Change): boolean {
+function createCheck(
+  schema: Schema,
+  rules: readonly string[],
+  fields: ReadonlySet<string>,
+): (change: Change) => boolean {
   const only = {
-    ...withoutRules(schema),
+    ...reduceSchema(schema, fields),
     'x-kubernetes-validations': rules.map((rule) => ({ rule, message: '' })),
   }
-  const self = pruneAndDefault(schema, value, '', [])
   const isTransition = rules.some((rule) => rule.includes('oldSelf'))
-  const oldSelf = isTransition ? pruneAndDefault(schema, stored, '', []) : undefined
-  return validateRules(only, self, oldSelf).next().done === true
+  return ({ value, stored }) => {
+    const oldSelf = isTransition ? pruneAndDefault(only, stored, '', []) : undefined
+    return validateRules(only, pruneAndDefault(only, value, '', []), oldSelf).next().done === true
+  }
 }
 
-const stripped = new WeakMap<Schema, Schema>()
-
-function withoutRules(schema: Schema): Schema {
-  const drop = (name: string, part: unknown): unknown =>
-    name === 'x-kubernetes-validations' ? undefined : part
-  const result = stripped.get(schema) ?? (JSON.parse(JSON.stringify(schema, drop)) as Schema)
-  stripped.set(schema, result)
-  return result
+/** Drops all rules, and the fields that the rules under test do not name: defaulting those would dominate the run time. */
+function reduceSchema(schema: Schema, fields: ReadonlySet<string>): Schema {
+  const { properties, items, additionalProperties } = schema
+  const named = Object.entries(properties ?? {}).filter(([name]) => fields.has(name))
+  return {
+    ...schema,
+    'x-kubernetes-validations': [],
+    ...(properties && {
+      properties: Object.fromEntries(named.map(([name, field]) => [name, reduceSchema(field, fields)])),
+    }),
+    ...(items && { items: reduceSchema(items, fields) }),
+    ...(isFields(additionalProperties) && {
+      additionalProperties: reduceSchema(additionalProperties, fields),
+    }),
+  }
 }
 
 function getRules(schema: Schema): string[] {

@@ -28,6 +28,10 @@ export function sampleMatches(pattern: string): string[] {
   return fc.sample(arbitraryMatch(pattern), { seed: SEED, numRuns: SAMPLES })
 }
 
+export function findFieldNames(rules: readonly string[]): ReadonlySet<string> {
+  return extractHints(rules).words
+}
+
 function arbitraryMatch(pattern: string): fc.Arbitrary<string> {
   const sizes = ['xsmall', 'small', 'medium'] as const
   return fc.oneof(...sizes.map((size) => fc.stringMatching(new RegExp(pattern), { size })))
