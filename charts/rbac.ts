@@ -24,7 +24,9 @@ const plurals = KINDS.map(({ plural }) => plural)
 const PROFILES = 'deviceprofiles'
 const CAMPAIGNS = 'federatedrounds'
 const MODELS = 'edgemodels'
-const withFinalizers = plurals.filter((plural) => plural !== PROFILES)
+const RECORDS = 'campaignrecords'
+const withFinalizers = [CAMPAIGNS, MODELS]
+const withStatus = KINDS.filter(({ status }) => status).map(({ plural }) => plural)
 
 type Rule = k8s.PolicyRule
 
@@ -39,7 +41,8 @@ const operatorClusterRules: Rule[] = [
   // The operator creates copies of campaigns for an EdgeModel's spec.retraining.
   { apiGroups: [GROUP], resources: [CAMPAIGNS], verbs: ['create', 'delete'] },
   { apiGroups: [GROUP], resources: [PROFILES], verbs: ['list', 'watch'] },
-  { apiGroups: [GROUP], resources: plurals.map((plural) => `${plural}/status`), verbs: ['patch'] },
+  { apiGroups: [GROUP], resources: withStatus.map((plural) => `${plural}/status`), verbs: ['patch'] },
+  { apiGroups: [GROUP], resources: [RECORDS], verbs: ['get', 'list', 'watch', 'create', 'update', 'delete'] },
   // The verbs get and patch are needed to increment the count of a repeated Event.
   { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create', 'get', 'patch'] },
 ]
@@ -108,7 +111,8 @@ const userRoles = [
   {
     name: 'edit',
     aggregateTo: ['edit', 'admin'],
-    resources: [CAMPAIGNS, MODELS],
+    // Records are included so that the owner of a namespace can delete and restore them.
+    resources: [CAMPAIGNS, MODELS, RECORDS],
     verbs: [...READ, ...WRITE],
   },
   // Not aggregated into edit or admin: a DeviceProfile can read any node directory and any Secret in its namespace.

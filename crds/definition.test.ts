@@ -70,10 +70,8 @@ const findings = (root: SchemaNode, check: (node: SchemaNode) => string[]): stri
   [...walk(root)].flatMap(({ path, node }) => check(node).map((problem) => `${path}: ${problem}`))
 
 describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind }) => {
-  const roots: [string, SchemaNode][] = [
-    ['spec', openApiSchema(kind.spec)],
-    ['status', openApiSchema(kind.status)],
-  ]
+  const roots: [string, SchemaNode][] = [['spec', openApiSchema(kind.spec)]]
+  if (kind.status) roots.push(['status', openApiSchema(kind.status)])
 
   it.each(roots)('%s uses only keywords allowed in a structural schema', (_name, root) => {
     expect(findings(root, findProblems)).toEqual([])
@@ -104,11 +102,12 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
     expect(parse(committed)).toEqual(customResourceDefinition(kind))
   })
 
-  it('has printer columns that refer only to status fields or the age', () => {
-    const status = new Set([...walk(openApiSchema(kind.status))].map(({ path }) => `.status${path}`))
+  it('has printer columns that refer only to observed fields or the age', () => {
+    const [name, root] = roots.at(-1)!
+    const observed = new Set([...walk(root)].map(({ path }) => `.${name}${path}`))
     const unknown = kind.columns
       .map((column) => column.jsonPath.replace(/\[.*$/, ''))
-      .filter((path) => path !== '.metadata.creationTimestamp' && !status.has(path))
+      .filter((path) => path !== '.metadata.creationTimestamp' && !observed.has(path))
     expect(unknown).toEqual([])
   })
 })

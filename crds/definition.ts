@@ -1,6 +1,7 @@
 // Converts the zod schemas to CustomResourceDefinitions. The API server accepts only structural schemas:
 // definition.test.ts checks for unsupported keywords, and the cluster test has a real server compile the CEL rules.
 import { z } from 'zod'
+import { CampaignRecordSpec } from './campaign-record/campaign-record.ts'
 import { GROUP, VERSION } from './common/names.ts'
 import { DeviceProfileSpec, DeviceProfileStatus } from './device-profile/device-profile.ts'
 import { EdgeModelSpec, EdgeModelStatus } from './edge-model/edge-model.ts'
@@ -21,7 +22,8 @@ export interface Kind {
   shortNames: string[]
   description: string
   spec: z.ZodType
-  status: z.ZodType
+  /** Absent for a kind that only stores data. */
+  status?: z.ZodType
   columns: PrinterColumn[]
   /** These rules apply to the whole object, so they can check its name. */
   rules?: Rule[]
@@ -36,6 +38,10 @@ const age: PrinterColumn = {
 
 function column(name: string, jsonPath: string, description: string, priority = 0): PrinterColumn {
   return { name, type: 'string', jsonPath, description, ...(priority > 0 ? { priority } : {}) }
+}
+
+function countColumn(...described: Parameters<typeof column>): PrinterColumn {
+  return { ...column(...described), type: 'integer' }
 }
 
 export const KINDS: Kind[] = [
@@ -130,6 +136,36 @@ export const KINDS: Kind[] = [
       age,
     ],
   },
+  {
+    kind: 'CampaignRecord',
+    plural: 'campaignrecords',
+    shortNames: ['crec'],
+    description:
+      'The history of one campaign: its spec, rounds and outcome. The operator writes it, and it outlives the FederatedRound.',
+    spec: CampaignRecordSpec,
+    columns: [
+      column('Campaign', '.spec.campaign.name', 'Name of the FederatedRound.'),
+      column('Outcome', '.spec.outcome', 'How the campaign ended, or Running.'),
+      countColumn('Rounds', '.spec.roundCounts.finished', 'Finished rounds.'),
+      countColumn('Kept', '.spec.roundCounts.kept', 'Rounds in the record.'),
+      column(
+        'Metric',
+        '.spec.metric',
+        'Metric of the last round, or of the best round if that was published.',
+      ),
+      column('Model', '.spec.campaign.model', 'Name of the EdgeModel.'),
+      column('Version', '.spec.modelVersion', 'Last published version.'),
+      { name: 'Started', type: 'date', jsonPath: '.spec.startedAt', description: 'Time since the start.' },
+      countColumn('Best', '.spec.best.round', 'The best round.', 1),
+      countColumn(
+        'Missing',
+        '.spec.roundCounts.missing',
+        'Rounds that were lost before they were recorded.',
+        1,
+      ),
+      column('Reason', '.spec.reason', 'Why the campaign ended.', 1),
+    ],
+  },
 ]
 
 /** Converts a zod schema to a structural OpenAPI schema, including all defaults and descriptions. */
@@ -207,7 +243,7 @@ export function customResourceDefinition(kind: Kind): Record<string, unknown> {
           name: VERSION,
           served: true,
           storage: true,
-          subresources: { status: {} },
+          ...(kind.status && { subresources: { status: {} } }),
           additionalPrinterColumns: kind.columns,
           schema: {
             openAPIV3Schema: {
@@ -220,7 +256,7 @@ export function customResourceDefinition(kind: Kind): Record<string, unknown> {
                 kind: { type: 'string' },
                 metadata: { type: 'object' },
                 spec: openApiSchema(kind.spec),
-                status: { ...openApiSchema(kind.status), default: INITIAL_STATUS },
+                ...(kind.status && { status: { ...openApiSchema(kind.status), default: INITIAL_STATUS } }),
               },
             },
           },

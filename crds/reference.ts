@@ -62,6 +62,7 @@ const code = (names: readonly string[]): string => names.map((name) => `\`${name
 export function withFields(page: string, kinds: readonly Kind[]): string {
   return kinds.reduce((text, { kind, spec, status }) => {
     const withSpec = replaceSection(text, `fields ${kind}.spec`, renderSpecTable(openApiSchema(spec)))
+    if (!status) return withSpec
     return replaceSection(withSpec, `fields ${kind}.status`, renderStatusTable(openApiSchema(status)))
   }, page)
 }

@@ -1,4 +1,4 @@
-// The status of a FederatedRound. Lists of rounds and nodes are bounded; the hub has the full history.
+// The status of a FederatedRound. Lists of rounds and nodes are bounded; the CampaignRecord has the history.
 import { z } from 'zod'
 import { DataStatus } from './data-status.ts'
 import { Conditions, ObservedGeneration } from '../common/kubernetes.ts'
@@ -154,7 +154,12 @@ export const FederatedRoundStatus = z
       .array(RoundSummary)
       .max(10)
       .optional()
-      .describe('The last finished rounds, newest first; older ones are in the hub.'),
+      .describe('The last finished rounds, newest first; the CampaignRecord has older ones.'),
+    record: z
+      .string()
+      .max(253)
+      .optional()
+      .describe('Name of the CampaignRecord. Set once the campaign has ended and the record is final.'),
     evaluation: EvaluationStatus.optional(),
     initial: InitialStatus.optional(),
     best: BestStatus.optional(),

@@ -1,4 +1,5 @@
-// Resource types of the three custom kinds. The API server validates specs and statuses, so we trust them.
+// Resource types of the custom kinds. The API server validates specs and statuses, so we trust them.
+import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
 import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
@@ -15,9 +16,14 @@ export type FederatedRoundResource = CustomResource<FederatedRoundSpec, Federate
 export type EdgeModelResource = CustomResource<EdgeModelSpec, EdgeModelStatus>
 export type DeviceProfileResource = CustomResource<DeviceProfileSpec, DeviceProfileStatus>
 
+export interface CampaignRecordResource extends KubeObject {
+  spec: CampaignRecordSpec
+}
+
 export const federatedRounds = defineKind<FederatedRoundResource>('FederatedRound', 'federatedrounds')
 export const edgeModels = defineKind<EdgeModelResource>('EdgeModel', 'edgemodels')
 export const deviceProfiles = defineKind<DeviceProfileResource>('DeviceProfile', 'deviceprofiles')
+export const campaignRecords = defineKind<CampaignRecordResource>('CampaignRecord', 'campaignrecords')
 
 function defineKind<T extends KubeObject>(name: string, plural: string): ResourceType<T> {
   return resourceType<T>({ apiVersion: API_VERSION, kind: name, plural, namespaced: true })

@@ -125,6 +125,17 @@ rules:
     verbs:
       - patch
   - apiGroups:
+      - tributary.dev
+    resources:
+      - campaignrecords
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - update
+      - delete
+  - apiGroups:
       - events.k8s.io
     resources:
       - events
@@ -334,6 +345,7 @@ rules:
       - federatedrounds
       - edgemodels
       - deviceprofiles
+      - campaignrecords
     verbs:
       - get
       - list
@@ -364,6 +376,7 @@ rules:
     resources:
       - federatedrounds
       - edgemodels
+      - campaignrecords
     verbs:
       - get
       - list

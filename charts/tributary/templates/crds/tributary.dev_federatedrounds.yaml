@@ -2464,7 +2464,7 @@ spec:
                   type: integer
                   minimum: 0
                 history:
-                  description: The last finished rounds, newest first; older ones are in the hub.
+                  description: The last finished rounds, newest first; the CampaignRecord has older ones.
                   maxItems: 10
                   type: array
                   items:
@@ -2526,6 +2526,10 @@ spec:
                       - evaluations
                       - metrics
                       - completedAt
+                record:
+                  description: Name of the CampaignRecord. Set once the campaign has ended and the record is final.
+                  type: string
+                  maxLength: 253
                 evaluation:
                   type: object
                   properties:

@@ -1,0 +1,188 @@
+// Builds a CampaignRecord's spec from a campaign and its rounds. Pure. Rounds of the previous record are only ever
+// thinned, so a hub that has lost its data cannot empty a record.
+import { COPY_OF_LABEL } from '../common/names.ts'
+import type { FederatedRoundSpec, FederatedRoundStatus } from '../federated-round/federated-round.ts'
+import type { EvaluationStatus } from '../federated-round/results.ts'
+import { getTaskType } from '../federated-round/spec-access.ts'
+import type { CampaignRecordSpec } from './campaign-record.ts'
+import { MAX_SPEC_BYTES, measureJson, RECORD_FORMAT_VERSION } from './limits.ts'
+import { toRecordedSpec } from './recorded-spec.ts'
+import { rankRounds, toBestDetails, toRecordedStatistics, type Best } from './results.ts'
+import type { LoggedRound, RecordedRound } from './round.ts'
+import { thinRounds } from './thinning.ts'
+
+/** A FederatedRound. */
+export interface RecordedCampaign {
+  readonly metadata: {
+    readonly name: string
+    readonly uid?: string | undefined
+    readonly labels?: Readonly<Record<string, string>> | undefined
+    readonly creationTimestamp?: string | undefined
+    readonly deletionTimestamp?: string | undefined
+  }
+  readonly spec: FederatedRoundSpec
+  readonly status?: FederatedRoundStatus | undefined
+}
+
+export interface Progress {
+  readonly nowMs: number
+  /** Rounds from the hub's log, in any order. The status and the previous record supply others. */
+  readonly rounds: readonly LoggedRound[]
+  /** Rounds in the log that the caller skipped, because thinning would drop them. */
+  readonly skipped?: { readonly rounds: readonly number[]; readonly stride: number } | undefined
+  /** The best round with its details. Default: that of the status, which has details only for one round. */
+  readonly best?: { readonly metricName: string; readonly evaluation: EvaluationStatus } | undefined
+}
+
+type Summary = Omit<CampaignRecordSpec, 'updatedAt' | 'roundCounts' | 'rounds'>
+
+export function buildRecord(
+  campaign: RecordedCampaign,
+  progress: Progress,
+  previous?: CampaignRecordSpec,
+): CampaignRecordSpec {
+  const { metadata, status = {} } = campaign
+  const described = describeCampaign(campaign, progress.nowMs, previous)
+  const { metric, metricName, baseVersion, modelVersion, publishedRound, initial, statistics } = status
+  const summary: Summary = {
+    formatVersion: RECORD_FORMAT_VERSION,
+    campaign: described,
+    ...describeOutcome(status, metadata.deletionTimestamp),
+    startedAt: previous?.startedAt ?? described.createdAt,
+    ...withoutUndefined({ metric, metricName, baseVersion, modelVersion, publishedRound, initial }),
+    ...(statistics && { statistics: toRecordedStatistics(statistics) }),
+  }
+  return addProgress({ ...previous, ...summary }, progress, { previous, status })
+}
+
+/** Ends the record of a campaign whose FederatedRound no longer exists. */
+export function closeRecord(previous: CampaignRecordSpec, progress: Progress): CampaignRecordSpec {
+  const ended = previous.outcome === 'Running' && {
+    outcome: 'Deleted' as const,
+    endedAt: toTime(progress.nowMs),
+  }
+  return addProgress({ ...previous, ...ended }, progress, { previous, status: {} })
+}
+
+function describeCampaign(
+  { metadata, spec }: RecordedCampaign,
+  nowMs: number,
+  previous: CampaignRecordSpec | undefined,
+): CampaignRecordSpec['campaign'] {
+  const { uid = '', creationTimestamp: createdAt = toTime(nowMs) } = metadata
+  const original = previous?.campaign ?? { uid, createdAt }
+  return {
+    name: metadata.name,
+    uid: original.uid,
+    createdAt: original.createdAt,
+    task: getTaskType(spec),
+    ...withoutUndefined({
+      model: spec.modelRef?.name,
+      copyOf: metadata.labels?.[COPY_OF_LABEL] || undefined,
+    }),
+    ...toRecordedSpec(spec),
+  }
+}
+
+/** Omits the condition's message, which may name nodes. */
+function describeOutcome(
+  { conditions = [] }: FederatedRoundStatus,
+  deletedAt: string | undefined,
+): Pick<Summary, 'outcome' | 'reason' | 'endedAt'> {
+  const end = conditions.find(
+    ({ type, status }) => status === 'True' && ['Complete', 'Failed'].includes(type),
+  )
+  if (!end)
+    return deletedAt === undefined ? { outcome: 'Running' } : { outcome: 'Deleted', endedAt: deletedAt }
+  const outcome = end.type === 'Complete' ? 'Completed' : 'Failed'
+  return { outcome, reason: end.reason.slice(0, 64), endedAt: end.lastTransitionTime }
+}
+
+interface Known {
+  readonly previous: CampaignRecordSpec | undefined
+  readonly status: FederatedRoundStatus
+}
+
+function addProgress(summary: Summary, progress: Progress, known: Known): CampaignRecordSpec {
+  const { previous, status } = known
+  const all = mergeRounds(status.history ?? [], previous?.rounds ?? [], progress.rounds)
+  const best = chooseBest(all, summary, progress, status)
+  const baseline = all.findLast((round) => round.baseline)?.baseline ?? status.evaluation?.baseline
+  const startedAt = all.find(({ round }) => round === 1)?.startedAt
+  const updated = {
+    ...summary,
+    ...withoutUndefined({ best, baseline, startedAt }),
+    updatedAt: toTime(progress.nowMs),
+  }
+  const shown = [summary.metricName, best?.metricName]
+  const { rounds, stride } = thinRounds(
+    all.map((round) => toRecordedRound(round, shown)),
+    {
+      stride: Math.max(previous?.roundCounts.stride ?? 1, progress.skipped?.stride ?? 1),
+      bestRound: best?.round,
+      maxBytes: MAX_SPEC_BYTES - measureJson({ ...updated, rounds: [] }) - ROUND_COUNTS_BYTES,
+    },
+  )
+  const finished = all.at(-1)?.round ?? 0
+  const missing = countMissing(
+    [...all.map(({ round }) => round), ...(progress.skipped?.rounds ?? [])],
+    finished,
+    previous,
+  )
+  const thinned = finished - rounds.length - missing
+  return { ...updated, roundCounts: { finished, kept: rounds.length, thinned, missing, stride }, rounds }
+}
+
+const ROUND_COUNTS_BYTES = 128
+
+/** A later list takes precedence. Returns the rounds oldest first. */
+function mergeRounds(...lists: (readonly LoggedRound[])[]): LoggedRound[] {
+  const byNumber = new Map(lists.flat().map((round) => [round.round, round]))
+  return [...byNumber.values()].sort((a, b) => a.round - b.round)
+}
+
+function chooseBest(
+  rounds: readonly RecordedRound[],
+  { best: previous, campaign }: Summary,
+  progress: Progress,
+  status: FederatedRoundStatus,
+): Best | undefined {
+  const { metricName = '', evaluation } = progress.best ?? {}
+  const reported = evaluation && { round: evaluation.round, metricName, metrics: evaluation.metrics }
+  const best = reported ?? status.best ?? rankRounds(rounds, campaign.spec)
+  if (!best) return undefined
+  const details = [evaluation, status.evaluation].find((each) => each?.round === best.round)
+  return { ...(previous?.round === best.round && previous), ...best, ...(details && toBestDetails(details)) }
+}
+
+/** The baseline hardly changes, and all spreads would triple a round's size. The record has them once. */
+function toRecordedRound(
+  { baseline: _baseline, spread = [], ...round }: LoggedRound,
+  metricNames: readonly (string | undefined)[],
+): RecordedRound {
+  const kept = spread.filter(({ metric }) => metricNames.includes(metric))
+  return { ...round, ...(kept.length > 0 && { spread: kept }) }
+}
+
+/** Adds the gaps among the new rounds. The count decreases again if earlier rounds turn up. */
+function countMissing(
+  seen: readonly number[],
+  finished: number,
+  previous: CampaignRecordSpec | undefined,
+): number {
+  const before = previous?.roundCounts ?? { finished: 0, missing: 0 }
+  const distinct = [...new Set(seen)]
+  const added = distinct.filter((round) => round > before.finished).length
+  return Math.max(
+    0,
+    Math.min(before.missing + finished - before.finished - added, finished - distinct.length),
+  )
+}
+
+const toTime = (unixMs: number): string => new Date(unixMs).toISOString()
+
+type Defined<T> = { [Key in keyof T]?: Exclude<T[Key], undefined> }
+
+function withoutUndefined<T extends object>(fields: T): Defined<T> {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Defined<T>
+}

@@ -1,0 +1,105 @@
+// CampaignRecord: the lasting history of one campaign. Everything is in the spec, because a restore drops the status.
+// No field holds a node name or a free-text message.
+import { z } from 'zod'
+import { ObjectName } from '../common/kubernetes.ts'
+import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
+import { InitialStatus, MAX_CONFUSION_CLASSES, Metrics } from '../federated-round/results.ts'
+import { StatisticsStatus } from '../federated-round/statistics.ts'
+import { MAX_CLASS_NAME_LENGTH, MAX_OMITTED_FIELDS, MAX_RECORDED_ROUNDS } from './limits.ts'
+import { Baseline, count, RecordedRound, Spread } from './round.ts'
+
+/** Schemaless, so that a record outlives changes to the FederatedRound's schema and rules. */
+const RecordedSpec = z.object({}).meta({ 'x-kubernetes-preserve-unknown-fields': true })
+
+const Campaign = z.object({
+  name: ObjectName.describe('Name of the FederatedRound.'),
+  uid: z.string().max(64).describe('UID under which it ran. A restore does not change this field.'),
+  createdAt: z.iso.datetime().describe('When it was created.'),
+  task: z.string().max(32).describe('Training, Evaluation or Statistics.'),
+  model: ObjectName.optional().describe('Name of its EdgeModel, which owns the record.'),
+  copyOf: ObjectName.optional().describe('The campaign that retraining copied to create this one.'),
+  spec: RecordedSpec.describe('Its last spec, without omittedFields.'),
+  omittedFields: z
+    .array(z.string().max(256))
+    .max(MAX_OMITTED_FIELDS)
+    .optional()
+    .describe('Fields of the spec that could name a node or hold a secret, or that did not fit.'),
+})
+
+const Best = z.object({
+  round: z.int().min(1).describe('Round number; the earliest of equally good rounds.'),
+  metricName: z.string().max(63).describe('The metric that decides: until.metric, or else loss.'),
+  metrics: Metrics.describe('All scalar metrics of this round.'),
+  spread: Spread.optional().describe('How each metric varies between the nodes.'),
+  confusion: z
+    .array(
+      z.object({
+        label: z
+          .string()
+          .max(MAX_CLASS_NAME_LENGTH)
+          .describe(
+            `Name of the class. One of more than ${MAX_CLASS_NAME_LENGTH} characters ends in an ellipsis.`,
+          ),
+        predicted: z
+          .array(z.int().min(0))
+          .max(MAX_CONFUSION_CLASSES)
+          .describe('Labels of this class by predicted class, in the order of the rows.'),
+      }),
+    )
+    .max(MAX_CONFUSION_CLASSES)
+    .optional()
+    .describe(`Confusion matrix. Omitted for more than ${MAX_CONFUSION_CLASSES} classes.`),
+})
+
+const Statistics = StatisticsStatus.omit({ zones: true, omittedZones: true }).extend({
+  omittedZones: count('Zones of the result. All are omitted, because a zone may be one node.').optional(),
+  omittedGroups: count('Groups that did not fit.').optional(),
+  omittedColumns: count('Columns that did not fit.').optional(),
+})
+
+export const CampaignRecordSpec = z
+  .object({
+    formatVersion: z
+      .int()
+      .min(1)
+      .describe('Version of this format: 1. The operator never rewrites a newer one.'),
+    campaign: Campaign.describe('The FederatedRound.'),
+    outcome: z
+      .enum(['Running', 'Completed', 'Failed', 'Deleted'])
+      .describe('Running also covers a waiting or suspended campaign. Deleted: removed before it ended.'),
+    reason: z.string().max(64).optional().describe('Reason of its Complete or Failed condition.'),
+    startedAt: z.iso.datetime().describe('Start of round 1, or campaign.createdAt if that is unknown.'),
+    endedAt: z.iso.datetime().optional().describe('When it ended. Omitted while it runs.'),
+    updatedAt: z.iso.datetime().describe('When the operator last wrote the record.'),
+    metric: z.string().max(32).optional().describe("METRIC column, as in the FederatedRound's status."),
+    metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
+    baseVersion: count('Version of the EdgeModel that it started from, or that it evaluated.').optional(),
+    modelVersion: z.string().max(16).optional().describe('Last version that it published, such as v3.'),
+    publishedRound: z.int().min(1).optional().describe('Round that modelVersion was made from.'),
+    roundCounts: z
+      .object({
+        finished: count('All finished rounds: kept + thinned + missing.'),
+        kept: count('Rounds in this record.'),
+        thinned: count('Rounds that were dropped to fit the size limits.'),
+        missing: count('Rounds that neither hub nor status still had, as after an upgrade from 0.2.0.'),
+        stride: z
+          .int()
+          .min(1)
+          .describe('Multiples of this number are kept, and the first, best and last round.'),
+      })
+      .describe('What became of the rounds.'),
+    rounds: z.array(RecordedRound).max(MAX_RECORDED_ROUNDS).describe('The kept rounds, oldest first.'),
+    initial: InitialStatus.optional(),
+    baseline: Baseline.optional().describe(
+      'A trivial predictor that the model should beat, as last evaluated.',
+    ),
+    best: Best.optional().describe('The best round.'),
+    statistics: Statistics.optional().describe('Result of a Statistics task over all nodes.'),
+  })
+  // One entry in metadata.managedFields instead of one per field.
+  .meta({ 'x-kubernetes-map-type': 'atomic' })
+  .describe('Written by the operator.')
+
+export type CampaignRecordSpec = Omit<z.output<typeof CampaignRecordSpec>, 'campaign'> & {
+  campaign: Omit<z.output<typeof Campaign>, 'spec'> & { spec: Partial<FederatedRoundSpec> }
+}

@@ -1,0 +1,69 @@
+// Converts a campaign's results to their form in a record: without node names, and bounded. Pure.
+import { isBetter } from '#federation/metrics/settings.ts'
+import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
+import type { EvaluationStatus } from '../federated-round/results.ts'
+import { getBestMetric, getContainerTrainer } from '../federated-round/spec-access.ts'
+import type { StatisticsStatus } from '../federated-round/statistics.ts'
+import type { CampaignRecordSpec } from './campaign-record.ts'
+import { MAX_CLASS_NAME_LENGTH, measureJson } from './limits.ts'
+import type { RecordedRound } from './round.ts'
+
+export type Best = NonNullable<CampaignRecordSpec['best']>
+type Statistics = NonNullable<CampaignRecordSpec['statistics']>
+
+const MAX_STATISTICS_BYTES = 88 * 1024
+
+/** For a campaign whose hub did not rank the rounds, as in 0.2.0. */
+export function rankRounds(
+  rounds: readonly RecordedRound[],
+  spec: Partial<FederatedRoundSpec>,
+): Best | undefined {
+  const metricName = getBestMetric(spec)
+  const declared = getContainerTrainer(spec)?.metrics
+  let best: { round: RecordedRound; value: number } | undefined
+  for (const round of rounds) {
+    const value = Object.hasOwn(round.metrics, metricName) ? round.metrics[metricName] : undefined
+    if (value !== undefined && (!best || isBetter(metricName, value, best.value, declared)))
+      best = { round, value }
+  }
+  return best && { round: best.round.round, metricName, metrics: best.round.metrics }
+}
+
+export function toBestDetails({ spread, confusion }: EvaluationStatus): Pick<Best, 'spread' | 'confusion'> {
+  return {
+    ...(spread && {
+      spread: spread.map(({ metric, worst, median, best }) => ({
+        metric,
+        worst: worst.value,
+        median: median.value,
+        best: best.value,
+      })),
+    }),
+    ...(confusion && { confusion: confusion.map((row) => ({ ...row, label: shorten(row.label) })) }),
+  }
+}
+
+function shorten(name: string): string {
+  if (name.length <= MAX_CLASS_NAME_LENGTH) return name
+  return `${name.slice(0, MAX_CLASS_NAME_LENGTH - 1).toWellFormed()}…`
+}
+
+/** Drops the groups if the result is too large, and then columns from the end. */
+export function toRecordedStatistics({
+  zones = [],
+  omittedZones = 0,
+  ...overall
+}: StatisticsStatus): Statistics {
+  const zoneCount = zones.length + omittedZones
+  const whole = { ...overall, ...(zoneCount > 0 && { omittedZones: zoneCount }) }
+  if (measureJson(whole) <= MAX_STATISTICS_BYTES) return whole
+  const { groups, columns, ...counts } = whole
+  const kept = [...columns]
+  while (measureJson(kept) > MAX_STATISTICS_BYTES) kept.pop()
+  return {
+    ...counts,
+    columns: kept,
+    ...(groups && { omittedGroups: groups.length }),
+    ...(kept.length < columns.length && { omittedColumns: columns.length - kept.length }),
+  }
+}
