@@ -5,6 +5,7 @@
 //
 // Updates: a page repeats its GET requests every POLL_MS with If-None-Match, and gets 304 until the document changes.
 // No request stays open, because a browser allows all tabs together only six connections to one server.
+import type { NodeQuery } from '#federation/wire/node-pages.ts'
 import type { CampaignSource } from '#insights/campaign-source.ts'
 import type { Curve } from '#insights/curve.ts'
 import type { Finding } from '#insights/finding.ts'
@@ -26,6 +27,11 @@ export interface CampaignRef extends Ref {
 const at = (kind: string, { namespace, name }: Ref): string =>
   `/api/${kind}/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`
 
+function withQuery(path: string, query: object): string {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '')
+  return `${path}?${new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()}`
+}
+
 /** All are GET, except `action`. A failure has a 4xx or 5xx status and a `Failure` as its body. */
 export const ROUTES = {
   /** Session. Every page polls it, for the notices. */
@@ -43,18 +49,27 @@ export const ROUTES = {
   /** The Comparison of insights/, for one to ten campaigns. */
   compare: (refs: readonly CampaignRef[]): string =>
     `/api/compare?${refs.map(({ kind, namespace, name }) => `c=${encodeURIComponent(`${kind}/${namespace}/${name}`)}`).join('&')}`,
+  /** A Detail with the kind's page of federation/wire/node-pages.ts. A deleted campaign has none. */
+  nodes: (kind: 'campaigns' | 'models' | 'devices', ref: Ref, query: NodeQuery = {}): string =>
+    withQuery(`${at(kind, ref)}/nodes`, query),
+  /** A Detail with a VersionPage of federation/wire/subresources.ts. */
+  versions: (ref: Ref, query: { before?: number | undefined; limit?: number | undefined } = {}): string =>
+    withQuery(`${at('models', ref)}/versions`, query),
   /** POST an ActionRequest as application/json; returns an ActionResult. */
   action: (ref: Ref): string => `${at('models', ref)}/actions`,
 }
 
 export interface Failure {
   /**
-   * Unauthorized (401): the token is missing or from an earlier run. Loading (503): the first list is incomplete, so
+   * Unauthorized (401): the token is missing or from an earlier run. Loading (503): the first answer is pending, so
    * keep polling. Changed (409): the model is no longer in the confirmed state. Unavailable (502): see the message.
    */
   reason: 'Unauthorized' | 'Forbidden' | 'NotFound' | 'Invalid' | 'Loading' | 'Changed' | 'Unavailable'
   message: string
 }
+
+/** Comes from the hub, about once a second. Without `data`, show `unavailable` and what the status has. */
+export type Detail<Data> = { data: Data; unavailable?: undefined } | { data?: undefined; unavailable: string }
 
 /** Says what the pages cannot show, and why. */
 export interface Notice {
