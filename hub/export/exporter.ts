@@ -1,17 +1,16 @@
 // Exports to an OCI registry (oci://) or an S3 bucket (s3://). Each EdgeModel gets its own path, so users cannot
 // overwrite each other's models with the hub's credentials. Only configured servers are contacted, even on a redirect.
-import { Readable } from 'node:stream'
 import type { Logger } from 'pino'
 import { parseLocation, type StorageLocation } from '#federation/storage/export-layout.ts'
-import type { Fetch, Send } from '#federation/storage/http/client.ts'
+import type { Send } from '#federation/storage/http/client.ts'
 import { findEntry, isListed } from '#federation/storage/oci/docker-config.ts'
 import { OciRepository } from '#federation/storage/oci/repository.ts'
-import { S3Bucket } from '#federation/storage/s3/bucket.ts'
-import { isBucketServer } from '#federation/storage/s3/settings.ts'
-import { type Credentials, REGISTRY_SECRET, S3_SECRET } from './credentials.ts'
+import { type Credentials, REGISTRY_SECRET, S3_SECRET_VALUE } from './credentials.ts'
 import { type Destination, type ExportedVersion, ExportError, type Exporter } from './exported-version.ts'
 import { movePointer } from './move-pointer.ts'
+import { openBucket } from './open-bucket.ts'
 import { withRemedy } from './remedies.ts'
+import { restrict } from './restrict.ts'
 import { bucketDestination } from './to-bucket.ts'
 import { registryDestination } from './to-registry.ts'
 
@@ -37,7 +36,7 @@ export function createExporter(options: ExporterOptions): Exporter {
     const signal = AbortSignal.any([stopped, AbortSignal.timeout(TIMEOUT_MS)])
     try {
       return await work(
-        await (location.scheme === 'oci' ? openRegistry : openBucket)(options, location, signal),
+        await (location.scheme === 'oci' ? openRegistry : openDirectory)(options, location, signal),
       )
     } catch (error) {
       throw withRemedy(error, location)
@@ -69,34 +68,15 @@ async function openRegistry(
   return registryDestination({ repository, signal }, `${host}/${name}`)
 }
 
-async function openBucket(
-  { credentials, send, now, logger }: ExporterOptions,
+async function openDirectory(
+  { credentials, ...options }: ExporterOptions,
   { host: name, segments }: StorageLocation,
   signal: AbortSignal,
 ): Promise<Destination> {
-  const settings = await credentials.s3()
-  if (!settings.keys)
-    throw new ExportError(
-      'CredentialsMissing',
-      `${S3_SECRET} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`,
-    )
-  const remedy = `make it the AWS_ENDPOINT_URL in ${S3_SECRET}`
-  const fetch = restrict(send, (url) => isBucketServer(settings, name, url), remedy)
-  const onUnconditional = (): void =>
-    logger.warn({ bucket: name }, 'the S3 server lacks conditional writes; only one hub may export to a path')
-  const bucket = new S3Bucket({ name, settings, fetch, now, onUnconditional })
+  const bucket = openBucket(name, {
+    ...options,
+    settings: await credentials.s3(),
+    secretValue: S3_SECRET_VALUE,
+  })
   return bucketDestination({ bucket, prefix: segments.join('/'), signal }, `s3://${name}`)
-}
-
-/** The hub reads only small responses from a destination, so they can be buffered. */
-function restrict(send: Send, isAllowed: (url: string) => boolean, remedy: string): Fetch {
-  return async (url, request) => {
-    if (!isAllowed(url))
-      throw new ExportError(
-        'CredentialsMissing',
-        `the server directs the hub to ${new URL(url).origin}: ${remedy}`,
-      )
-    const response = await send(url, request)
-    return { ...response, url, body: Readable.from([response.body]) }
-  }
 }

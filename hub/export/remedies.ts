@@ -2,7 +2,7 @@
 import type { Reason } from '#crds/reasons.ts'
 import type { StorageLocation } from '#federation/storage/export-layout.ts'
 import { StorageError, type StorageErrorKind } from '#federation/storage/storage-error.ts'
-import { REGISTRY_SECRET, S3_SECRET } from './credentials.ts'
+import { REGISTRY_SECRET, S3_SECRET_VALUE } from './credentials.ts'
 import { ExportError } from './exported-version.ts'
 
 type Remedies = Partial<Record<StorageErrorKind, string>>
@@ -15,13 +15,13 @@ const REASONS: Partial<Record<StorageErrorKind, Reason>> = {
 
 const UNTRUSTED = 'add the CA to the ConfigMap in the chart value authorities.configMap'
 
-const S3_REMEDIES: Remedies = {
-  InvalidSettings: `correct ${S3_SECRET}`,
-  Unauthenticated: `check the keys in ${S3_SECRET}, and renew a session token that has expired`,
-  Denied: 'the keys in hub.publish.s3Secret need s3:GetObject, s3:PutObject and s3:ListBucket on the bucket',
-  PlainHttp: `to do without TLS, start the endpoint in ${S3_SECRET} with http://`,
+const getS3Remedies = (secretValue: string): Remedies => ({
+  InvalidSettings: `correct the Secret in ${secretValue}`,
+  Unauthenticated: `check the keys in the Secret in ${secretValue}, and renew a session token that has expired`,
+  Denied: `the keys in ${secretValue} need s3:GetObject, s3:PutObject and s3:ListBucket on the bucket`,
+  PlainHttp: `to do without TLS, start the endpoint in the Secret in ${secretValue} with http://`,
   UntrustedCertificate: UNTRUSTED,
-}
+})
 
 const getRegistryRemedies = ({ host, segments }: StorageLocation): Remedies => ({
   InvalidSettings: 'create it with kubectl create secret docker-registry',
@@ -32,10 +32,15 @@ const getRegistryRemedies = ({ host, segments }: StorageLocation): Remedies => (
   UntrustedCertificate: UNTRUSTED,
 })
 
-/** Other errors are returned unchanged. */
-export function withRemedy(error: unknown, location: StorageLocation): unknown {
+/** Other errors are returned unchanged. `secretValue` is the chart value that names a bucket's Secret. */
+export function withRemedy(
+  error: unknown,
+  location: StorageLocation,
+  secretValue = S3_SECRET_VALUE,
+): unknown {
   if (!(error instanceof StorageError)) return error
-  const remedy = (location.scheme === 's3' ? S3_REMEDIES : getRegistryRemedies(location))[error.kind]
+  const remedies = location.scheme === 's3' ? getS3Remedies(secretValue) : getRegistryRemedies(location)
+  const remedy = remedies[error.kind]
   const message = remedy === undefined ? error.message : `${error.message}: ${remedy}`
   return new ExportError(REASONS[error.kind] ?? 'PublishFailed', message, { cause: error })
 }
