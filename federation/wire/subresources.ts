@@ -6,16 +6,27 @@ export const API_VERSION = 'v1alpha1'
 export const API_PATH = `/apis/${API_GROUP}/${API_VERSION}`
 export const API_SERVICE_NAME = `${API_VERSION}.${API_GROUP}`
 
-/** The subresources of `edgemodels`. Discovery, authorization and the chart's user roles derive from this table. */
+/** The plural of a kind that can have subresources. */
+export type Resource = 'federatedrounds' | 'edgemodels' | 'deviceprofiles'
+
+/** Discovery, authorization and the chart's user roles derive from this table. `kind` follows the resource's kind. */
 export const SUBRESOURCES = {
-  push: { verb: 'create', kind: 'EdgeModelPush', role: 'edit' },
-  pull: { verb: 'get', kind: 'EdgeModelPull', role: 'edit' },
-  versions: { verb: 'get', kind: 'EdgeModelVersionList', role: 'view' },
+  push: { resources: ['edgemodels'], verb: 'create', kind: 'Push', role: 'edit' },
+  pull: { resources: ['edgemodels'], verb: 'get', kind: 'Pull', role: 'edit' },
+  versions: { resources: ['edgemodels'], verb: 'get', kind: 'VersionList', role: 'view' },
 } as const
 export type Subresource = keyof typeof SUBRESOURCES
 
-export function isSubresource(name: string): name is Subresource {
-  return Object.hasOwn(SUBRESOURCES, name)
+/** Returns undefined if the resource has no such subresource. */
+export function findSubresource(
+  resource: string,
+  name: string,
+): { resource: Resource; subresource: Subresource } | undefined {
+  if (!Object.hasOwn(SUBRESOURCES, name)) return undefined
+  const subresource = name as Subresource
+  const resources: readonly Resource[] = SUBRESOURCES[subresource].resources
+  const found = resources.find((each) => each === resource)
+  return found && { resource: found, subresource }
 }
 
 /** The largest body of a file transfer. nginx, which often fronts an API server, allows this much by default. */

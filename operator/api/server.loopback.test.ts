@@ -6,7 +6,7 @@ import { API_PATH } from '#federation/wire/subresources.ts'
 import { createServerCertificates } from '../bootstrap/certificates.ts'
 import { createHarness } from '../kube/testing/harness.ts'
 import { parseFrontProxy } from './front-proxy.ts'
-import type { RouteContext } from './routes.ts'
+import type { ForwardContext } from './forward.ts'
 import { startSubresourceServer, type SubresourceServer } from './server.ts'
 
 const HOST = 'tributary-api.test.svc'
@@ -24,7 +24,7 @@ let server: SubresourceServer
 beforeAll(async () => {
   const tls = { cert: certificates.certificate, key: certificates.key }
   // Discovery uses neither the API server nor the hub.
-  server = await startSubresourceServer({ ...({} as RouteContext), port: 0, tls, log })
+  server = await startSubresourceServer({ ...({} as ForwardContext), port: 0, tls, log })
 })
 afterAll(async () => {
   agent.destroy()

@@ -8,7 +8,8 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { ApiError } from '../kube/errors.ts'
 import type { Logger } from '../kube/types.ts'
 import { authenticate, type FrontProxy, type User } from './front-proxy.ts'
-import { isDiscovery, route, type RouteContext, toJsonResponse } from './routes.ts'
+import type { ForwardContext } from './forward.ts'
+import { isDiscovery, route, toJsonResponse } from './routes.ts'
 
 /** Bounds the memory for request and response bodies. Discovery is exempt. */
 const MAX_REQUESTS = 32
@@ -19,7 +20,7 @@ const KEEPALIVE_MS = 120_000
 /** The API server's own limit. Each of a user's groups is a header. */
 const MAX_HEADER_BYTES = 2 ** 20
 
-export interface ApiServerOptions extends RouteContext {
+export interface ApiServerOptions extends ForwardContext {
   readonly port: number
   readonly tls: { readonly cert: string; readonly key: string }
   readonly log: Logger

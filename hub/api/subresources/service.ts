@@ -4,7 +4,7 @@ import { RequestError } from '#federation/coordinator/errors.ts'
 import { type CallContext, unary } from '#federation/coordinator/server/grpc.ts'
 import { requireUser } from '#federation/coordinator/server/identity.ts'
 import type { SubresourceRequest, SubresourcesServer } from '#federation/wire/generated/tributary.ts'
-import { isSubresource, type Subresource } from '#federation/wire/subresources.ts'
+import { findSubresource, type Subresource } from '#federation/wire/subresources.ts'
 import type { Campaigns } from '../../campaigns/campaigns.ts'
 import type { Models } from '../../models/models.ts'
 import type { Model } from '../../models/stored-model.ts'
@@ -32,9 +32,14 @@ export function createSubresourcesService(context: SubresourcesContext): Subreso
   return {
     call: unary(context, async (request: SubresourceRequest, identity) => {
       requireUser(identity, context.operatorUsername)
-      const { subresource, modelUid } = request
-      if (!isSubresource(subresource))
-        throw new RequestError('unavailable', 'HubOutdated', `the hub has no subresource ${subresource}`)
+      const { modelUid } = request
+      const { subresource } = findSubresource('edgemodels', request.subresource) ?? {}
+      if (!subresource)
+        throw new RequestError(
+          'unavailable',
+          'HubOutdated',
+          `the hub has no subresource ${request.subresource}`,
+        )
       const model = context.models.get(modelUid)
       if (!model) {
         const detail = 'the hub has not received this EdgeModel yet; its conditions tell why'
