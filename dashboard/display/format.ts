@@ -1,0 +1,86 @@
+// Formats numbers, times and identifiers for the pages and the report. The locale is fixed, like their language.
+
+/** Stands for a value that does not exist. */
+export const NONE = '–'
+
+const COUNT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
+const FOUR_DIGITS = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 4 })
+const THREE_DIGITS = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 3 })
+
+export function formatCount(value: number | undefined): string {
+  return value === undefined ? NONE : COUNT.format(value)
+}
+
+/** Four significant digits, but never fewer than the integer part has. */
+export function formatNumber(value: number | null | undefined): string {
+  if (value === undefined || value === null || !Number.isFinite(value)) return NONE
+  const size = Math.abs(value)
+  if (size === 0) return '0'
+  if (size < 1e-4 || size >= 1e9) return value.toExponential(2)
+  return (size >= 1e4 ? COUNT : FOUR_DIGITS).format(value)
+}
+
+/** Only exactly 0 and 1 appear as 0% and 100%, so that one failure in thousands stays visible. */
+export function formatShare(share: number | undefined): string {
+  if (share === undefined || !Number.isFinite(share)) return NONE
+  if (share > 0 && share < 1e-4) return '<0.01%'
+  if (share > 0.999 && share < 1) return '>99.9%'
+  return `${THREE_DIGITS.format(100 * share)}%`
+}
+
+const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
+
+export function formatBytes(bytes: number | undefined): string {
+  if (bytes === undefined) return NONE
+  const rounded = Number(bytes.toPrecision(3))
+  const power = Math.min(Math.floor(Math.log10(Math.max(rounded, 1)) / 3), BYTE_UNITS.length - 1)
+  return `${THREE_DIGITS.format(rounded / 1000 ** power)} ${BYTE_UNITS[power] ?? ''}`
+}
+
+const TIME_UNITS = [
+  ['d', 86_400],
+  ['h', 3600],
+  ['min', 60],
+  ['s', 1],
+] as const
+
+/** The largest unit, and with `units` 2 also the next one unless it is zero. */
+export function formatDuration(seconds: number | undefined, units: 1 | 2 = 2): string {
+  if (seconds === undefined || !Number.isFinite(seconds)) return NONE
+  if (seconds < 9.95) return `${Number(Math.max(seconds, 0).toFixed(units - 1))} s`
+  const whole = Math.round(seconds)
+  const first = TIME_UNITS.findIndex(([, size]) => whole >= size)
+  return TIME_UNITS.slice(first, first + units)
+    .map(([name, size], index) => {
+      const above = index === 0 ? Infinity : (TIME_UNITS[first]?.[1] ?? Infinity)
+      return { name, count: Math.floor((whole % above) / size) }
+    })
+    .filter(({ count }) => count > 0)
+    .map(({ name, count }) => `${count} ${name}`)
+    .join(' ')
+}
+
+/** A time that is a few seconds ahead counts as now, because the cluster's clock may differ from the browser's. */
+export function formatAge(time: string, now: number): string {
+  const seconds = (now - Date.parse(time)) / 1000
+  if (Number.isNaN(seconds)) return NONE
+  if (Math.abs(seconds) < 5) return 'just now'
+  const duration = formatDuration(Math.abs(seconds), 1)
+  return seconds > 0 ? `${duration} ago` : `in ${duration}`
+}
+
+export function pluralize(count: number, noun: string): string {
+  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
+}
+
+/** Turns a CamelCase state or reason into words: RollingOut becomes "Rolling out". */
+export function toWords(identifier: string): string {
+  const words = identifier.replaceAll(/(?<=[a-z])[A-Z](?=[a-z])/g, (letter) => ` ${letter.toLowerCase()}`)
+  return words.charAt(0).toUpperCase() + words.slice(1)
+}
+
+export function sum(values: Iterable<number | undefined>): number {
+  let total = 0
+  for (const value of values) total += value ?? 0
+  return total
+}

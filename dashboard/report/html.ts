@@ -1,0 +1,109 @@
+// Renders a comparison as one HTML file that needs no network. Its content security policy allows only its own script
+// and style sheet. Every string from the cluster passes through `escape`, or is JSON that cannot end its element.
+import { createHash } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Comparison } from '#insights/comparison/comparison.ts'
+import { sanitize } from '#insights/sanitize.ts'
+import { ASSET_DIRECTORY } from '../asset-directory.ts'
+import { getMarker } from '../display/chart.ts'
+import { type ComparisonRow, type ComparisonTable, createComparisonTables } from '../display/comparison.ts'
+import { X_AXES } from '../display/curves.ts'
+import { pluralize } from '../display/format.ts'
+import { STYLE } from './style.ts'
+
+export async function renderComparisonHtml(
+  comparison: Comparison,
+  assetDirectory = ASSET_DIRECTORY,
+): Promise<string> {
+  const script = comparison.metrics.length > 0 ? await readScript(assetDirectory) : ''
+  const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(STYLE)}; base-uri 'none'; form-action 'none'`
+  const title = `Comparison of ${pluralize(comparison.campaigns.length, 'campaign')}`
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="${policy}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${title} · Tributary</title>
+<style>${STYLE}</style>
+</head>
+<body>
+<main>
+<h1>${title}</h1>
+${comparison.notes.map((note) => `<p>${escape(note)}</p>`).join('\n')}
+${script && renderCurves(comparison)}
+${createComparisonTables(comparison)
+  .map((table) => renderTable(table, comparison))
+  .join('\n')}
+</main>
+<script type="application/json" id="data">${JSON.stringify(comparison).replaceAll('<', '\\u003c')}</script>
+<script>${script}</script>
+</body>
+</html>
+`
+}
+
+async function readScript(directory: string): Promise<string> {
+  const file = join(directory, 'report.js')
+  return readFile(file, 'utf8').catch((cause: unknown) => {
+    const remedy = 'install the npm package of a release or, in a checkout, run `make deps`'
+    throw new Error(`cannot read the report's script ${file}; ${remedy}`, { cause })
+  })
+}
+
+function hash(text: string): string {
+  return `'sha256-${createHash('sha256').update(text).digest('base64')}'`
+}
+
+function escape(text: string): string {
+  return sanitize(text).replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
+}
+
+function renderMarker(style: number | 'reference'): string {
+  return `<span class="series-${style}" aria-hidden="true">${getMarker(style)}</span>`
+}
+
+/** Hidden until the script shows it. The script also writes the legend's labels. */
+function renderCurves({ campaigns, metrics }: Comparison): string {
+  const styles = [...campaigns.keys(), 'reference' as const]
+  const axes = Object.entries(X_AXES).map(([name, { title }]) => `<option value="${name}">${title}</option>`)
+  return `<noscript><p>The learning curves need JavaScript.</p></noscript>
+<section id="curves" hidden>
+<h2>Learning curves</h2>
+<div class="controls">
+<div><label for="metric">Metric</label> <select id="metric">${metrics.map(({ name }) => `<option>${escape(name)}</option>`).join('')}</select></div>
+<div><label for="axis">Horizontal axis</label> <select id="axis">${axes.join('')}</select></div>
+</div>
+<div class="chart"><canvas id="chart" role="img"></canvas></div>
+<ul id="legend" aria-label="Legend">${styles.map((style) => `<li>${renderMarker(style)} <span></span></li>`).join('')}</ul>
+</section>`
+}
+
+function renderTable(
+  { title, description, subject, rows, empty }: ComparisonTable,
+  { campaigns }: Comparison,
+): string {
+  if (rows.length === 0) return `<section><h2>${title}</h2><p>${empty}</p></section>`
+  const headings = campaigns.map(
+    ({ label }, index) => `<th scope="col"><div>${renderMarker(index)} ${escape(label)}</div></th>`,
+  )
+  return `<section>
+<h2>${title}</h2>${description ? `<p>${description}</p>` : ''}
+<div class="scroller" role="group" aria-label="${title}, scrollable" tabindex="0"><table aria-label="${title}">
+<thead><tr><th scope="col">${subject}</th>${headings.join('')}</tr></thead>
+<tbody>
+${rows.map(renderRow).join('\n')}
+</tbody>
+</table></div>
+</section>`
+}
+
+function renderRow({ title, hint, cells }: ComparisonRow): string {
+  const small = (text: string | undefined): string => (text ? `<small>${escape(text)}</small>` : '')
+  const values = cells.map(
+    ({ text, note, isBest }) =>
+      `<td><div>${escape(text)}${isBest ? ' <strong>Best</strong>' : ''}${small(note)}</div></td>`,
+  )
+  return `<tr><th scope="row"><div>${escape(title)}${small(hint)}</div></th>${values.join('')}</tr>`
+}
