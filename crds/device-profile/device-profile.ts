@@ -70,6 +70,70 @@ const countsByReason = (what: string) =>
       `${what}, by reason, since the connected collectors started. Updated at least whenever a count doubles.`,
     )
 
+export const MAX_PROBLEM_NODES = 50
+
+const count = (description: string) => z.int().min(0).describe(description)
+
+const sourceFields = {
+  name: z.string().max(63).describe('Its name in the spec.'),
+  collectors: count('Connected collectors that run it.'),
+  failing: count('Those of them that report a problem with it.'),
+}
+
+const LOST_READINGS =
+  'Readings lost since the connected collectors started: invalid, late, or without space. Updated at least whenever a count doubles.'
+
+const collectorFields = {
+  expectedCollectors: count('Ready nodes that should run a collector.').optional(),
+  failingCollectors: count(
+    'Connected collectors that report a problem with a sensor or actuator.',
+  ).optional(),
+  droppedReadings: count(LOST_READINGS).optional(),
+  sensors: z
+    .array(
+      z.object({
+        ...sourceFields,
+        devices: count('Devices that recently sent readings.'),
+        droppedReadings: count(LOST_READINGS),
+      }),
+    )
+    .max(16)
+    .optional()
+    .describe('Each sensor, summed over the connected collectors.'),
+  actuators: z
+    .array(
+      z.object({
+        ...sourceFields,
+        failSafeNodes: count('Nodes with a device in fail-safe.'),
+        failSafeDevices: count('Devices in fail-safe.'),
+      }),
+    )
+    .max(16)
+    .optional()
+    .describe('Each actuator, summed over the connected collectors.'),
+  problemNodes: z
+    .array(
+      z.object({
+        node: z.string().max(253).describe('Name of the node.'),
+        source: z
+          .string()
+          .max(253)
+          .optional()
+          .describe('The sensor, actuator or offered model, if it is about one.'),
+        reason: z
+          .string()
+          .max(64)
+          .describe(
+            "FailSafe, a reason that the collector reports, its pod's reason, NodeNotReady or NodeUnreachable.",
+          ),
+        message: z.string().max(512).describe('Details.'),
+      }),
+    )
+    .max(MAX_PROBLEM_NODES)
+    .optional()
+    .describe('At most 50 nodes with a problem. Those with a device in fail-safe come first.'),
+}
+
 export const DeviceProfileStatus = z
   .object({
     observedGeneration: ObservedGeneration,
@@ -86,6 +150,7 @@ export const DeviceProfileStatus = z
       .min(1)
       .optional()
       .describe('Devices in fail-safe because predictions stopped, counted per actuator. Omitted if zero.'),
+    ...collectorFields,
     skipped: countsByReason('Dropped messages, readings and values'),
     guessed: countsByReason('Stored but uncertain readings and values, such as carried-forward ones'),
     ignored: countsByReason('Rows that actuators did not act on'),

@@ -1487,6 +1487,113 @@ spec:
                   description: Devices in fail-safe because predictions stopped, counted per actuator. Omitted if zero.
                   type: integer
                   minimum: 1
+                expectedCollectors:
+                  type: integer
+                  minimum: 0
+                  description: Ready nodes that should run a collector.
+                failingCollectors:
+                  type: integer
+                  minimum: 0
+                  description: Connected collectors that report a problem with a sensor or actuator.
+                droppedReadings:
+                  type: integer
+                  minimum: 0
+                  description: "Readings lost since the connected collectors started: invalid, late, or without space. Updated
+                    at least whenever a count doubles."
+                sensors:
+                  description: Each sensor, summed over the connected collectors.
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 63
+                        description: Its name in the spec.
+                      collectors:
+                        type: integer
+                        minimum: 0
+                        description: Connected collectors that run it.
+                      failing:
+                        type: integer
+                        minimum: 0
+                        description: Those of them that report a problem with it.
+                      devices:
+                        type: integer
+                        minimum: 0
+                        description: Devices that recently sent readings.
+                      droppedReadings:
+                        type: integer
+                        minimum: 0
+                        description: "Readings lost since the connected collectors started: invalid, late, or without space. Updated
+                          at least whenever a count doubles."
+                    required:
+                      - name
+                      - collectors
+                      - failing
+                      - devices
+                      - droppedReadings
+                actuators:
+                  description: Each actuator, summed over the connected collectors.
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 63
+                        description: Its name in the spec.
+                      collectors:
+                        type: integer
+                        minimum: 0
+                        description: Connected collectors that run it.
+                      failing:
+                        type: integer
+                        minimum: 0
+                        description: Those of them that report a problem with it.
+                      failSafeNodes:
+                        type: integer
+                        minimum: 0
+                        description: Nodes with a device in fail-safe.
+                      failSafeDevices:
+                        type: integer
+                        minimum: 0
+                        description: Devices in fail-safe.
+                    required:
+                      - name
+                      - collectors
+                      - failing
+                      - failSafeNodes
+                      - failSafeDevices
+                problemNodes:
+                  description: At most 50 nodes with a problem. Those with a device in fail-safe come first.
+                  maxItems: 50
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      node:
+                        type: string
+                        maxLength: 253
+                        description: Name of the node.
+                      source:
+                        description: The sensor, actuator or offered model, if it is about one.
+                        type: string
+                        maxLength: 253
+                      reason:
+                        type: string
+                        maxLength: 64
+                        description: FailSafe, a reason that the collector reports, its pod's reason, NodeNotReady or NodeUnreachable.
+                      message:
+                        type: string
+                        maxLength: 512
+                        description: Details.
+                    required:
+                      - node
+                      - reason
+                      - message
                 skipped:
                   maxProperties: 64
                   description: Dropped messages, readings and values, by reason, since the connected collectors started. Updated

@@ -54,6 +54,8 @@ export interface AgentView {
 /** Drift index above which a node counts as drifted. Sampling noise over 1,000 predictions stays below 0.05. */
 const DRIFT_THRESHOLD = 0.2
 
+export const hasDrifted = (index = 0): boolean => index > DRIFT_THRESHOLD
+
 const COMPARED_FIELDS = [
   'version',
   'digest',
@@ -191,7 +193,7 @@ export class AgentStates {
     const indexes = [...this.#details].flatMap(([node, { drift }]) =>
       drift !== undefined && this.#records.get(node)?.digest === digest ? [drift] : [],
     )
-    return { judged: indexes.length, drifted: indexes.filter((index) => index > DRIFT_THRESHOLD).length }
+    return { judged: indexes.length, drifted: indexes.filter(hasDrifted).length }
   }
 
   /** Persists pending changes. The legacy directory is removed only after the new file is durable. */

@@ -24,6 +24,7 @@ const commonFields = {
 
 const Report = z.object({
   profile: z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'is not a valid DeviceProfile UID'),
+  softwareVersion: z.string().transform((text) => text.slice(0, 64)),
   sensors: z
     .array(
       z.object({
@@ -33,6 +34,7 @@ const Report = z.object({
         refused: count,
         late: count,
         dropped: count,
+        lastReadingUnixMs: z.number(),
         gaps: count.default(0),
         clockSteps: count.default(0),
         skipped: byReason,

@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { ActuatorReport, type CollectorReport } from '#federation/wire/generated/tributary.ts'
+import {
+  ActuatorReport,
+  CollectionState,
+  type CollectorReport,
+} from '#federation/wire/generated/tributary.ts'
 import { validateCollectorReport } from './collector-report.ts'
 import { Collectors } from './collectors.ts'
 import { collectorReport, PROFILE } from '../testing/reports.ts'
@@ -29,6 +33,10 @@ describe('Collectors', () => {
       collectors: 2,
       devices: 6,
       troubled: 1,
+      sources: {
+        sensors: [{ name: 'segments', collectors: 2, failing: 1, devices: 6, dropped: 1, failSafeNodes: 0 }],
+        ...{ actuators: [], dropped: 1, failSafe: [] },
+      },
       ...{ skipped: {}, guessed: {}, ignored: {}, failSafeDevices: 0 },
       problems: [
         {
@@ -59,6 +67,7 @@ describe('Collectors', () => {
       want: false,
     },
     { name: 'a new device', next: { ...unreachable, devices: 1 }, want: true },
+    { name: 'a loss that has no reason, as in 0.2.0', next: { ...unreachable, late: 1 }, want: true },
     { name: 'a resolved problem', next: {}, want: true },
   ])('returns whether the operator must be notified (expected: $want, case: $name)', ({ next, want }) => {
     const { says: sendReport } = setUp()
@@ -105,6 +114,48 @@ describe('Collectors', () => {
     expect([problems.length, problems[0]?.node, problems[49]?.node, troubled]).toEqual([
       ...[50, 'node-10', 'node-59', 90],
     ])
+  })
+
+  it('names at most 50 nodes in fail-safe, with the cause, and counts all', () => {
+    const { collectors, says: sendReport } = setUp()
+    const actuators = [ActuatorReport.fromPartial({ name: 'valve', failSafe: 2 })]
+    for (let node = 99; node >= 10; node--)
+      sendReport(`node-${node}`, collectorReport(unreachable, { actuators }))
+    const { failSafe = [], actuators: totals } = collectors.state(profile).sources ?? {}
+    expect(totals).toMatchObject([{ name: 'valve', failSafeNodes: 90, devices: 180 }])
+    expect([failSafe.length, failSafe[0]]).toEqual([
+      50,
+      {
+        ...{ node: 'node-10', source: 'valve', reason: 'FailSafe' },
+        message: `2 devices of valve in fail-safe; segments reports SourceUnreachable: ${unreachable.problemMessage}`,
+      },
+    ])
+  })
+
+  it('caps sums at what the operator can decode', () => {
+    const { collectors, says: sendReport } = setUp()
+    for (const node of ['a', 'b']) sendReport(node, collectorReport({ late: Number.MAX_SAFE_INTEGER }))
+    const decoded = CollectionState.decode(CollectionState.encode(collectors.state(profile)).finish())
+    expect(decoded.sources?.dropped).toBe(Number.MAX_SAFE_INTEGER)
+  })
+
+  it('keeps the last reports of disconnected collectors, and drops the oldest at its size limit', () => {
+    const [collectors, connection] = [new Collectors(() => 7), {}]
+    const [sensor] = collectorReport({ problemMessage: 'x'.repeat(512) }).sensors
+    const report = validateCollectorReport(
+      collectorReport({}, { sensors: Array.from({ length: 16 }, () => sensor!) }),
+    )
+    for (let node = 0; node < 1000; node++) {
+      collectors.report(profile, `node-${node}`, connection, report)
+      collectors.disconnect(profile, `node-${node}`, connection)
+    }
+    expect(collectors.findDisconnected(profile, 'node-0')).toBeUndefined()
+    expect(collectors.findDisconnected(profile, 'node-999')).toEqual({
+      report,
+      lastSeenMs: 7,
+      isConnected: false,
+    })
+    expect(collectors.findDisconnected({ ...profile, namespace: 'village' }, 'node-999')).toBeUndefined()
   })
 
   it("keeps a node's report when its older connection closes after a newer one has opened", () => {

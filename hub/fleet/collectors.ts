@@ -2,6 +2,8 @@
 import { sumCounts } from '#federation/wire/reports/data-report.ts'
 import type { CollectionState, CollectorProblem, OfferReport } from '#federation/wire/generated/tributary.ts'
 import type { ValidCollectorReport } from './collector-report.ts'
+import { countDropped, sumBy, sumSources } from './collector-totals.ts'
+import { type LastReport, LastReports } from './last-reports.ts'
 import { summarizeOffers } from './offers.ts'
 
 /** The namespace comes from the pod's token, so a pod cannot report on a profile in another namespace. */
@@ -15,7 +17,11 @@ type Outcome = (typeof OUTCOMES)[number]
 
 type ByReason = Pick<CollectionState, 'skipped' | 'guessed' | 'ignored'>
 
-interface ReportSummary {
+export interface CollectorView extends LastReport {
+  readonly isConnected: boolean
+}
+
+interface ReportSummary extends CollectorView {
   /** The stream that sent the report. A node's newer connection replaces its older connection. */
   readonly connection: object
   readonly devices: number
@@ -30,6 +36,13 @@ const MAX_PROBLEMS = 50
 
 export class Collectors {
   readonly #profiles = new Map<string, Map<string, ReportSummary>>()
+  readonly #disconnected = new LastReports()
+  readonly #now: () => number
+
+  /** @param now without it, times of contact are unknown */
+  constructor(now = () => 0) {
+    this.#now = now
+  }
 
   /** Number of connected collectors. */
   get size(): number {
@@ -42,7 +55,14 @@ export class Collectors {
     const nodes = this.#profiles.get(key) ?? new Map<string, ReportSummary>()
     this.#profiles.set(key, nodes)
     const before = nodes.get(node)
-    const summary = { connection, ...summarizeReport(report) }
+    const summary = {
+      connection,
+      report,
+      isConnected: true,
+      lastSeenMs: this.#now(),
+      ...summarizeReport(report),
+    }
+    if (!before) this.#disconnected.delete(`${key}/${node}`)
     nodes.set(node, summary)
     return !before || getChangeKey(before) !== getChangeKey(summary)
   }
@@ -51,10 +71,22 @@ export class Collectors {
   disconnect(profile: ProfileKey, node: string, connection: object): boolean {
     const key = toKey(profile)
     const nodes = this.#profiles.get(key)
-    if (nodes?.get(node)?.connection !== connection) return false
+    const last = nodes?.get(node)
+    if (!nodes || last?.connection !== connection) return false
+    this.#disconnected.set(`${key}/${node}`, { report: last.report, lastSeenMs: this.#now() })
     nodes.delete(node)
     if (nodes.size === 0) this.#profiles.delete(key)
     return true
+  }
+
+  /** By node. */
+  listConnected(profile: ProfileKey): ReadonlyMap<string, CollectorView> {
+    return this.#profiles.get(toKey(profile)) ?? new Map()
+  }
+
+  findDisconnected(profile: ProfileKey, node: string): CollectorView | undefined {
+    const last = this.#disconnected.get(`${toKey(profile)}/${node}`)
+    return last && { report: last.report, lastSeenMs: last.lastSeenMs, isConnected: false }
   }
 
   /** Profiles with at least one connected collector. */
@@ -84,6 +116,7 @@ export class Collectors {
       // Set for any collector, so that the operator can tell this hub from an older one.
       ...(nodes.length > 0 && {
         offers: summarizeOffers(nodes.map(([node, { offers }]) => ({ node, offers }))),
+        sources: sumSources(nodes),
       }),
     }
   }
@@ -112,7 +145,7 @@ function summarizeReport({
   sensors,
   actuators,
   offers,
-}: ValidCollectorReport): Omit<ReportSummary, 'connection'> {
+}: ValidCollectorReport): Omit<ReportSummary, 'connection' | keyof CollectorView> {
   const sum = (field: Outcome | 'devices'): number =>
     sensors.reduce((total, sensor) => total + sensor[field], 0)
   return {
@@ -147,13 +180,16 @@ function getCause({ reason, message }: ReportSummary['problems'][number]): strin
 }
 
 /** A change in this key notifies the operator. The key changes with a problem's cause, and when a counter doubles. */
-function getChangeKey({ devices, failSafeDevices, problems, reasons, offers }: ReportSummary): string {
+function getChangeKey({ devices, problems, reasons, offers, report }: ReportSummary): string {
   const magnitudes = Object.values(reasons).map((counts) =>
     Object.entries(counts).map(([reason, count]) => [reason, Math.floor(Math.log2(count))]),
   )
   return JSON.stringify([
     devices,
-    failSafeDevices,
+    report.actuators.map(({ name, failSafe }) => [name, failSafe]),
+    report.sensors.map(({ name }) => name),
+    // Collectors of 0.2.0 report no reasons.
+    Math.floor(Math.log2(sumBy(report.sensors, countDropped))),
     problems.map((problem) => [problem.source, problem.reason, getCause(problem)]),
     magnitudes,
     offers,

@@ -3,8 +3,8 @@ import type { Reason } from '#crds/reasons.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
-import type { DeviceProfile, NodeView } from '../runtime/types.ts'
-import { tolerates } from '../pods/taints.ts'
+import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
+import { toleratesNode } from './collector-pods.ts'
 import { findSensor, findConfigError, buildCollectorConfig } from './collector-config.ts'
 import { findClassProblem, findInputKindProblem } from './model-outputs.ts'
 import type { Models } from './collector-config.ts'
@@ -68,10 +68,7 @@ function evaluateReports(
 }
 
 export function countExpectedCollectors(nodes: readonly NodeView[], { settings }: CollectionView): number {
-  const { tolerations } = settings.collector
-  return nodes.filter(
-    ({ ready, taints }) => ready === 'True' && taints.every((taint) => tolerates(tolerations, taint)),
-  ).length
+  return nodes.filter((node) => node.ready === 'True' && toleratesNode(settings.collector, node)).length
 }
 
 export const falseVerdict = (reason: Reason, message: string): ConditionState => ({
@@ -110,9 +107,16 @@ function checkActuators({ namespace, spec }: DeviceProfile, models: Models): Con
 }
 
 /** Ignores nodes that are not Ready, because pods are not expected to run there. */
-export function checkPods(nodes: readonly NodeView[], { pods }: CollectionView): ConditionState | undefined {
+export function listFailingPods(nodes: readonly NodeView[], { pods }: CollectionView): PodView[] {
   const ready = new Set(nodes.filter((node) => node.ready === 'True').map(({ name }) => name))
-  const failing = pods.filter(({ node, reason, deleting }) => ready.has(node) && reason !== '' && !deleting)
+  return pods.filter(({ node, reason, deleting }) => ready.has(node) && reason !== '' && !deleting)
+}
+
+export function checkPods(
+  nodes: readonly NodeView[],
+  collection: CollectionView,
+): ConditionState | undefined {
+  const failing = listFailingPods(nodes, collection)
   if (failing.length === 0) return undefined
   const details = failing.map(({ node, reason, message }) => `${node}: ${reason}: ${message}`).sort()
   return falseVerdict('CollectorsFailing', formatList(details, '; '))

@@ -12,6 +12,7 @@ import type { DeviceProfile, NodeView } from '../runtime/types.ts'
 import { callsAgent } from './agent-access.ts'
 import { evaluateCollecting } from './collecting-condition.ts'
 import { findConfigError, buildCollectorConfig, needsCollectors } from './collector-config.ts'
+import { buildCollectorStatus } from './collector-status.ts'
 import { buildDaemonSet } from './daemon-set.ts'
 import type { CollectionView, Observation } from './observe.ts'
 import { buildOffersStatus, evaluateOffers } from './offers-condition.ts'
@@ -43,7 +44,10 @@ export function decide(observed: Observation): Decision {
       ...buildCommonStatus(profile, conditions, now),
       matchedNodes: matching.length,
       readyNodes: matching.filter(isReady).length,
-      ...(desired && { ...buildCollectorStatus(profile, desired), ...buildOffersStatus(profile, desired) }),
+      ...(desired && {
+        ...buildCollectorStatus(profile, matching, desired),
+        ...buildOffersStatus(profile, desired),
+      }),
     },
     // Sync the Secret first, so that new pods start with it.
     actions: isProtected ? [{ kind: 'syncAgentAccess' }, ...planActions(observed)] : planActions(observed),
@@ -81,27 +85,6 @@ function evaluateNodeMatch({ length }: readonly NodeView[]): ConditionState {
 function buildWarningConditions({ spec }: DeviceProfile): ConditionInput[] {
   const message = profileWarnings(spec).join('; ')
   return message === '' ? [] : [{ type: 'Misconfigured', status: 'True', reason: 'SpecWarnings', message }]
-}
-
-/** Keeps the previous counts while the hub is unreachable. */
-function buildCollectorStatus({ status }: DeviceProfile, { hub }: CollectionView): DeviceProfileStatus {
-  const {
-    collectors,
-    devices,
-    failSafeDevices = 0,
-    skipped,
-    guessed,
-    ignored,
-  } = (hub?.kind === 'known' ? hub.state : status) ?? {}
-  const counts = Object.entries({ skipped, guessed, ignored }).filter(
-    ([, byReason = {}]) => Object.keys(byReason).length > 0,
-  )
-  return {
-    ...(collectors !== undefined && { collectors }),
-    ...(devices !== undefined && { devices }),
-    ...(failSafeDevices > 0 && { failSafeDevices }),
-    ...Object.fromEntries(counts),
-  }
 }
 
 function planActions(observed: Observation): Action[] {

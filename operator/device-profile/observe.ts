@@ -1,5 +1,4 @@
 // Gathers the input for a DeviceProfile decision: objects from the caches, and collector reports from the hub.
-import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { listModelNames } from '#crds/device-profile/device-profile.ts'
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
@@ -13,6 +12,7 @@ import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
 import type { DeviceProfileResource, EdgeModelResource } from '../runtime/custom-resources.ts'
 import { toNodeViews, toObserved, toPodView } from '../runtime/views.ts'
 import { type Models, needsCollectors } from './collector-config.ts'
+import { isCollectorOf } from './collector-pods.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectorPodSettings } from './daemon-set.ts'
 
@@ -65,8 +65,6 @@ async function observeCollection(
   const { namespace, uid, spec } = profile
   const modelNames = new Set(listModelNames(spec))
   const found = [...modelNames].flatMap((name) => models.get({ namespace, name }) ?? [])
-  const isOurs = ({ metadata: { labels = {} } }: Pod): boolean =>
-    labels[LABELS.component] === COMPONENTS.collector && labels[LABELS.deviceProfile] === uid
   return {
     settings,
     models: new Map(
@@ -76,7 +74,7 @@ async function observeCollection(
       ]),
     ),
     daemonSet: daemonSets.get({ namespace, name: getDaemonSetName(profile) }),
-    pods: pods.list(isOurs).map(toPodView),
+    pods: pods.list(isCollectorOf(profile)).map(toPodView),
     hub: needsCollectors(profile)
       ? await tryHubCall(() => hub.readCollection({ profile: uid, namespace }))
       : undefined,
