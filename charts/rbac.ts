@@ -40,7 +40,8 @@ const operatorClusterRules: Rule[] = [
   { apiGroups: [GROUP], resources: withFinalizers, verbs: ['get', 'list', 'watch', 'patch'] },
   // The operator creates copies of campaigns for an EdgeModel's spec.retraining.
   { apiGroups: [GROUP], resources: [CAMPAIGNS], verbs: ['create', 'delete'] },
-  { apiGroups: [GROUP], resources: [PROFILES], verbs: ['list', 'watch'] },
+  // The aggregated API gets a profile to resolve its UID.
+  { apiGroups: [GROUP], resources: [PROFILES], verbs: ['get', 'list', 'watch'] },
   { apiGroups: [GROUP], resources: withStatus.map((plural) => `${plural}/status`), verbs: ['patch'] },
   { apiGroups: [GROUP], resources: [RECORDS], verbs: ['get', 'list', 'watch', 'create', 'update', 'delete'] },
   // The verbs get and patch are needed to increment the count of a repeated Event.
@@ -123,7 +124,11 @@ const userRoles = [
 function listSubresourceRules(userRole: string): Rule[] {
   return Object.entries(SUBRESOURCES)
     .filter(([, { role }]) => role === userRole || userRole === 'edit')
-    .map(([name, { verb }]) => ({ apiGroups: [API_GROUP], resources: [`${MODELS}/${name}`], verbs: [verb] }))
+    .map(([name, { resources, verb }]) => ({
+      apiGroups: [API_GROUP],
+      resources: resources.map((resource) => `${resource}/${name}`),
+      verbs: [verb],
+    }))
 }
 
 export class RbacChart extends TemplateChart {

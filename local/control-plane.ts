@@ -9,7 +9,9 @@ import { loadKernels } from '#kernels/native-kernels.ts'
 import { createTokenIssuer, type TokenIssuer } from '#federation/coordinator/server/token-issuer.ts'
 import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { createHubCertificates } from '#operator/bootstrap/certificates.ts'
+import { createLocalDetailReader } from '#operator/api/local-details.ts'
 import { createControlClient } from '#operator/hub-client/hub-client.ts'
+import { createSubresourceClient } from '#operator/hub-client/subresource-client.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { runHub } from '#hub/hub.ts'
 import { createModelSource, type ModelSource, SourceUnreachableError } from '#hub/models/source.ts'
@@ -19,6 +21,7 @@ import { readConfigMap } from '#operator/kube/config-map.ts'
 import { createKubeMetrics, type KubeMetrics } from '#operator/kube/metrics.ts'
 import type { Random } from '#operator/kube/types.ts'
 import { startCaches, type Caches } from '#operator/runtime/caches.ts'
+import type { DetailReader } from '#operator/runtime/detail-reader.ts'
 import { startControllers, type OperatorOptions } from '#operator/controllers.ts'
 import type { Clock } from '#lib/clock.ts'
 import type { AgentSettings } from './agent-pod.ts'
@@ -44,6 +47,8 @@ export interface ControlPlane {
   readonly issuer: TokenIssuer
   readonly metrics: KubeMetrics
   readonly agents: AgentSettings
+  /** Nodes and versions, as the aggregated API of a cluster serves them. */
+  readonly details: DetailReader
   stopOperator(): Promise<void>
   stopHub(): Promise<void>
 }
@@ -71,15 +76,9 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     },
     () => clock.now(),
   )
+  const subresources = createSubresourceClient({ endpoint }, () => clock.now())
   const operatorOptions: OperatorOptions = {
-    client,
-    hub: control,
-    instance: 'local',
-    clock,
-    random,
-    log,
-    metrics,
-    registry,
+    ...{ client, hub: control, instance: 'local', clock, random, log, metrics, registry },
     allowedTrainers: options.allowedTrainers,
     installation: { namespace: NAMESPACE, ownerReferences: [] },
     podSettings: {
@@ -106,10 +105,12 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
       signingPublicKey,
       hubCertificateAuthority: authority,
     },
+    details: createLocalDetailReader({ client, hub: subresources, clock, getCaches: () => watches.caches }),
     stopOperator: async () => {
       await operator.stop()
       await watches.stop()
       control.close()
+      subresources.close()
     },
     stopHub: () => hub.close(),
   }

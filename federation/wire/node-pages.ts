@@ -34,7 +34,8 @@ export interface NodeQuery {
   readonly limit?: number | undefined
 }
 
-const count = z.int().min(0)
+/** Not a safe integer, so that one node with an absurd count cannot invalidate a page. */
+const count = z.number().min(0)
 const counts = z.record(z.string(), count)
 const problem = { reason: z.string().optional(), message: z.string().optional() }
 

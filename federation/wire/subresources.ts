@@ -1,4 +1,5 @@
-// The aggregated API behind `kubectl tributary push`, `pull` and `versions`: its names, limits and JSON documents.
+// The aggregated API behind `push`, `pull`, `versions` and the dashboard: its names, limits and JSON documents. Those of
+// `nodes` are in node-pages.ts.
 import { z } from 'zod'
 
 export const API_GROUP = 'subresources.tributary.dev'
@@ -14,6 +15,12 @@ export const SUBRESOURCES = {
   push: { resources: ['edgemodels'], verb: 'create', kind: 'Push', role: 'edit' },
   pull: { resources: ['edgemodels'], verb: 'get', kind: 'Pull', role: 'edit' },
   versions: { resources: ['edgemodels'], verb: 'get', kind: 'VersionList', role: 'view' },
+  nodes: {
+    resources: ['federatedrounds', 'edgemodels', 'deviceprofiles'],
+    verb: 'get',
+    kind: 'NodeList',
+    role: 'view',
+  },
 } as const
 export type Subresource = keyof typeof SUBRESOURCES
 

@@ -1,12 +1,18 @@
 // Forwards an authorized request to the hub. The hub gets the UID that the API server has for the name at this moment,
 // so a request never reaches an object of another namespace, or a deleted one of the same name.
 import type { SubresourceResponse } from '#federation/wire/generated/tributary.ts'
+import { MAX_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
 import type { Resource, Subresource } from '#federation/wire/subresources.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { SubresourceClient } from '../hub-client/subresource-client.ts'
 import type { KubeClient } from '../kube/api.ts'
 import type { KubeObject, ResourceType } from '../kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '../runtime/custom-resources.ts'
 import { failure, unavailable } from './errors.ts'
+import { buildRoster, type RosterSources } from './roster/roster.ts'
+
+/** Leaves room for the rest of the request. */
+const MAX_ROSTER_BYTES = MAX_MESSAGE_BYTES - 2 ** 18
 
 export const RESOURCE_TYPES: Record<Resource, ResourceType<KubeObject>> = {
   federatedrounds: federatedRounds,
@@ -17,6 +23,10 @@ export const RESOURCE_TYPES: Record<Resource, ResourceType<KubeObject>> = {
 export interface ForwardContext {
   readonly client: KubeClient
   readonly hub: SubresourceClient
+  readonly clock: WallClock
+  /** Undefined until the caches have started. */
+  readonly getCaches: () => RosterSources['caches'] | undefined
+  readonly collector?: RosterSources['collector']
 }
 
 export interface Target {
@@ -34,14 +44,29 @@ interface UserRequest {
 
 /** Throws ApiError. */
 export async function forward(
-  { client, hub }: ForwardContext,
+  context: ForwardContext,
   target: Target,
   { user, query, readBody }: UserRequest,
 ): Promise<SubresourceResponse> {
   const { uid, ...parameters } = query
-  const object = await resolveObject(client, target, uid)
-  const modelUid = object.metadata.uid ?? ''
-  return hub.call({ modelUid, subresource: target.subresource, user, parameters, body: await readBody() })
+  const object = await resolveObject(context.client, target, uid)
+  const { namespace, resource, subresource } = target
+  return context.hub.call({
+    ...{ namespace, resource, modelUid: object.metadata.uid ?? '', subresource },
+    ...{ user, parameters, body: await readBody() },
+    roster: subresource === 'nodes' ? serializeRoster(context, resource, object) : undefined,
+  })
+}
+
+function serializeRoster(context: ForwardContext, resource: Resource, object: KubeObject): string {
+  const caches = context.getCaches()
+  if (!caches || Object.values(caches).some(({ synced }) => !synced))
+    throw failure(503, 'OperatorStarting', 'the operator is starting and has not listed the nodes yet')
+  const sources = { caches, collector: context.collector, nowMs: context.clock.now() }
+  const roster = JSON.stringify(buildRoster(sources, resource, object))
+  if (Buffer.byteLength(roster) <= MAX_ROSTER_BYTES) return roster
+  const message = `the object selects too many nodes to list: their names exceed ${MAX_ROSTER_BYTES} bytes`
+  throw failure(413, 'TooManyNodes', message)
 }
 
 /** @param expectedUid keeps a transfer or a listing from continuing with another object of the same name */

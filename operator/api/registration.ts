@@ -93,7 +93,10 @@ export class Registration {
     this.#unavailableSinceMs ??= clock.now()
     if (this.#getUnavailableMs() < UNAVAILABLE_MS) return false
     const remedy = `allow the API server to reach the operator's pods on port ${this.#options.port}, or set api.enabled=false`
-    log.error({ detail: available?.message }, `push, pull and versions are off for 15 minutes; ${remedy}`)
+    log.error(
+      { detail: available?.message },
+      `push, pull, versions and nodes are off for 15 minutes; ${remedy}`,
+    )
     await this.withdraw('the API server cannot reach it')
     this.#unavailableSinceMs = undefined
     this.#retryAtMs = clock.now() + RETRY_MS

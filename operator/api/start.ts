@@ -2,8 +2,8 @@
 import { getErrorMessage } from '#lib/errors.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { ServerCertificates } from '../bootstrap/certificates.ts'
-import type { SubresourceClient } from '../hub-client/subresource-client.ts'
 import { configMaps, namespaces } from '../kube/resources.ts'
+import type { ForwardContext } from './forward.ts'
 import { parseFrontProxy } from './front-proxy.ts'
 import { AUTHENTICATION_CONFIG_MAP } from './names.ts'
 import { Registration, type RegistrationOptions } from './registration.ts'
@@ -19,8 +19,8 @@ const SETTLED_TICKS = 15
 /** Leaves time to withdraw within the pod's grace period. */
 const TIMEOUT_MS = 5_000
 
-interface ApiOptions extends Omit<RegistrationOptions, 'authority'> {
-  readonly hub: SubresourceClient
+interface ApiOptions
+  extends Omit<RegistrationOptions, 'authority'>, Pick<ForwardContext, 'hub' | 'getCaches' | 'collector'> {
   readonly certificates: ServerCertificates
 }
 
@@ -66,7 +66,7 @@ async function maintain(
       ticksLeft = SETTLED_TICKS
       await registration.withdraw('the cluster has no aggregation layer')
       throw new Error(
-        'the API server has no --requestheader-client-ca-file, so push, pull and versions are off',
+        'the API server has no --requestheader-client-ca-file, so push, pull, versions and nodes are off',
       )
     }
     if (await registration.reconcile()) ticksLeft = SETTLED_TICKS

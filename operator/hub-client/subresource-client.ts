@@ -53,12 +53,12 @@ export function createSubresourceClient(
 function toApiError(error: ServiceError, diagnose: CallOptions['diagnose']): ApiError {
   const reason = getErrorReason(error)
   const status = reason === 'DiskFull' ? 507 : HTTP_STATUS[error.code]
-  if (reason !== undefined && status !== undefined)
-    return new ApiError({ status, reason, message: error.details })
-  if (error.code === Code.UNIMPLEMENTED) {
+  if (error.code === Code.UNIMPLEMENTED || reason === 'HubOutdated') {
     const message = 'the hub is older than the operator; wait until the upgrade has finished'
     return new ApiError({ status: 503, reason: 'HubOutdated', message })
   }
+  if (reason !== undefined && status !== undefined)
+    return new ApiError({ status, reason, message: error.details })
   const message = `the hub is unavailable: ${new HubError(error, diagnose).message}`
   return new ApiError({ status: 503, reason: 'HubUnavailable', message })
 }

@@ -114,6 +114,7 @@ rules:
     resources:
       - deviceprofiles
     verbs:
+      - get
       - list
       - watch
   - apiGroups:
@@ -356,6 +357,14 @@ rules:
       - edgemodels/versions
     verbs:
       - get
+  - apiGroups:
+      - subresources.tributary.dev
+    resources:
+      - federatedrounds/nodes
+      - edgemodels/nodes
+      - deviceprofiles/nodes
+    verbs:
+      - get
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -402,6 +411,14 @@ rules:
       - subresources.tributary.dev
     resources:
       - edgemodels/versions
+    verbs:
+      - get
+  - apiGroups:
+      - subresources.tributary.dev
+    resources:
+      - federatedrounds/nodes
+      - edgemodels/nodes
+      - deviceprofiles/nodes
     verbs:
       - get
 ---

@@ -1,0 +1,132 @@
+// Decides what a node is doing in a campaign, and what is wrong with it.
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { findColumnMismatches } from '#federation/coordinator/nodes/column-mismatch.ts'
+import { findTrainingRound } from '#federation/coordinator/placement.ts'
+import type { NodeCause, NodeFacts } from '#federation/wire/node-roster.ts'
+import { describeLoss } from '#federation/wire/reports/data-report.ts'
+import { listOutliers } from '../../../campaigns/results/round-outliers.ts'
+import type { NodeResults } from './campaign-results.ts'
+import { type Connection, diagnoseConnection } from './connection.ts'
+import type { NodeEntry } from './page.ts'
+
+export type Verdict = Pick<NodeEntry, 'state' | 'reason' | 'message'>
+type Warning = Pick<NodeEntry, 'reason' | 'message'>
+
+export const TRAINING_POD = 'the training pod'
+const MAX_MESSAGE_LENGTH = 512
+
+export class CampaignActivity {
+  readonly #campaign: Campaign
+  readonly #results: NodeResults
+  readonly #otherColumns: ReadonlySet<string>
+  readonly #outliers: ReadonlyMap<string, string>
+
+  constructor(campaign: Campaign, results: NodeResults) {
+    this.#campaign = campaign
+    this.#results = results
+    this.#otherColumns = findColumnMismatches(campaign.rounds.values())
+    this.#outliers = new Map(listOutliers(campaign)?.nodes.map(({ node, message }) => [node, message]))
+  }
+
+  getConnection(node: string): Connection {
+    const { presence } = this.#campaign
+    const reportedMs = presence.getReportedState(node)?.lastSeenUnixMs ?? 0
+    return {
+      isConnected: presence.isConnected(node),
+      lastSeenMs: Math.max(presence.get(node).lastSeenMs, reportedMs),
+    }
+  }
+
+  /** Whether the hub or the node's edge controller has its update or its response for the current round. */
+  hasUploaded(node: string): boolean {
+    const { current, counted, plan } = this.#campaign
+    if (!current) return false
+    if (plan.task) return current.evaluations.has(node)
+    return counted.get(current.number).has(node) || this.#isWithController(node, current.number)
+  }
+
+  diagnoseEnded(node: string): Verdict {
+    return this.#findFailure(node) ?? { state: 'Finished', ...this.#findWarning(node) }
+  }
+
+  diagnose(node: string, facts: NodeFacts, nowMs: number): Verdict {
+    const cause = diagnoseConnection(TRAINING_POD, facts, this.getConnection(node), nowMs)
+    // A failure is history once the node is cut off.
+    if (cause?.state === 'Unreachable') return this.#explainUnreachable(node, cause)
+    const failure = this.#findFailure(node)
+    if (failure) return failure
+    if (!cause) return { state: this.#getActivity(node), ...this.#findWarning(node) }
+    return cause.state === 'Idle' && !cause.reason ? this.#diagnoseWithoutPod(node) : cause
+  }
+
+  #diagnoseWithoutPod(node: string): Verdict {
+    const { current } = this.#campaign
+    if (this.hasUploaded(node)) return { state: 'Uploaded' }
+    if (!current?.isChosen(node) || !current.isCollecting()) return { state: 'Idle' }
+    return { state: 'Pending', reason: 'PodPending', message: `${TRAINING_POD} has not been created yet` }
+  }
+
+  #explainUnreachable(node: string, cause: NodeCause): Verdict {
+    const { presence } = this.#campaign
+    const zone = presence.getZone(node)
+    const wasConnected = presence.getReportedState(node)?.connected === true
+    if (!zone || !wasConnected || cause.reason !== 'NotConnected') return cause
+    const message = `the edge controller of zone ${zone.name} is not connected to the hub; the node may still be training`
+    return { state: 'Unreachable', reason: 'ControllerUnreachable', message }
+  }
+
+  #findFailure(node: string): Verdict | undefined {
+    const failure = this.#campaign.current?.getFailure(node)
+    return (
+      failure && {
+        state: 'Failed',
+        reason: failure.reason,
+        message: failure.message.slice(0, MAX_MESSAGE_LENGTH),
+      }
+    )
+  }
+
+  #getActivity(node: string): string {
+    const { current } = this.#campaign
+    if (!current) return 'Idle'
+    if (this.#isEvaluating(node, current)) return 'Evaluating'
+    const training = findTrainingRound(this.#campaign, node)
+    if (training && !this.#isWithController(node, training.number)) return 'Training'
+    return this.hasUploaded(node) ? 'Uploaded' : 'Idle'
+  }
+
+  /** Includes a survey and a task, in which a node also reads its data without training. */
+  #isEvaluating(node: string, round: Round): boolean {
+    if (round.closed) return false
+    if (!round.isCollecting()) return round.awaitsEvaluation(node)
+    const isReading = round.attempt.surveys ?? this.#campaign.plan.task !== undefined
+    return isReading && round.isChosen(node) && !round.evaluations.has(node)
+  }
+
+  #isWithController(node: string, round: number): boolean {
+    const reported = this.#campaign.presence.getReportedState(node)
+    return reported?.round === round && reported.updateAccepted
+  }
+
+  #findWarning(node: string): Warning | undefined {
+    const earlier = this.#findEarlierFailure(node)
+    if (earlier) return earlier
+    if (this.#otherColumns.has(node))
+      return { reason: 'ColumnsDiffer', message: 'its column names or order differ from those of most nodes' }
+    const outlier = this.#outliers.get(node)
+    if (outlier !== undefined) return { reason: 'Outlier', message: outlier }
+    const data = this.#results.findData(node)
+    const loss = data && Object.keys(data.skipped).length > 0 ? describeLoss(data) : undefined
+    return loss === undefined ? undefined : { reason: 'DataDropped', message: loss }
+  }
+
+  /** Without this, a node that fails in every round would look healthy at the start of each. */
+  #findEarlierFailure(node: string): Warning | undefined {
+    const [, previous] = this.#results.rounds
+    const failure = previous?.getFailure(node)
+    if (!previous || !failure || this.hasUploaded(node)) return undefined
+    const message = `in round ${previous.number}: ${failure.message}`.slice(0, MAX_MESSAGE_LENGTH)
+    return { reason: failure.reason, message }
+  }
+}

@@ -1,0 +1,131 @@
+// Lists a campaign's zones and nodes.
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { findTrainingRound } from '#federation/coordinator/placement.ts'
+import {
+  CAMPAIGN_STATES,
+  type CampaignNode,
+  type CampaignNodePage,
+  type EdgeController,
+  NO_ZONE,
+} from '#federation/wire/node-pages.ts'
+import type { NodeFacts } from '#federation/wire/node-roster.ts'
+import { buildZoneStates } from '../../../campaigns/zone-states.ts'
+import { parseParameters } from '../parameters.ts'
+import { CampaignActivity, TRAINING_POD } from './campaign-activity.ts'
+import { NodeResults } from './campaign-results.ts'
+import { diagnoseConnection, indexRoster, type NodesRequest } from './connection.ts'
+import { buildPage, buildQuerySchema, formatTime, type NodeEntry, pickProblem } from './page.ts'
+
+const Parameters = buildQuerySchema(CAMPAIGN_STATES)
+
+const GONE: NodeFacts = {
+  zone: NO_ZONE,
+  cause: { state: 'Unreachable', reason: 'NodeGone', message: 'the node was deleted or no longer matches' },
+}
+
+export function listCampaignNodes(campaign: Campaign | undefined, request: NodesRequest): CampaignNodePage {
+  if (!campaign) return listBeforeStart(request)
+  const { uid, roster, parameters, nowMs } = request
+  const query = parseParameters(Parameters, parameters)
+  const results = new NodeResults(campaign)
+  const activity = new CampaignActivity(campaign, results)
+  // Pods exit as soon as the hub knows of the end, which may be before the status has it.
+  const hasEnded = roster.hasEnded === true || campaign.plan.finished
+  const nodes = hasEnded ? listFormerNodes(results, request) : listCurrentNodes(campaign, request)
+  const entries = [...nodes].map(([name, facts]): NodeEntry => {
+    const { state, reason, message } = hasEnded
+      ? activity.diagnoseEnded(name)
+      : activity.diagnose(name, facts, nowMs)
+    return { name, zone: campaign.presence.getZone(name)?.name ?? facts.zone, state, reason, message }
+  })
+  const describe = (entry: NodeEntry): CampaignNode => {
+    const { isConnected, lastSeenMs } = activity.getConnection(entry.name)
+    return {
+      ...{ ...entry, connected: isConnected, lastContact: formatTime(lastSeenMs, nowMs) },
+      selected: campaign.current?.isChosen(entry.name) ?? false,
+      uploaded: activity.hasUploaded(entry.name),
+      ...(!hasEnded && describeWork(campaign, entry.name)),
+      ...results.describe(entry.name),
+    }
+  }
+  const page = buildPage(entries, query, { states: CAMPAIGN_STATES, describe })
+  const controllers = hasEnded ? undefined : indexControllers(campaign, nowMs)
+  return {
+    ...{ ...page, uid, time: new Date(nowMs).toISOString(), round: campaign.current?.number ?? 0 },
+    zones: page.zones.map((zone) => ({ ...zone, controller: controllers?.get(zone.name) })),
+    notes: [
+      ...(hasEnded ? [describeEnd(results)] : roster.notes),
+      ...(results.isSuppressed ? [SUPPRESSED] : []),
+    ],
+  }
+}
+
+const SUPPRESSED = 'a Statistics task shows no counts of single nodes'
+
+function describeEnd({ rounds: { length } }: NodeResults): string {
+  if (length === 0) return 'the campaign ended before its first round'
+  return `the campaign has ended; these nodes were selected in its last ${length === 1 ? 'round' : `${length} rounds`}`
+}
+
+/** The hub learns of a campaign with its first plan. Until then, only the roster tells why nodes cannot take part. */
+function listBeforeStart({ uid, roster, parameters, nowMs }: NodesRequest): CampaignNodePage {
+  const query = parseParameters(Parameters, parameters)
+  if (roster.hasEnded) {
+    const detail =
+      'the campaign has ended, and the hub has no data of its nodes: it never started, or was restored'
+    throw new RequestError('gone', 'CampaignEnded', detail)
+  }
+  const absent = { isConnected: false, lastSeenMs: 0 }
+  const entries = [...indexRoster(roster)].map(([name, facts]): NodeEntry => {
+    const { state = 'Idle', reason, message } = diagnoseConnection(TRAINING_POD, facts, absent, nowMs) ?? {}
+    return { name, zone: facts.zone, state, reason, message }
+  })
+  const describe = (entry: NodeEntry) => ({ ...entry, connected: false, selected: false, uploaded: false })
+  return {
+    ...buildPage(entries, query, { states: CAMPAIGN_STATES, describe }),
+    ...{ uid, time: new Date(nowMs).toISOString(), round: 0 },
+    notes: [...roster.notes, 'the hub has not started this campaign; its conditions tell why'],
+  }
+}
+
+function listCurrentNodes({ current }: Campaign, { roster }: NodesRequest): Map<string, NodeFacts> {
+  const nodes = indexRoster(roster)
+  for (const name of current?.attempt.participants ?? []) if (!nodes.has(name)) nodes.set(name, GONE)
+  return nodes
+}
+
+function listFormerNodes({ rounds }: NodeResults, { roster }: NodesRequest): Map<string, NodeFacts> {
+  const known = indexRoster(roster)
+  const nodes = new Map<string, NodeFacts>()
+  for (const { attempt } of rounds)
+    for (const name of [...attempt.participants, ...(attempt.askedBefore ?? [])])
+      nodes.set(name, known.get(name) ?? GONE)
+  return nodes
+}
+
+function describeWork(campaign: Campaign, node: string): Pick<CampaignNode, 'direct' | 'progress'> {
+  const { presence } = campaign
+  const progress = presence.getProgress(node)
+  const isCurrent = progress !== undefined && progress.round === findTrainingRound(campaign, node)?.number
+  return {
+    ...(presence.getZone(node) && presence.get(node).stream !== undefined && { direct: true }),
+    ...(isCurrent &&
+      progress.totalSteps > 0 && { progress: { steps: progress.steps, totalSteps: progress.totalSteps } }),
+  }
+}
+
+function indexControllers(campaign: Campaign, nowMs: number): Map<string, EdgeController> {
+  const hosts = new Map(campaign.plan.tiers.map(({ name, node }) => [name, node]))
+  return new Map(
+    buildZoneStates(campaign).map(
+      ({ name, connected, lastSeenUnixMs, received, wanted, delivered, ...zone }) => [
+        name,
+        {
+          ...{ node: hosts.get(name) ?? '', connected, lastContact: formatTime(lastSeenUnixMs, nowMs) },
+          ...{ received, wanted, delivered, ...pickProblem(zone) },
+        },
+      ],
+    ),
+  )
+}

@@ -1,0 +1,108 @@
+// Lists which node serves which version of a model.
+import { MODEL_STATES, type ModelNode, type ModelNodePage } from '#federation/wire/node-pages.ts'
+import type { NodeFacts } from '#federation/wire/node-roster.ts'
+import { type AgentView, hasDrifted } from '../../../fleet/agent-states.ts'
+import type { Model } from '../../../models/stored-model.ts'
+import type { NodeTarget } from '../../../rollout/target.ts'
+import { integer, parseParameters } from '../parameters.ts'
+import { type Connection, diagnoseConnection, indexRoster, type NodesRequest } from './connection.ts'
+import { buildPage, buildQuerySchema, formatTime, type NodeEntry } from './page.ts'
+
+const MAX_VERSIONS = 50
+const Parameters = buildQuerySchema(MODEL_STATES).extend({ version: integer.optional() })
+
+interface Entry extends NodeEntry {
+  readonly agent: AgentView
+  readonly target: NodeTarget | undefined
+}
+type Verdict = Pick<NodeEntry, 'state' | 'reason' | 'message'>
+
+export function listModelNodes(
+  model: Model,
+  { uid, roster, parameters, nowMs }: NodesRequest,
+): ModelNodePage {
+  const query = parseParameters(Parameters, parameters)
+  const held = new Set(model.plan.rollout?.heldNodes)
+  const toEntry = ([name, facts]: [string, NodeFacts]): Entry => {
+    const agent = model.agents.of(name)
+    const target = model.isActive ? model.getTarget(name) : undefined
+    const { state, reason, message }: Verdict =
+      diagnoseConnection('the agent', facts, getConnection(agent), nowMs) ??
+      diagnoseVersion(agent, target, held.has(name))
+    return { name, zone: facts.zone, state, reason, message, agent, target }
+  }
+  const entries = [...indexRoster(roster)].map(toEntry)
+  const versions = [...Map.groupBy(entries, getVersion)].sort(([one], [other]) => other - one)
+  const omitted = versions.length - MAX_VERSIONS
+  return {
+    ...{ uid, time: new Date(nowMs).toISOString() },
+    notes: [...roster.notes, ...(omitted > 0 ? [`the totals omit the ${omitted} oldest versions`] : [])],
+    versions: versions.slice(0, MAX_VERSIONS).map(([version, { length }]) => ({ version, nodes: length })),
+    drifted: entries.filter(({ agent }) => hasDrifted(agent.details?.drift)).length,
+    ...buildPage(entries, query, {
+      states: MODEL_STATES,
+      matches: (entry) => query.version === undefined || getVersion(entry) === query.version,
+      describe: (entry) => describe(entry, nowMs),
+    }),
+  }
+}
+
+const getVersion = ({ agent }: Entry): number => agent.record?.version ?? 0
+
+/** `silentSinceMs` of an unseen agent is only the hub's start. */
+function getConnection({ isConnected, isUnseen, silentSinceMs = 0, record }: AgentView): Connection {
+  return { isConnected, lastSeenMs: Math.max(isUnseen ? 0 : silentSinceMs, record?.lastReportMs ?? 0) }
+}
+
+function diagnoseVersion(agent: AgentView, target: NodeTarget | undefined, hasHoldLabel: boolean): Verdict {
+  const { record, details } = agent
+  if (record?.failureReason)
+    return { state: 'Failed', reason: record.failureReason, message: record.failureMessage }
+  if (details?.heldSinceUnixMs) return { state: 'Held', reason: 'Held', message: 'held by a local override' }
+  if (hasHoldLabel) return { state: 'Held', reason: 'Held', message: "held by the node's hold label" }
+  return diagnoseTarget(agent, target)
+}
+
+function diagnoseTarget(agent: AgentView, target: NodeTarget | undefined): Verdict {
+  if (!target)
+    return { state: 'Pending', reason: 'NoVersion', message: 'the hub has no version for the node' }
+  const { version, digest } = target.version
+  if (agent.record?.version === version && agent.record.digest === digest)
+    return { state: 'Serving', ...findWarning(agent) }
+  const isPrepared = agent.details?.preparedVersion === version
+  const message = isPrepared
+    ? `version ${version} is ready, and not active yet`
+    : `waiting for version ${version}`
+  return { state: 'Pending', reason: 'NotLoadedYet', message }
+}
+
+function findWarning({ record, details }: AgentView): Pick<Verdict, 'reason' | 'message'> {
+  if (record?.personal?.reason) return { reason: record.personal.reason, message: record.personal.message }
+  if (!hasDrifted(details?.drift)) return {}
+  return { reason: 'Drifted', message: "the predictions differ from those of the version's first day" }
+}
+
+function describe({ agent, target, ...entry }: Entry, nowMs: number): ModelNode {
+  const { drift, preparedVersion } = agent.details ?? {}
+  // An agent shadows the version that it has prepared, if its step says so.
+  const isShadow = !!target?.handling?.shadowPercent && preparedVersion === target.version.version
+  return {
+    ...entry,
+    connected: agent.isConnected,
+    lastContact: formatTime(getConnection(agent).lastSeenMs, nowMs),
+    desiredVersion: target?.version.version,
+    ...describeLoaded(agent, nowMs),
+    ...(preparedVersion && (isShadow ? { shadowVersion: preparedVersion } : { preparedVersion })),
+    ...(drift !== undefined && { drift: { index: drift, drifted: hasDrifted(drift) } }),
+  }
+}
+
+function describeLoaded({ record }: AgentView, nowMs: number): Partial<ModelNode> {
+  if (!record) return {}
+  const { version, sinceMs, failureReason, failedVersion, personal } = record
+  return {
+    ...(version > 0 && { version, since: formatTime(sinceMs, nowMs) }),
+    ...(failureReason !== '' && { failedVersion }),
+    ...(personal?.round && { personalRound: personal.round }),
+  }
+}

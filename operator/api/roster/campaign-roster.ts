@@ -1,0 +1,75 @@
+// The roster of a campaign: every node that could take part, with the state of its training pod.
+import { COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { DEFAULT_ZONE_LABEL, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import type { NodeCause, NodeRoster } from '#federation/wire/node-roster.ts'
+import { describePending } from '../../federated-round/participants/availability.ts'
+import { findCandidates } from '../../federated-round/participants/participants.ts'
+import { diagnoseTrainer } from '../../federated-round/status/trainer-issues.ts'
+import { getModelDataConfig } from '../../federated-round/training-pod/dataset-config.ts'
+import { explainUnschedulable } from '../../pods/taints.ts'
+import type { Caches } from '../../runtime/caches.ts'
+import type { FederatedRoundResource } from '../../runtime/custom-resources.ts'
+import type { FederatedRound, NodeView, PodView } from '../../runtime/types.ts'
+import { hasEnded, toDataProfile, toNodeViews, toObserved, toTrainingPodView } from '../../runtime/views.ts'
+import { groupNodes } from './groups.ts'
+
+type CampaignCaches = Pick<Caches, 'nodes' | 'pods' | 'profiles' | 'models'>
+
+export function buildCampaignRoster(
+  { caches, nowMs }: { caches: CampaignCaches; nowMs: number },
+  resource: FederatedRoundResource,
+): NodeRoster {
+  const campaign = toObserved(resource)
+  const { hierarchy, task } = campaign.spec
+  const zoneLabel = getZoneSettings(hierarchy)?.nodeLabel ?? task?.statistics?.zoneLabel ?? DEFAULT_ZONE_LABEL
+  const pods = indexTrainingPods(caches, campaign)
+  const nodes = listCandidates(caches, campaign).map((node) => {
+    const pod = pods.get(node.name)
+    const cause = pod ? diagnosePod(campaign, pod, nowMs) : explainAbsence(campaign, node)
+    return { node, cause, startedMs: pod?.createdAt ?? 0 }
+  })
+  return { ...groupNodes(nodes, zoneLabel, nowMs), hasEnded: hasEnded(resource) }
+}
+
+function listCandidates({ profiles, models, nodes }: CampaignCaches, campaign: FederatedRound): NodeView[] {
+  const { namespace, spec } = campaign
+  const found = spec.participants.profiles.flatMap((name) => profiles.get({ namespace, name }) ?? [])
+  const model = spec.modelRef && models.get({ namespace, name: spec.modelRef.name })
+  return findCandidates(
+    campaign,
+    found.map((profile) => toDataProfile(profile)),
+    toNodeViews(nodes.list()),
+    model && getModelDataConfig(model.spec),
+  ).map(({ node }) => node)
+}
+
+function indexTrainingPods(
+  { pods }: CampaignCaches,
+  { namespace, uid }: FederatedRound,
+): Map<string, PodView> {
+  const own = pods.list(
+    ({ metadata }) =>
+      metadata.labels?.[LABELS.federatedRound] === uid &&
+      metadata.labels[LABELS.component] !== COMPONENTS.controller &&
+      metadata.namespace === namespace &&
+      metadata.deletionTimestamp === undefined,
+  )
+  return new Map(own.map(toTrainingPodView).map((pod) => [pod.node, pod]))
+}
+
+function diagnosePod(campaign: FederatedRound, pod: PodView, now: number): NodeCause | undefined {
+  const trainer = diagnoseTrainer({ campaign, now }, pod)
+  if (trainer) return { state: 'Failed', ...trainer }
+  if (pod.phase === 'Failed')
+    return { state: 'Failed', reason: 'PodFailed', message: pod.message || pod.reason }
+  if (pod.reason !== '') return { state: 'Failed', reason: 'PodPending', message: describePending(pod) }
+  if (pod.phase === 'Pending')
+    return { state: 'Pending', reason: 'PodPending', message: describePending(pod) }
+  return pod.phase === 'Succeeded' ? { state: 'Idle' } : undefined
+}
+
+function explainAbsence({ spec }: FederatedRound, node: NodeView): NodeCause {
+  if (spec.suspend) return { state: 'Idle', reason: 'Suspended', message: 'the campaign is suspended' }
+  const message = explainUnschedulable(node, spec.template.tolerations)
+  return message === undefined ? { state: 'Idle' } : { state: 'Idle', reason: 'NodeNotReady', message }
+}

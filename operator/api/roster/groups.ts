@@ -1,0 +1,60 @@
+// Collects a roster's nodes into groups of equal facts, within the size of one message to the hub. Pure.
+import { NO_ZONE } from '#federation/wire/node-pages.ts'
+import type { NodeCause, NodeRoster } from '#federation/wire/node-roster.ts'
+import { truncate } from '../../runtime/conditions.ts'
+import type { NodeView } from '../../runtime/types.ts'
+
+/** A program that has not connected within this time counts as cut off. */
+const START_MS = 120_000
+/** Messages often name a pod, so thousands of failing nodes would each need their own. */
+const MAX_MESSAGES = 1000
+const MAX_MESSAGE_LENGTH = 512
+
+export interface RosterNode {
+  readonly node: NodeView
+  /** What the node's pod shows. A node that is not Ready has that as its cause instead: its pod's status is stale. */
+  readonly cause: NodeCause | undefined
+  /** When the node's program was asked to start. */
+  readonly startedMs: number
+}
+
+export function groupNodes(nodes: readonly RosterNode[], zoneLabel: string, nowMs: number): NodeRoster {
+  const groups = new Map<string, NodeRoster['groups'][number]>()
+  const messages = new Set<string>()
+  let omitted = 0
+  const limitMessage = (cause: NodeCause | undefined): NodeCause | undefined => {
+    if (cause?.message === undefined) return cause
+    if (messages.size < MAX_MESSAGES) messages.add(cause.message)
+    if (messages.has(cause.message)) return { ...cause, message: truncate(cause.message, MAX_MESSAGE_LENGTH) }
+    omitted += 1
+    return { state: cause.state, reason: cause.reason }
+  }
+  for (const { node, ...facts } of nodes) {
+    const zone = getZone(node, zoneLabel)
+    const cause = limitMessage(diagnoseNode(node) ?? facts.cause)
+    const startedMs = !cause && nowMs - facts.startedMs < START_MS ? facts.startedMs : undefined
+    const key = (cause ?? startedMs) ? JSON.stringify([zone, cause, startedMs]) : zone
+    const group = groups.get(key) ?? { zone, cause, startedMs, nodes: [] }
+    groups.set(key, group)
+    group.nodes.push(node.name)
+  }
+  const notes = omitted > 0 ? [`${omitted} nodes have a reason without a message: see their pods`] : []
+  return { groups: [...groups.values()], notes }
+}
+
+function getZone({ labels }: NodeView, label: string): string {
+  return Object.hasOwn(labels, label) && labels[label] ? labels[label] : NO_ZONE
+}
+
+function diagnoseNode({ ready, readySince }: NodeView): NodeCause | undefined {
+  if (ready === 'True') return undefined
+  const since = readySince && ` since ${readySince}`
+  return ready === 'Unknown'
+    ? { state: 'Unreachable', reason: 'NodeUnreachable', message: `the node has been unreachable${since}` }
+    : { state: 'Unreachable', reason: 'NodeNotReady', message: `the node has not been Ready${since}` }
+}
+
+/** A DaemonSet's pod starts when both its object and its node exist. */
+export function getDaemonStart(createdMs: number, { readySince }: NodeView): number {
+  return Math.max(createdMs, Date.parse(readySince) || 0)
+}
