@@ -1,4 +1,6 @@
-// Learning curves.
+// Learning curves. A record is up to 30 s old and a status has only the last ten rounds, so a live curve needs both.
+import type { RecordedRound } from '#crds/campaign-record/round.ts'
+import type { CampaignSource } from './campaign-source.ts'
 
 export interface CurvePoint {
   round: number
@@ -15,6 +17,8 @@ export interface CurvePoint {
   bytes?: number | undefined
   /** Bytes of all rounds up to this one, including those that were thinned out. */
   totalBytes?: number | undefined
+  /** True if `totalBytes` is a lower bound, because the hub restarted or did not log earlier rounds. */
+  partialTotals?: boolean | undefined
 }
 
 export interface Curve {
@@ -26,4 +30,44 @@ export interface Curve {
   omitted: number
   /** The metrics before round 1. */
   initial?: Record<string, number> | undefined
+}
+
+export function buildCurve(source: CampaignSource): Curve {
+  const { campaign, record } = source
+  const known: RecordedRound[] = [...(campaign?.status?.history ?? []), ...(record?.spec.rounds ?? [])]
+  const byRound = new Map(known.map((round) => [round.round, round]))
+  const startMs = Date.parse(getStartTime(source) ?? '')
+  const points = [...byRound.values()]
+    .sort((a, b) => a.round - b.round)
+    .map((round) => toPoint(round, startMs))
+  const rounds = points.at(-1)?.round ?? 0
+  const initial = (campaign?.status?.initial ?? record?.spec.initial)?.metrics
+  return { points, rounds, omitted: rounds - points.length, initial }
+}
+
+/** The start of round 1. Without a record, the campaign's creation. */
+export function getStartTime({ campaign, record }: CampaignSource): string | undefined {
+  return record?.spec.startedAt ?? campaign?.metadata.creationTimestamp
+}
+
+function toPoint(recorded: RecordedRound, startMs: number): CurvePoint {
+  const { round, metrics, trainingLoss, updates, wanted, samples, completedAt, partialTotals } = recorded
+  return {
+    ...{ round, metrics, trainingLoss, updates, wanted, samples, completedAt, partialTotals },
+    seconds: Math.max(0, (Date.parse(completedAt) - startMs) / 1000) || 0,
+    bytes: addKnown(recorded.bytesUp, recorded.bytesDown),
+    totalBytes: addKnown(recorded.totalBytesUp, recorded.totalBytesDown),
+  }
+}
+
+function addKnown(up: number | undefined, down: number | undefined): number | undefined {
+  return up === undefined && down === undefined ? undefined : (up ?? 0) + (down ?? 0)
+}
+
+/** Trainers name their own metrics, and `constructor` is a valid name. */
+export function getMetric(
+  { metrics }: { metrics: Record<string, number> },
+  name: string,
+): number | undefined {
+  return Object.hasOwn(metrics, name) ? metrics[name] : undefined
 }

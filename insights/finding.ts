@@ -18,6 +18,10 @@ export interface Effect {
   object: Subject
   /** The reason that this object's own status gives. */
   reason: string
+  /** The message that goes with `reason`. */
+  detail?: string | undefined
+  /** What remains to be done for this object once the cause is removed. */
+  next?: string | undefined
 }
 
 /** Nodes with the same problem. Statuses name at most 50 nodes, so a larger fleet may have more. */
@@ -52,3 +56,9 @@ export interface Finding {
   /** Other objects that suffer from this cause. */
   affected: Effect[]
 }
+
+export const toSubjectKey = ({ kind, namespace, name }: Subject): string => `${kind}/${namespace}/${name}`
+
+/** Negative if `a` is more urgent. */
+export const compareSeverity = (a: Severity, b: Severity): number =>
+  SEVERITIES.indexOf(a) - SEVERITIES.indexOf(b)

@@ -1,3 +1,5 @@
+import { sanitize } from '#insights/sanitize.ts'
+
 /** Writes a command's whole output. A reader that has closed the pipe, such as `head`, is not an error. */
 export function print(text: string): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<undefined>()
@@ -7,4 +9,9 @@ export function print(text: string): Promise<void> {
   }
   process.stdout.once('error', finish).write(text, finish)
   return promise
+}
+
+/** Notes go to stderr, so that they never mix with CSV or JSON. */
+export function printNote(note: string): void {
+  process.stderr.write(`note: ${sanitize(note)}\n`)
 }

@@ -4,7 +4,7 @@ import type { Curve } from '../curve.ts'
 export const MAX_COMPARED = 10
 
 export interface ComparedCampaign {
-  /** Unique in the comparison: the name, with the namespace or the start of the UID where needed. */
+  /** Unique in the comparison: [NAMESPACE/]NAME[@UID], as short as possible. `compare` accepts it. */
   label: string
   namespace: string
   name: string

@@ -1,0 +1,94 @@
+// Finds campaigns by name, including those of which only the CampaignRecord is left.
+import { GROUP } from '#crds/common/names.ts'
+import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
+import { campaignRecords, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { printNote } from '../output/print.ts'
+import { suggestNames } from './close-matches.ts'
+import type { ClusterReader } from './reader.ts'
+
+/** A record has up to 128 KiB, and each page must arrive within the request timeout. */
+export const RECORD_PAGE_SIZE = 20
+
+const REFERENCE = /^(?:([^/@]+)\/)?([^/@]+)(?:@([^/@]+))?$/
+
+interface Reference {
+  namespace: string
+  name: string
+  /** The start of the UID. */
+  uid: string | undefined
+}
+
+/** @param namespace undefined for all */
+export async function listCampaigns(
+  reader: ClusterReader,
+  namespace: string | undefined,
+): Promise<CampaignSource[]> {
+  const [campaigns, records] = await Promise.all([
+    reader.list(federatedRounds, { namespace }),
+    reader.listIfAvailable(campaignRecords, { namespace, limit: RECORD_PAGE_SIZE }),
+  ])
+  if (records.problem)
+    printNote(`only the last ten rounds of existing campaigns are known: ${records.problem}`)
+  return pairCampaigns(campaigns, records.items)
+}
+
+/** Each text is `[NAMESPACE/]NAME[@UID]`. NAME is a campaign's or a record's; UID may be shortened. */
+export async function findCampaigns(
+  reader: ClusterReader,
+  texts: readonly string[],
+): Promise<CampaignSource[]> {
+  const references = texts.map((text) => parseReference(text, reader.namespace))
+  const byNamespace = new Map<string, CampaignSource[]>()
+  for (const namespace of new Set(references.map((each) => each.namespace)))
+    byNamespace.set(namespace, await listCampaigns(reader, namespace))
+  const found = references.map((each) => selectCampaign(byNamespace.get(each.namespace) ?? [], each))
+  const repeated = found.findIndex((source, index) => found.indexOf(source) !== index)
+  if (repeated >= 0) throw new Error(`${texts[repeated] ?? ''} names a campaign that is already in the list`)
+  return found
+}
+
+function parseReference(text: string, defaultNamespace: string): Reference {
+  const [, namespace = defaultNamespace, name, uid] = REFERENCE.exec(text) ?? []
+  if (name === undefined)
+    throw new Error(`${JSON.stringify(text)} is not a campaign; expected NAME, NAMESPACE/NAME or NAME@UID`)
+  // `kubectl get -o name` prints KIND.GROUP/NAME. A namespace cannot contain a dot.
+  return { namespace: namespace.endsWith(`.${GROUP}`) ? defaultNamespace : namespace, name, uid }
+}
+
+/** A reused name means its newest campaign. */
+function selectCampaign(
+  sources: readonly CampaignSource[],
+  { namespace, name, uid }: Reference,
+): CampaignSource {
+  const named = listNamed(sources, name)
+  if (named.length === 0) {
+    const suggestion = suggestNames(
+      name,
+      sources.map((source) => identifyCampaign(source).name),
+    )
+    throw new Error(`no campaign or CampaignRecord ${name} in namespace ${namespace}${suggestion}`)
+  }
+  const [first, ...others] = named.filter((source) => identifyCampaign(source).uid.startsWith(uid ?? ''))
+  if (!first || (uid !== undefined && others.length > 0))
+    throw new Error(`${name}@${uid ?? ''} does not name one campaign; choose from ${formatRuns(named)}`)
+  if (others.length > 0)
+    printNote(`using the newest campaign named ${name}; earlier ones: ${formatRuns(others)}`)
+  return first
+}
+
+/** Newest first. An existing FederatedRound is the newest, whatever time a restored record gives. */
+export function listNamed(sources: readonly CampaignSource[], name: string): CampaignSource[] {
+  const named = sources.filter((source) => identifyCampaign(source).name === name)
+  if (named.length === 0) return sources.filter(({ record }) => record?.metadata.name === name)
+  const rank = (source: CampaignSource): string =>
+    source.campaign ? 'z' : identifyCampaign(source).createdAt
+  return named.sort((a, b) => rank(b).localeCompare(rank(a)))
+}
+
+function formatRuns(sources: readonly CampaignSource[]): string {
+  const runs = sources.slice(0, 5).map((source) => {
+    const { name, uid, createdAt } = identifyCampaign(source)
+    return `${name}@${uid.slice(0, 8)} (${createdAt})`
+  })
+  return runs.join(', ') + (sources.length > runs.length ? ` and ${sources.length - runs.length} more` : '')
+}

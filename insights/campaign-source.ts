@@ -1,0 +1,49 @@
+// A campaign is known from its FederatedRound, from its CampaignRecord, or from both.
+import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
+import { getRecordName } from '#crds/campaign-record/identity.ts'
+import type { Campaign, Metadata } from './snapshot.ts'
+
+export interface CampaignRecord {
+  metadata: Metadata
+  spec: CampaignRecordSpec
+}
+
+/** At least one is set. */
+export interface CampaignSource {
+  campaign?: Campaign | undefined
+  record?: CampaignRecord | undefined
+}
+
+export interface CampaignIdentity {
+  namespace: string
+  name: string
+  /** The UID under which it ran, which a restore does not change. */
+  uid: string
+  /** RFC 3339. */
+  createdAt: string
+}
+
+/** Returns the campaigns in their order, then the records whose campaign is gone. */
+export function pairCampaigns(
+  campaigns: readonly Campaign[],
+  records: readonly CampaignRecord[],
+): CampaignSource[] {
+  const toKey = ({ namespace = '' }: Metadata, name: string): string => `${namespace}/${name}`
+  const unpaired = new Map(records.map((record) => [toKey(record.metadata, record.metadata.name), record]))
+  const live = campaigns.map((campaign) => {
+    const key = toKey(campaign.metadata, getRecordName(campaign))
+    const record = unpaired.get(key)
+    unpaired.delete(key)
+    return { campaign, record }
+  })
+  return [...live, ...[...unpaired.values()].map((record) => ({ record }))]
+}
+
+export function identifyCampaign({ campaign, record }: CampaignSource): CampaignIdentity {
+  if (record) {
+    const { name, uid, createdAt } = record.spec.campaign
+    return { namespace: record.metadata.namespace ?? '', name, uid, createdAt }
+  }
+  const { namespace = '', name = '', uid = '', creationTimestamp = '' } = campaign?.metadata ?? {}
+  return { namespace, name, uid, createdAt: creationTimestamp }
+}

@@ -1,0 +1,99 @@
+// Compares campaigns: their curves, their results and the settings that differ. Pure.
+import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
+import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
+import { type CampaignIdentity, type CampaignSource, identifyCampaign } from '../campaign-source.ts'
+import { buildCurve, type Curve, getMetric, getStartTime } from '../curve.ts'
+import type { ComparedCampaign, ComparedMetric, Comparison, MetricSummary } from './comparison.ts'
+import { listNotes } from './notes.ts'
+import { type ComparableSpec, getComparableSpec, listDifferingSettings } from './settings.ts'
+
+export function compareCampaigns(sources: readonly CampaignSource[]): Comparison {
+  const identities = sources.map(identifyCampaign)
+  const specs = sources.map(getComparableSpec)
+  const campaigns = sources.map((source, index) =>
+    describeCampaign(source, specs[index]?.spec ?? {}, identities),
+  )
+  const metrics = listMetricNames(sources, campaigns).map((name) => compareMetric(name, campaigns, specs))
+  const settings = listDifferingSettings(specs)
+  return { formatVersion: 1, campaigns, metrics, settings, notes: listNotes(campaigns, metrics, specs) }
+}
+
+function describeCampaign(
+  source: CampaignSource,
+  spec: ComparableSpec['spec'],
+  all: readonly CampaignIdentity[],
+): ComparedCampaign {
+  const identity = identifyCampaign(source)
+  const { namespace, name, uid } = identity
+  const curve = buildCurve(source)
+  return {
+    ...{ label: toLabel(identity, all), namespace, name, uid, deleted: !source.campaign },
+    task: getTaskType(spec),
+    ...describeState(source),
+    model: spec.modelRef?.name,
+    startedAt: getStartTime(source),
+    plannedRounds: getRounds(spec),
+    seconds: curve.points.at(-1)?.seconds,
+    bytes: curve.points.findLast(({ totalBytes }) => totalBytes !== undefined)?.totalBytes,
+    curve,
+  }
+}
+
+function describeState({
+  campaign,
+  record,
+}: CampaignSource): Pick<ComparedCampaign, 'phase' | 'modelVersion' | 'baseline'> {
+  const { phase, modelVersion, evaluation } = campaign?.status ?? {}
+  return {
+    phase: phase ?? record?.spec.outcome ?? 'Pending',
+    modelVersion: modelVersion ?? record?.spec.modelVersion,
+    baseline: evaluation?.baseline ?? record?.spec.baseline,
+  }
+}
+
+function toLabel({ namespace, name, uid }: CampaignIdentity, all: readonly CampaignIdentity[]): string {
+  const prefix = all.some((other) => other.namespace !== namespace) ? `${namespace}/` : ''
+  const namesakes = all.filter((other) => other.namespace === namespace && other.name === name)
+  const isShortUnique = namesakes.filter((other) => other.uid.startsWith(uid.slice(0, 8))).length === 1
+  return `${prefix}${name}${namesakes.length > 1 ? `@${isShortUnique ? uid.slice(0, 8) : uid}` : ''}`
+}
+
+/** Metrics that more campaigns have come first, and among those the ones that the METRIC column shows. */
+function listMetricNames(
+  sources: readonly CampaignSource[],
+  campaigns: readonly ComparedCampaign[],
+): string[] {
+  const shown = new Set(
+    sources.map(({ campaign, record }) => campaign?.status?.metricName ?? record?.spec.metricName),
+  )
+  const names = campaigns.flatMap(({ curve }) => [
+    ...new Set(curve.points.flatMap(({ metrics }) => Object.keys(metrics))),
+  ])
+  return [...Map.groupBy(names.sort(), (name) => name)]
+    .sort(
+      ([a, withA], [b, withB]) => withB.length - withA.length || Number(shown.has(b)) - Number(shown.has(a)),
+    )
+    .map(([name]) => name)
+}
+
+function compareMetric(
+  name: string,
+  campaigns: readonly ComparedCampaign[],
+  specs: readonly ComparableSpec[],
+): ComparedMetric {
+  const directions = specs.map(({ spec }) => getMetricDirection(spec, name))
+  const [better, other] = new Set(directions.filter((direction) => direction !== undefined))
+  const values = campaigns.map(({ curve }, index) => summarize(curve, name, directions[index]))
+  return { name, better: other === undefined ? better : undefined, values }
+}
+
+function summarize({ points }: Curve, name: string, better: ComparedMetric['better']): MetricSummary | null {
+  const known = points.flatMap((point) => {
+    const value = getMetric(point, name)
+    return value === undefined ? [] : { round: point.round, value }
+  })
+  const last = known.at(-1)?.value
+  if (last === undefined) return null
+  const sign = better === 'Higher' ? 1 : -1
+  return { last, best: better && known.reduce((a, b) => (sign * b.value > sign * a.value ? b : a)) }
+}

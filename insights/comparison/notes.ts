@@ -1,0 +1,51 @@
+// Says what limits a comparison, so that nobody draws a conclusion from curves that do not measure the same thing.
+import type { ComparedCampaign, ComparedMetric } from './comparison.ts'
+import type { ComparableSpec } from './settings.ts'
+
+export function listNotes(
+  campaigns: readonly ComparedCampaign[],
+  metrics: readonly ComparedMetric[],
+  specs: readonly ComparableSpec[],
+): string[] {
+  const differ = (values: unknown[]): boolean => values.some((value) => value !== values[0])
+  const tasks = campaigns.map(({ task }) => task)
+  const isMeasuredAlike = !differ(
+    specs.map(({ spec }) => `${spec.dataset ?? ''} ${spec.training?.loss?.type ?? ''}`),
+  )
+  const omitted = [...new Set(specs.flatMap(({ omittedFields = [] }) => omittedFields))].sort()
+  // Every campaign has default tolerations, so that field alone is not worth a note.
+  const isNotable = omitted.some((field) => field !== 'template.tolerations')
+  return [
+    differ(tasks) ? `The tasks differ: ${[...new Set(tasks)].join(', ')}.` : [],
+    isMeasuredAlike
+      ? []
+      : 'The data sets or losses differ, so equal metric names may not measure the same thing.',
+    campaigns.flatMap((campaign, index) => describeGaps(campaign, metrics, index)),
+    isNotable ? `Not compared, because records omit them: ${omitted.join(', ')}.` : [],
+  ].flat()
+}
+
+function describeGaps(
+  campaign: ComparedCampaign,
+  metrics: readonly ComparedMetric[],
+  index: number,
+): string[] {
+  const { label, curve } = campaign
+  const { points, rounds, omitted } = curve
+  if (points.length === 0) return [`${label} has not finished a round.`]
+  const lacking = metrics.filter(({ values }) => values[index] === null).map(({ name }) => name)
+  const which =
+    points[0]?.round === 1 ? 'the others were thinned out or lost' : 'no record has the earlier ones'
+  return [
+    lacking.length > 0 ? `${label} has no ${lacking.join(', ')}.` : [],
+    omitted > 0 ? `${label} shows ${points.length} of ${rounds} rounds; ${which}.` : [],
+    describeBytes(campaign) ?? [],
+  ].flat()
+}
+
+function describeBytes({ label, curve: { points, rounds } }: ComparedCampaign): string | undefined {
+  const last = points.findLast(({ totalBytes }) => totalBytes !== undefined)
+  if (!last) return `${label} has no byte counts, which only a CampaignRecord holds.`
+  if (last.partialTotals) return `The bytes of ${label} are a lower bound: the hub did not count all rounds.`
+  return last.round < rounds ? `The bytes of ${label} are known up to round ${last.round}.` : undefined
+}

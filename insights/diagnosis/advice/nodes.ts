@@ -1,0 +1,189 @@
+// Advice for the reasons in status.participants and status.agents. {node} is the first node with the reason.
+import { type Advice, DESCRIBE_NODE, HUB_LOG, info, warning } from './advice.ts'
+
+const ON_NODE = '--field-selector spec.nodeName={node}'
+const POD = `-n {namespace} -l tributary.dev/federated-round={uid} ${ON_NODE}`
+export const DESCRIBE_POD = `kubectl describe $(kubectl get pods ${POD} -o name) -n {namespace}`
+const POD_LOG = `kubectl logs -n {namespace} $(kubectl get pods ${POD} -o name) --all-containers --tail=50`
+const DELETE_POD = `kubectl delete pods ${POD}`
+const systemLog = (component: string): string =>
+  `kubectl logs -n {system} $(kubectl get pods -n {system} -l app.kubernetes.io/component=${component} ${ON_NODE} -o name) --tail=50`
+export const AGENT_LOG = systemLog('agent')
+const FETCHER_LOG = systemLog('agent-fetcher')
+
+const NODE_UNREACHABLE = info('The node is unreachable.', 'Check its power and network.', DESCRIBE_NODE)
+const OUTDATED_POD = warning(
+  'The pod runs an older release that cannot do this task.',
+  'Delete the pod, so that it is created again.',
+  DELETE_POD,
+)
+const trainerProblem = (cause: string): Advice => warning(cause, "Read the trainer's log.", POD_LOG)
+const outOfMemory = (cause: string, field: string): Advice => warning(cause, `Raise ${field}.`, DESCRIBE_POD)
+const POD_MEMORY = 'spec.template.resources.limits.memory'
+
+/** These also occur on healthy nodes, so they explain a problem only if no other reason does. */
+export const WEAK_REASONS = ['Late', 'PodPending', 'NotLoadedYet', 'Held']
+
+export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
+  NodeUnreachable: NODE_UNREACHABLE,
+  NodeNotReady: info(
+    'The node is not Ready, is cordoned, or has a taint that the campaign does not tolerate.',
+    'Repair or uncordon the node, or add its taint to spec.template.tolerations.',
+    DESCRIBE_NODE,
+  ),
+  NodeGone: info('The node was deleted, or no longer matches.', 'Check its labels.', DESCRIBE_NODE),
+  PodPending: info(
+    'The training pod is not running yet.',
+    "If this lasts, read the pod's events.",
+    DESCRIBE_POD,
+  ),
+  PodFailed: warning(
+    'The training pod failed, or its node rejected it.',
+    "Read the pod's events.",
+    DESCRIBE_POD,
+  ),
+  NotConnected: info(
+    'The training pod is running, but is not connected to the hub.',
+    "Check that the node reaches the chart's hub.address, and that no proxy inspects TLS.",
+    POD_LOG,
+  ),
+  Late: info(
+    'The update did not arrive before the round closed.',
+    'Raise spec.completion.deadlineSeconds, or set spec.lateUpdates.',
+  ),
+  ColumnsDiffer: warning(
+    "The node's columns differ from those of most nodes.",
+    'Correct its data, or list the columns in spec.inputs of EdgeModel {model}.',
+  ),
+  SummaryRefused: warning('The hub rejected invalid data statistics.', "Check the node's data.", POD_LOG),
+  EvaluationRefused: warning('The hub rejected invalid metrics.', "Check the node's data.", POD_LOG),
+  TaskNotSupported: OUTDATED_POD,
+  TrainerNotSupported: OUTDATED_POD,
+  TrainerNotAllowed: info(
+    "The container trainer may not read the node's data set.",
+    "Set allowTrainers on the profile's data set, and list the image in the chart's trainers.allowed.",
+  ),
+  TrainerNotStarted: warning(
+    'The container trainer cannot start.',
+    "Check its image and command in spec.trainer.container, and that the data set's file exists.",
+    DESCRIBE_POD,
+  ),
+  TrainerOutOfMemory: outOfMemory(
+    'The container trainer ran out of memory.',
+    'spec.trainer.container.resources.limits.memory',
+  ),
+  TrainerExited: trainerProblem('The container trainer exited, or keeps crashing.'),
+  DatasetUnreadable: warning(
+    'Data set {dataset} cannot be read.',
+    "On the node, check that the path in the profile's spec.datasets exists, is readable and has valid rows.",
+    'kubectl get devprof -n {namespace} {profile} -o jsonpath={.spec.datasets}',
+  ),
+  DatasetMismatch: warning(
+    'Data set {dataset} does not fit the model.',
+    "Make the columns and labels in the profile's spec.datasets agree with spec.inputs and spec.outputs of EdgeModel {model}.",
+  ),
+  TrainingDiverged: warning(
+    'The loss or a parameter became infinite or NaN.',
+    "Lower spec.training.optimizer.learningRate, or scale the columns in the EdgeModel's spec.inputs.",
+  ),
+  GraphsUnusable: warning(
+    'The training pod cannot load the compiled model.',
+    'Check that the edge image is of the same release as the hub.',
+    POD_LOG,
+  ),
+  GpuUnusable: warning(
+    'The training pod finds no GPU, or the GPU fails with this model.',
+    'Give the pod a GPU in spec.template, or set spec.training.device to Auto.',
+  ),
+  BlobRefused: warning(
+    'The hub does not provide a file that the round needs.',
+    "Read the hub's log.",
+    HUB_LOG,
+  ),
+  DiskUnusable: warning(
+    "The node's disk is full or not writable.",
+    'Free space on the node, or repair its disk.',
+    DESCRIBE_NODE,
+  ),
+  UpdateRefused: warning('The hub rejected the update.', "Read the pod's log.", POD_LOG),
+  TrainerCrashed: outOfMemory(
+    'Training crashed, usually for lack of memory.',
+    `${POD_MEMORY}, or that of spec.trainer.container`,
+  ),
+  TrainerFailed: trainerProblem('The container trainer reported an error.'),
+  TrainerResultInvalid: trainerProblem("The container trainer's result does not match the model."),
+  TrainerUnresponsive: trainerProblem('The container trainer did not ask for its task in time.'),
+  TrainerHung: trainerProblem('The container trainer stopped responding. Its pod is being replaced.'),
+  TrainerKilled: warning(
+    'Training crashed the pod twice, usually for lack of memory, and the pod has given up.',
+    `Raise ${POD_MEMORY} as the message says, then delete the pod.`,
+    DELETE_POD,
+  ),
+  InternalError: warning('The training pod had an unexpected error.', "Read the pod's log.", POD_LOG),
+}
+
+const BAD_VERSION = [
+  "Check the chart's agent.resources.limits.memory, or return to the previous version.",
+  'kubectl tributary rollout undo -n {namespace} {name}',
+] as const
+const agentProblem = (cause: string): Advice => warning(cause, "Read the agent's log.", AGENT_LOG)
+
+export const AGENT_ADVICE: Readonly<Record<string, Advice>> = {
+  NodeUnreachable: NODE_UNREACHABLE,
+  NodeNotReady: info('The node is not Ready.', 'Check its kubelet.', DESCRIBE_NODE),
+  NoAgent: info(
+    'No agent has reported from the node.',
+    "If this lasts, check that the chart's agent.nodeSelector and agent.tolerations cover the node.",
+    `kubectl get pods -n {system} ${ON_NODE}`,
+  ),
+  NotLoadedYet: info(
+    'The node has not loaded the version yet.',
+    "If this lasts, read its fetcher's log.",
+    FETCHER_LOG,
+  ),
+  Held: info(
+    'The node is held at its version.',
+    'To release it, remove the label tributary.dev/hold or the local override (docs/guides/edge.md).',
+  ),
+  HubDataLost: warning(
+    'The node serves a version that the hub lost, and cannot upload it.',
+    "Restore the hub's volume, or set spec.recovery.skipVersions (docs/guides/backup.md).",
+  ),
+  AgentOutdated: warning(
+    'The agent is too old to install this version.',
+    'Upgrade the agents.',
+    'kubectl rollout status -n {system} daemonset/tributary-agent',
+  ),
+  NotConnected: warning(
+    'The agent is not connected to the hub.',
+    "Check that the node reaches the chart's hub.address.",
+    FETCHER_LOG,
+  ),
+  DownloadFailed: warning(
+    'The node cannot download the version. It retries.',
+    'Check its link.',
+    FETCHER_LOG,
+  ),
+  ManifestUntrusted: warning(
+    'The agent does not trust the key that signed the version.',
+    'If the signing key was replaced, restart the agents (docs/guides/operations.md).',
+    AGENT_LOG,
+  ),
+  ManifestMismatch: agentProblem('The version is signed for another model.'),
+  VersionRollback: agentProblem('The agent refuses a version that is older than its own.'),
+  VersionConflict: agentProblem('The agent already has other bytes under this version number.'),
+  DigestMismatch: agentProblem('The downloaded file does not match its signature.'),
+  ModelUnusable: warning('The agent cannot load or run the version.', ...BAD_VERSION),
+  WeightsInvalid: agentProblem("The version's safetensors header is invalid."),
+  ModelSetAside: warning('The version crashed the agent repeatedly.', ...BAD_VERSION),
+  ModelFailing: agentProblem('The version failed most requests, and the node rolled it back.'),
+  LoadInterrupted: agentProblem('Loading was interrupted. The agent retries.'),
+  DiskUnusable: warning(
+    "The node's disk is full or not writable.",
+    'Free space on the node, or repair its disk.',
+    DESCRIBE_NODE,
+  ),
+  AgentSilent: agentProblem("The node's model server does not respond."),
+  CrashLoopBackOff: agentProblem("The agent's pod keeps crashing."),
+  InternalError: agentProblem('The agent had an unexpected error.'),
+}

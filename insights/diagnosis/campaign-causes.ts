@@ -1,0 +1,113 @@
+// Follows a campaign's problem to its root: the hub, the model, a profile or the nodes.
+import type { Finding } from '../finding.ts'
+import type { Campaign, Profile } from '../snapshot.ts'
+import { type Advice, critical, LIST_NODES } from './advice/advice.ts'
+import { type Context, escalate, findRoot, toNeighborKey } from './context.ts'
+import { MODEL_BLOCKERS } from './model.ts'
+import type { NodeProblem } from './node-groups.ts'
+import { findCondition, type Problem, type Scope, toFinding } from './symptom.ts'
+
+export interface Case {
+  campaign: Campaign
+  scope: Scope
+  context: Context
+}
+
+const MODEL_REASONS = ['ModelNotReady', 'ModelRefused', 'WaitingForModel']
+const TOO_FEW_UPDATES = ['RetryingRound', 'QuorumNotReached']
+const NODE_COUNTS = /\d+ of (\d+) matching nodes can [a-z ]+, a round needs (\d+)/
+
+const SELECTOR_TOO_NARROW = critical(
+  "The campaign's spec.participants.nodeSelector excludes every node of its profiles.",
+  'Label the nodes, or correct the selector.',
+  LIST_NODES,
+)
+
+const NOT_MERGEABLE = critical(
+  'The aggregation strategy cannot merge this number of updates.',
+  'Change spec.participants.perRound and spec.completion.minUpdates to what the message asks for.',
+)
+
+/** Returns a cause in another object, if that object has the problem now. */
+export function findOuterCause(problem: Problem, { campaign, scope, context }: Case): Finding | undefined {
+  const { reason, advice } = problem
+  if (reason === 'CampaignStuck') return context.system.operatorDown ?? context.system.hubDown
+  const model = campaign.spec.modelRef?.name
+  const waitedForModel =
+    reason === 'StartDeadlineExceeded' && findCondition(campaign, 'ModelReady')?.status === 'False'
+  const root =
+    model !== undefined && (MODEL_REASONS.includes(reason) || waitedForModel)
+      ? findRoot(context, toNeighborKey(scope, 'EdgeModel', model), MODEL_BLOCKERS)
+      : findEmptyProfile(problem, { campaign, scope, context })
+  return context.system.findHubCause(problem) ?? (root && escalate(root, advice.severity))
+}
+
+function findEmptyProfile(
+  { message = '' }: Problem,
+  { campaign, scope, context }: Case,
+): Finding | undefined {
+  const [, matching, needed] = NODE_COUNTS.exec(message) ?? []
+  if (!(Number(matching) < Number(needed))) return undefined
+  return campaign.spec.participants.profiles
+    .map((name) => findRoot(context, toNeighborKey(scope, 'DeviceProfile', name), ['NoNodesMatched']))
+    .find((root) => root !== undefined)
+}
+
+/** Whether the nodes' own problems explain this one. They do not if too few nodes match at all. */
+export function isCausedByNodes({ reason, message = '' }: Problem): boolean {
+  const [, matching, needed] = NODE_COUNTS.exec(message) ?? []
+  if (matching !== undefined) return Number(matching) >= Number(needed)
+  return TOO_FEW_UPDATES.includes(reason) && !hasQuorum(message)
+}
+
+/** An attempt with enough updates fails only if the strategy cannot merge that number. */
+function hasQuorum(message: string): boolean {
+  const [, received, required] = /received (\d+) of (\d+) required updates/.exec(message) ?? []
+  return Number(received) >= Number(required)
+}
+
+/** Replaces the advice where one reason covers different causes. */
+export function refineAdvice(problem: Problem, subject: Case): Problem {
+  const { reason, message = '', advice } = problem
+  const replace = (better: Advice): Problem => ({
+    ...problem,
+    advice: { ...better, severity: advice.severity },
+  })
+  if (TOO_FEW_UPDATES.includes(reason) && hasQuorum(message)) return replace(NOT_MERGEABLE)
+  const matchesNone = NODE_COUNTS.exec(message)?.[1] === '0'
+  if (!matchesNone || !subject.campaign.spec.participants.nodeSelector) return problem
+  return listProfiles(subject).some(({ status }) => status?.matchedNodes)
+    ? replace(SELECTOR_TOO_NARROW)
+    : problem
+}
+
+/** Offline nodes and unreadable data hit every campaign of a profile, so they are reported once, for the profile. */
+export function findProfileCause(problem: NodeProblem, subject: Case): Finding | undefined {
+  const { campaign, scope, context } = subject
+  const { reason, advice, nodes } = problem
+  const [profile, ...others] = listProfiles(subject)
+  if (!profile || others.length > 0) return undefined
+  const { name } = profile.metadata
+  if (
+    reason === 'NodeUnreachable' ||
+    (reason === 'NodeNotReady' && nodes[0].message.includes('been Ready'))
+  ) {
+    const root = findRoot(context, toNeighborKey(scope, 'DeviceProfile', name), ['NodesNotReady'])
+    return root && { ...escalate(root, advice.severity), nodes }
+  }
+  if (reason !== 'DatasetUnreadable') return undefined
+  const { dataset } = campaign.spec
+  const path = profile.spec.datasets.find((entry) => entry.name === dataset)?.hostPath
+  const object = { ...scope.object, kind: 'DeviceProfile', name } as const
+  const cause = 'Nodes cannot read data set {dataset}.'
+  const finding = toFinding({ object, values: scope.values }, { ...problem, advice: { ...advice, cause } })
+  const next = `On these nodes, check that ${path ?? ''} exists, is readable and has valid rows, or correct the profile's spec.datasets.`
+  return { ...finding, id: `${finding.id}/${dataset}`, ...(path !== undefined && { next }) }
+}
+
+/** The campaign's profiles that have its data set. */
+function listProfiles({ campaign: { spec }, scope, context }: Case): Profile[] {
+  return spec.participants.profiles
+    .flatMap((name) => context.profiles.get(toNeighborKey(scope, 'DeviceProfile', name)) ?? [])
+    .filter((profile) => profile.spec.datasets.some(({ name }) => name === spec.dataset))
+}

@@ -1,0 +1,49 @@
+// Finds the problems of a running campaign that no condition reports.
+import type { Campaign } from '../snapshot.ts'
+import { critical, OPERATOR_LOG } from './advice/advice.ts'
+import { CAMPAIGN_ADVICE } from './advice/campaigns.ts'
+import { findCondition, type Problem } from './symptom.ts'
+
+/** Time for the hub to close a round and for the operator to write the status. */
+const GRACE_MS = 60_000
+
+const STUCK = critical(
+  'The campaign is stuck: its round should have ended by now.',
+  "Check that the operator runs, then read its log and the hub's.",
+  OPERATOR_LOG,
+)
+
+export function checkProgress(campaign: Campaign, now: number): Problem | undefined {
+  const { round = 0, attempt = 0 } = campaign.status ?? {}
+  const progressing = findCondition(campaign, 'Progressing')
+  if (progressing?.status !== 'True' || progressing.reason === 'RetryingRound') return undefined
+  const { message } = progressing
+  const since = getLastProgress(campaign)
+  if (now > getDueTime(campaign) + GRACE_MS) return { reason: 'CampaignStuck', advice: STUCK, message, since }
+  const advice = CAMPAIGN_ADVICE.RetryingRound
+  const isRepeating = attempt > 1 && campaign.status?.history?.[0]?.round !== round
+  const isCollecting = campaign.status?.roundDeadline !== undefined
+  return isRepeating && isCollecting && advice
+    ? { reason: 'RetryingRound', advice, message, since }
+    : undefined
+}
+
+/** When the last round ended, or the campaign started or resumed. */
+export function getLastProgress(campaign: Campaign): string | undefined {
+  const resumed = findCondition(campaign, 'Progressing')?.lastTransitionTime
+  const finished = campaign.status?.history?.[0]?.completedAt
+  return [resumed, finished]
+    .filter((time) => time !== undefined)
+    .sort()
+    .at(-1)
+}
+
+/** Without a deadline in the status, each attempt and the evaluation may take `deadlineSeconds`. */
+function getDueTime(campaign: Campaign): number {
+  const { roundDeadline, attempt = 1 } = campaign.status ?? {}
+  const lastProgress = Date.parse(getLastProgress(campaign) ?? '')
+  if (roundDeadline !== undefined) return Math.max(Date.parse(roundDeadline), lastProgress)
+  const retries = Math.max(0, attempt - 1)
+  const backoffSeconds = Math.min(600 * retries, 10 * (2 ** retries - 1))
+  return lastProgress + ((retries + 2) * campaign.spec.completion.deadlineSeconds + backoffSeconds) * 1000
+}

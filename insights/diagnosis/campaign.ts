@@ -1,0 +1,156 @@
+// Diagnoses a FederatedRound. A finished campaign's status is frozen, so its findings lose urgency with time.
+import type { Condition } from '#crds/common/kubernetes.ts'
+import type { Severity } from '../finding.ts'
+import type { Campaign } from '../snapshot.ts'
+import { CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN } from './advice/campaigns.ts'
+import { DESCRIBE_POD, PARTICIPANT_ADVICE } from './advice/nodes.ts'
+import {
+  type Case,
+  findOuterCause,
+  findProfileCause,
+  isCausedByNodes,
+  refineAdvice,
+} from './campaign-causes.ts'
+import { checkProgress, getLastProgress } from './campaign-progress.ts'
+import { type ConditionProblem, listProblems } from './conditions.ts'
+import { type Context, createScope } from './context.ts'
+import { listNodeProblems, type NodeProblem } from './node-groups.ts'
+import { findCondition, type Problem, type Symptom, toFinding, toSymptom } from './symptom.ts'
+
+const DAY_MS = 86_400_000
+/** Pods normally start and connect within this time. */
+const POD_START_MS = 120_000
+
+/** The conditions that say why a campaign does not run. All others are warnings about its results. */
+const STATE_TYPES = [
+  ...['Ready', 'Reconciling', 'Stalled', 'Progressing', 'Failed'],
+  ...['ModelReady', 'ParticipantsAvailable', 'ControllersAvailable'],
+]
+const RECREATE = 'Then delete the FederatedRound and apply it again: a failed campaign does not restart.'
+
+export function findOutcome(campaign: Campaign): Condition | undefined {
+  return campaign.status?.conditions?.find(
+    ({ type, status }) => status === 'True' && (type === 'Complete' || type === 'Failed'),
+  )
+}
+
+/** @param successor the newest campaign that does the same job */
+export function diagnoseCampaign(campaign: Campaign, context: Context, successor?: Campaign): Symptom[] {
+  const { modelRef, dataset, participants } = campaign.spec
+  const values = { model: modelRef?.name, dataset, profile: participants.profiles[0] }
+  const subject = {
+    campaign,
+    context,
+    scope: createScope('FederatedRound', campaign.metadata, context, values),
+  }
+  const outcome = findOutcome(campaign)
+  if (!outcome) return diagnoseUnfinished(subject)
+  const endedMs = Date.parse(outcome.lastTransitionTime)
+  const isSuperseded =
+    successor !== campaign && Date.parse(successor?.metadata.creationTimestamp ?? '') >= endedMs
+  const isOld = context.now - endedMs > DAY_MS
+  const warnings = listConditionProblems(campaign).filter(({ type }) => !STATE_TYPES.includes(type))
+  const isCurrent = outcome.type === 'Complete' && !isSuperseded && !isOld
+  const symptoms = warnings.map((each) =>
+    toSymptom(subject.scope, isCurrent ? each : withSeverity(each, 'Info')),
+  )
+  if (outcome.type === 'Complete') return symptoms
+  return [
+    ...diagnoseFailure(subject, outcome, { isOld, successor: isSuperseded ? successor : undefined }),
+    ...symptoms,
+  ]
+}
+
+function listConditionProblems({ status }: Campaign): ConditionProblem[] {
+  return listProblems(status?.conditions, CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN)
+}
+
+function listParticipantProblems({ status }: Campaign): NodeProblem[] {
+  return listNodeProblems(status?.participants, PARTICIPANT_ADVICE, DESCRIBE_POD)
+}
+
+function withSeverity<P extends Problem>(problem: P, severity: Severity): P {
+  return { ...problem, advice: { ...problem.advice, severity } }
+}
+
+function diagnoseFailure(
+  subject: Case,
+  outcome: Condition,
+  { isOld, successor }: { isOld: boolean; successor: Campaign | undefined },
+): Symptom[] {
+  const { campaign, scope } = subject
+  const [failure] = listProblems([outcome], CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN)
+  if (!failure) return []
+  const nodeProblems = isCausedByNodes(failure) ? listParticipantProblems(campaign) : []
+  const [likely] = nodeProblems.map((problem) => withSeverity(problem, 'Critical'))
+  const isCurrent = !isOld && !successor
+  const root =
+    isCurrent && (findOuterCause(failure, subject) ?? (likely && findProfileCause(likely, subject)))
+  if (root) {
+    const { effect } = toSymptom(scope, failure)
+    return [{ effect: { ...effect, next: RECREATE }, root: { ...root, since: root.since ?? failure.since } }]
+  }
+  const nodes = nodeProblems.flatMap((problem) => problem.nodes)
+  const own = toFinding(scope, { ...refineAdvice(failure, subject), ...likely, nodes })
+  const cause = `The campaign has failed. ${own.cause}`
+  if (!successor) {
+    const severity = isOld ? 'Warning' : 'Critical'
+    return [toSymptom(scope, failure, { ...own, severity, cause, next: `${own.next} ${RECREATE}` })]
+  }
+  const next = `No action is needed: campaign ${successor.metadata.name} has started since. You may delete this one.`
+  return [toSymptom(scope, failure, { ...own, severity: 'Info', cause, next, command: undefined })]
+}
+
+function diagnoseUnfinished(subject: Case): Symptom[] {
+  const { campaign, scope, context } = subject
+  const all = listConditionProblems(campaign)
+  const idle = all.find(({ reason }) => ['Suspended', 'AwaitingPods', 'PodsGivenUp'].includes(reason))
+  if (idle) return [toSymptom(scope, idle)]
+  const problems = [checkProgress(campaign, context.now) ?? [], selectProblems(campaign, all)].flat()
+  // Without the hub, the nodes' reports are stale.
+  const isStale = problems.some(({ reason }) => reason === 'HubUnreachable')
+  const nodeProblems = isStale
+    ? []
+    : listParticipantProblems(campaign).map((each) => rateNodes(each, subject))
+  const [likely] = nodeProblems
+  const explained = likely && problems.find(isCausedByNodes)
+  const symptoms = problems
+    .filter((problem) => problem !== explained)
+    .map((problem) => toSymptom(scope, refineAdvice(problem, subject), findOuterCause(problem, subject)))
+  const nodeSymptoms = nodeProblems.map((problem) =>
+    toNodeSymptom(problem, problem === likely ? explained : undefined, subject),
+  )
+  return [...symptoms, ...nodeSymptoms]
+}
+
+/** Drops reasons that only point to another condition. A missing prerequisite does not stop the open round. */
+function selectProblems(campaign: Campaign, all: ConditionProblem[]): Problem[] {
+  const isPrerequisite = ({ type }: ConditionProblem): boolean =>
+    type === 'ModelReady' || type === 'ParticipantsAvailable'
+  const isRunning = findCondition(campaign, 'Progressing')?.reason === 'RoundRunning'
+  return all
+    .filter(({ reason }) => !reason.startsWith('WaitingFor') || !all.some(isPrerequisite))
+    .map((problem) => (isRunning && isPrerequisite(problem) ? withSeverity(problem, 'Warning') : problem))
+}
+
+/** Raises the severity if the round cannot reach its quorum without these nodes. */
+function rateNodes(problem: NodeProblem, { campaign, context }: Case): NodeProblem {
+  const { wanted = 0, received = 0 } = campaign.status?.updates ?? {}
+  const { minUpdates } = campaign.spec.completion
+  if (wanted === 0 || received >= minUpdates || wanted - problem.nodes[0].nodes.length >= minUpdates)
+    return problem
+  if (problem.advice.severity === 'Warning') return withSeverity(problem, 'Critical')
+  const isOverdue = context.now - Date.parse(getLastProgress(campaign) ?? '') > POD_START_MS
+  return isOverdue ? withSeverity(problem, 'Warning') : problem
+}
+
+/** @param explained the campaign's problem that these nodes cause */
+function toNodeSymptom(nodes: NodeProblem, explained: Problem | undefined, subject: Case): Symptom {
+  const { scope } = subject
+  if (!explained) return toSymptom(scope, nodes, findProfileCause(nodes, subject))
+  const severity = nodes.advice.severity === 'Critical' ? 'Critical' : explained.advice.severity
+  const rated = { ...withSeverity(nodes, severity), since: explained.since }
+  const advice = { ...rated.advice, cause: `${explained.advice.cause} ${nodes.advice.cause}` }
+  const root = findProfileCause(rated, subject) ?? toFinding(scope, { ...explained, ...rated, advice })
+  return toSymptom(scope, explained, root)
+}

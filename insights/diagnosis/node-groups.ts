@@ -1,0 +1,37 @@
+// Groups the problem nodes of a status by reason.
+import type { NodeGroup } from '../finding.ts'
+import { type Advice, findAdvice, warning } from './advice/advice.ts'
+import { WEAK_REASONS } from './advice/nodes.ts'
+import { countOf, type Problem } from './symptom.ts'
+
+/** The length at which the operator cuts off the lists. */
+const MAX_LISTED = 50
+
+export interface NodeProblem extends Problem {
+  nodes: [NodeGroup]
+}
+
+/** The most likely cause comes first. */
+export function listNodeProblems(
+  issues: readonly { node: string; reason: string; message: string }[] | undefined = [],
+  table: Readonly<Record<string, Advice>>,
+  fallbackCommand: string,
+): NodeProblem[] {
+  const groups = [...Map.groupBy(issues, ({ reason }) => reason)].map(([reason, members]) => ({
+    reason,
+    nodes: members.map(({ node }) => node),
+    message: members[0]?.message ?? '',
+  }))
+  const isWeak = ({ reason }: NodeGroup): number => Number(WEAK_REASONS.includes(reason))
+  return groups
+    .sort((a, b) => isWeak(a) - isWeak(b) || b.nodes.length - a.nodes.length)
+    .map((group) => {
+      const { reason, nodes } = group
+      const advice =
+        findAdvice(table, reason) ??
+        warning('The pod reports a problem.', 'Follow the message.', fallbackCommand)
+      const count = `${issues.length >= MAX_LISTED ? 'at least ' : ''}${countOf(nodes.length, 'node')}`
+      const cause = `On ${count}, ${advice.cause.charAt(0).toLowerCase()}${advice.cause.slice(1)}`
+      return { reason, advice: { ...advice, cause }, nodes: [group] }
+    })
+}

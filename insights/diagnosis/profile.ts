@@ -1,0 +1,77 @@
+// Diagnoses a DeviceProfile.
+import type { Finding } from '../finding.ts'
+import type { Profile } from '../snapshot.ts'
+import { critical, info } from './advice/advice.ts'
+import { COLLECTOR_LOGS, DESCRIBE_PROFILE, PROFILE_ADVICE } from './advice/profiles.ts'
+import { type ConditionProblem, listProblems } from './conditions.ts'
+import { type Context, createScope, escalate, findRoot, toHubOrOwnSymptom, toNeighborKey } from './context.ts'
+import { MODEL_BLOCKERS } from './model.ts'
+import { countOf, type Problem, type Scope, type Symptom, toFinding, toSymptom } from './symptom.ts'
+
+/** A large fleet always has some nodes offline. */
+const TOLERATED_OFFLINE_SHARE = 0.1
+
+export function diagnoseProfile(profile: Profile, context: Context): Symptom[] {
+  const { metadata, spec, status } = profile
+  const models = [...(spec.actuators ?? []).map(({ model }) => model), ...listOfferedModels(profile)]
+  const scope = createScope('DeviceProfile', metadata, context, { model: models[0] })
+  const problems = listProblems(status?.conditions, PROFILE_ADVICE, DESCRIBE_PROFILE)
+  const symptoms = problems.map((problem) => followToModel(scope, problem, models, context))
+  const collecting = symptoms[problems.findIndex(({ type }) => type === 'Collecting')]
+  const offline = checkOfflineNodes(profile)
+  const failSafe = checkFailSafe(profile, scope, collecting?.root)
+  if (offline) symptoms.push(toSymptom(scope, offline))
+  if (!failSafe) return symptoms
+  // The fail-safe finding already gives this profile's own cause.
+  return [failSafe, ...symptoms.filter((each) => each !== collecting || each.root.object !== scope.object)]
+}
+
+const listOfferedModels = ({ spec }: Profile): string[] =>
+  (spec.microcontrollers?.models ?? []).map(({ name }) => name)
+
+function followToModel(scope: Scope, problem: ConditionProblem, models: string[], context: Context): Symptom {
+  if (!['AgentUnreachable', 'ModelNotServed'].includes(problem.reason))
+    return toHubOrOwnSymptom(scope, problem, context)
+  const reasons = [...MODEL_BLOCKERS.filter((reason) => reason !== 'SourceUnreachable'), 'AgentsFailing']
+  const root = models
+    .map((name) => findRoot(context, toNeighborKey(scope, 'EdgeModel', name), reasons))
+    .find((found) => found?.object.kind === 'EdgeModel')
+  return toSymptom(scope, problem, root && escalate(root, problem.advice.severity))
+}
+
+function checkOfflineNodes({ status }: Profile): Problem | undefined {
+  const { matchedNodes = 0, readyNodes = matchedNodes } = status ?? {}
+  const offline = matchedNodes - readyNodes
+  if (offline <= 0) return undefined
+  const advice = info(
+    `${offline} of the ${countOf(matchedNodes, 'node')} of DeviceProfile {name} ${offline === 1 ? 'is' : 'are'} unreachable or not Ready.`,
+    'Check power, network and kubelet there. Nodes rejoin by themselves.',
+    'kubectl get nodes',
+  )
+  const isMany = offline > matchedNodes * TOLERATED_OFFLINE_SHARE
+  return { reason: 'NodesNotReady', advice: isMany ? { ...advice, severity: 'Warning' } : advice }
+}
+
+/** Always a finding of its own, even if the cause is elsewhere: machines have stopped. */
+function checkFailSafe({ status }: Profile, scope: Scope, cause: Finding | undefined): Symptom | undefined {
+  const count = status?.failSafeDevices
+  if (!count) return undefined
+  const advice = critical(
+    `Actuators have put ${countOf(count, 'device')} into fail-safe, because predictions stopped.`,
+    'Check that the devices still send readings, and that their nodes serve EdgeModel {model}.',
+    COLLECTOR_LOGS,
+  )
+  const problem = { reason: 'ActuatorInFailSafe', advice }
+  // Actuators do not depend on the hub.
+  if (!cause || cause.object.kind === 'Hub') return toSymptom(scope, problem)
+  const own = toFinding(scope, problem)
+  const { detail, next, command, since } = cause
+  return toSymptom(scope, problem, {
+    ...own,
+    cause: `${own.cause} ${cause.cause}`,
+    detail,
+    next,
+    command,
+    since,
+  })
+}

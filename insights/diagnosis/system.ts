@@ -1,0 +1,160 @@
+// Diagnoses the hub and the operator. Their pods and the lease sharpen the result, but are not required.
+import type { Finding } from '../finding.ts'
+import {
+  DEFAULT_SYSTEM_NAMESPACE,
+  type FleetSnapshot,
+  type SystemPod,
+  type SystemState,
+} from '../snapshot.ts'
+import { type Advice, critical, HUB_LOG, OPERATOR_LOG } from './advice/advice.ts'
+import { HUB_ADVICE } from './advice/hub.ts'
+import { type Problem, type Scope, toFinding } from './symptom.ts'
+
+export interface SystemDiagnosis {
+  /** The installation's namespace, or the usual one if it is unknown. */
+  namespace: string
+  /** Set if the lease or the pods prove it. */
+  operatorDown: Finding | undefined
+  hubDown: Finding | undefined
+  /** Undefined if the lease cannot be read. */
+  isOperatorLeading: boolean | undefined
+  /** The hub's finding, if the hub is the cause of the problem. */
+  findHubCause: (problem: Problem) => Finding | undefined
+  /** The finding for an operator that only stale statuses give away. */
+  suspectOperator: (since: string | undefined) => Finding
+}
+
+/** A restart hands the lease over within this time. */
+const HANDOVER_MS = 15_000
+
+const STALE = 'Statuses are stale, and no round or rollout step starts; nodes keep serving.'
+const DESCRIBE_OPERATOR = 'kubectl describe pods -n {system} -l app.kubernetes.io/component=operator'
+
+export function diagnoseSystem({ now, system = {} }: FleetSnapshot): SystemDiagnosis {
+  const namespace = system.namespace ?? DEFAULT_SYSTEM_NAMESPACE
+  const scopeOf = (kind: 'Hub' | 'Operator'): Scope => ({
+    object: { kind, namespace: system.namespace ?? '', name: `tributary-${kind.toLowerCase()}` },
+    values: { system: namespace },
+  })
+  const [hub, operator] = [scopeOf('Hub'), scopeOf('Operator')]
+  const operatorProblem = checkOperator(system, system.readAt ?? now)
+  const hubProblem = checkHub(system)
+  const hubDown = hubProblem && toFinding(hub, hubProblem)
+  return {
+    namespace,
+    operatorDown: operatorProblem && toFinding(operator, operatorProblem),
+    hubDown,
+    isOperatorLeading: system.lease && !operatorProblem,
+    findHubCause: (problem) => {
+      const { reason, advice } = problem
+      if (!Object.values(HUB_ADVICE).some(({ cause }) => cause === advice.cause)) return undefined
+      if (reason !== 'HubUnreachable') return toFinding(hub, problem)
+      const isReady = listPods(system, 'hub').length > 0
+      return hubDown ?? toFinding(hub, { ...problem, advice: isReady ? HUB_CUT_OFF : advice })
+    },
+    suspectOperator: (since) => toFinding(operator, { reason: 'OperatorDown', advice: SUSPECTED, since }),
+  }
+}
+
+const HUB_CUT_OFF = critical(
+  "The hub is unreachable for the operator, although the hub's pod is Ready. Campaigns and rollouts wait; nodes keep serving.",
+  'If the hub has just restarted, wait a minute. Otherwise check network policies, the Service tributary-hub and both logs.',
+  HUB_LOG,
+)
+
+const SUSPECTED = critical(
+  `The operator seems to be down: it has ignored a change for over a minute. ${STALE}`,
+  "Check the operator's pod, or ask someone who may read its namespace.",
+  DESCRIBE_OPERATOR,
+)
+
+function listPods({ pods = [] }: SystemState, component: string): SystemPod[] {
+  return pods.filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/component'] === component)
+}
+
+function checkOperator(system: SystemState, now: number): Problem | undefined {
+  const { renewTime, leaseDurationSeconds } = system.lease?.spec ?? {}
+  const silentMs = renewTime ? now - Date.parse(renewTime) : Infinity
+  if (silentMs <= HANDOVER_MS) return undefined
+  const states = listPods(system, 'operator').map(checkPod)
+  const hasNoPod = system.pods !== undefined && states.every((state) => state !== undefined)
+  const isExpired = system.lease !== undefined && silentMs > (leaseDurationSeconds ?? 0) * 1000
+  if (!hasNoPod && !isExpired) return undefined
+  const lease = renewTime
+    ? `its lease was last renewed at ${renewTime.replace(/\.\d+/, '')}`
+    : 'it has no lease'
+  const pod = hasNoPod ? [states[0]?.message ?? 'it has no pod'] : []
+  const [next, command] = chooseOperatorStep(system, states)
+  return {
+    reason: 'OperatorDown',
+    advice: critical(`The operator is down. ${STALE}`, next, command),
+    message: [...pod, lease].join('; '),
+    since: renewTime ?? undefined,
+  }
+}
+
+function chooseOperatorStep({ pods }: SystemState, states: (PodState | undefined)[]): [string, string] {
+  if (pods && states.length === 0)
+    return [
+      "Check the replicas and events of the operator's Deployment.",
+      'kubectl describe deployment -n {system} tributary-operator',
+    ]
+  return states.includes(undefined)
+    ? ["Its pod runs but does not lead: read the operator's log.", OPERATOR_LOG]
+    : ["Check the operator's pod.", DESCRIBE_OPERATOR]
+}
+
+function checkHub(system: SystemState): Problem | undefined {
+  const [pod] = listPods(system, 'hub')
+  const base = HUB_ADVICE.HubUnreachable
+  const cause = base.cause.replace('unreachable', 'down')
+  if (pod) {
+    const state = checkPod(pod)
+    return (
+      state && { reason: 'HubUnreachable', ...state, advice: { ...base, ...chooseHubStep(state), cause } }
+    )
+  }
+  // Without any pod, both programs may be running outside the cluster.
+  if (listPods(system, 'operator').length === 0) return undefined
+  const next = "Check the replicas and events of the hub's StatefulSet."
+  const advice = critical(cause, next, 'kubectl describe statefulset -n {system} tributary-hub')
+  return { reason: 'HubUnreachable', advice, message: 'the hub has no pod' }
+}
+
+function chooseHubStep({ exit }: PodState): Partial<Advice> {
+  if (exit === undefined) return {}
+  const command = `${HUB_LOG} --previous`
+  return exit === 'OOMKilled'
+    ? { next: "It ran out of memory: raise the chart's hub.resources.limits.memory.", command }
+    : { next: 'Read the log of its last run.', command }
+}
+
+interface PodState {
+  message: string
+  since: string | undefined
+  /** Why its container last ended. */
+  exit: string | undefined
+}
+
+/** Returns undefined for a Ready pod. */
+function checkPod(pod: SystemPod): PodState | undefined {
+  const { metadata, status = {} } = pod
+  const ready = status.conditions?.find(({ type }) => type === 'Ready')
+  if (ready?.status === 'True' && !metadata.deletionTimestamp) return undefined
+  const ended = status.containerStatuses?.[0]?.lastState?.terminated
+  const exit = ended && (ended.reason ?? 'Error')
+  const lastRun = ended ? `; its last run ended with ${exit ?? ''}, exit code ${ended.exitCode}` : ''
+  return {
+    message: `pod ${metadata.name} ${describePod(pod)}${lastRun}`,
+    since: metadata.deletionTimestamp ? undefined : ready?.lastTransitionTime,
+    exit,
+  }
+}
+
+function describePod({ metadata, status = {} }: SystemPod): string {
+  if (metadata.deletionTimestamp) return 'is terminating'
+  const scheduled = status.conditions?.find(({ type }) => type === 'PodScheduled')
+  if (scheduled?.status === 'False') return `cannot be scheduled: ${scheduled.message ?? ''}`
+  const waiting = status.containerStatuses?.[0]?.state?.waiting?.reason
+  return waiting ? `is not running: ${waiting}` : 'is not Ready'
+}
