@@ -1,6 +1,8 @@
 // Installs the Python packages used by tests, unless they are already installed.
+import { ensureMlflowPython } from '#e2e/mlflow/python.ts'
 import { ensureClientsPython } from './python.ts'
 import { ensureRuntimesPython } from './tflite/python.ts'
 
 await ensureClientsPython()
 await ensureRuntimesPython()
+await ensureMlflowPython()

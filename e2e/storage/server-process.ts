@@ -1,4 +1,4 @@
-// What the test registry and the test S3 server share: a child process that can be restarted, and its certificate.
+// What the test servers share: a child process that can be restarted, and its certificate.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
@@ -14,17 +14,23 @@ const MAX_LOG_LENGTH = 4000
 export class ServerProcess {
   readonly #command: readonly [string, ...string[]]
   readonly #dir: string
+  readonly #variables: Readonly<Record<string, string>>
   #child: ChildProcess | undefined
 
-  constructor(command: readonly [string, ...string[]], dir: string) {
+  constructor(
+    command: readonly [string, ...string[]],
+    dir: string,
+    variables: Readonly<Record<string, string>> = {},
+  ) {
     this.#command = command
+    this.#variables = variables
     this.#dir = dir
   }
 
   /** The server gets no proxy and no credentials from the environment. */
   async launch(isReady: () => Promise<boolean>): Promise<void> {
     const [program, ...arguments_] = this.#command
-    const env = { PATH: process.env['PATH'], HOME: this.#dir, TMPDIR: this.#dir }
+    const env = { PATH: process.env['PATH'], HOME: this.#dir, TMPDIR: this.#dir, ...this.#variables }
     const child = spawn(program, arguments_, { cwd: this.#dir, env, stdio: ['ignore', 'ignore', 'pipe'] })
     this.#child = child
     let log = ''
