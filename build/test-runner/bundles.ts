@@ -4,7 +4,6 @@ import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { checkoutFolder } from '../common/paths.ts'
-import { buildAssets } from '../dashboard/assets.ts'
 import { bundleTogether } from '../images/bundle.ts'
 import { ASSET_DIRECTORY } from '#dashboard/asset-directory.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
@@ -17,7 +16,6 @@ export default async function setup(): Promise<void> {
   const dir = join(checkoutFolder, '.tributary', 'test-bundles')
   await mkdir(dir, { recursive: true })
   await ensureAddon()
-  await buildAssets(ASSET_DIRECTORY)
   // Bundles load the native add-on and the dashboard's pages from their own directory.
   await replaceLink(join(dir, 'native'), join(checkoutFolder, 'kernels', 'native'))
   await replaceLink(join(dir, 'assets'), ASSET_DIRECTORY)
