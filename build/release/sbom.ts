@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { checkoutFolder } from '../common/paths.ts'
 import { run } from '../common/run.ts'
+import { listBundledPackages } from '../dashboard/assets.ts'
 import { unpackBasePackages } from '../images/base-layer.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 
@@ -38,7 +39,7 @@ export async function generateSbom(commit: Commit): Promise<string> {
       // By default npm names the component after the checkout directory.
       component: { ...metadata.component, name: packageDescription.name },
     },
-    components: [...components, nodeJs(), ...(await debianPackages())],
+    components: [...components, nodeJs(), ...(await browserPackages()), ...(await debianPackages())],
   }
   return `${JSON.stringify(merged, undefined, 2)}\n`
 }
@@ -63,6 +64,13 @@ function nodeJs(): Component {
     purl: `pkg:github/nodejs/node@v${version}`,
     cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*`,
   }
+}
+
+async function browserPackages(): Promise<Component[]> {
+  return (await listBundledPackages()).map(({ name, version }) => {
+    const purl = `pkg:npm/${name.replace('@', '%40')}@${version}`
+    return { 'bom-ref': purl, type: 'library', name, version, purl }
+  })
 }
 
 async function debianPackages(): Promise<Component[]> {
