@@ -45,11 +45,12 @@ ${createComparisonTables(comparison)
 }
 
 async function readScript(directory: string): Promise<string> {
-  const file = join(directory, 'report.js')
-  return readFile(file, 'utf8').catch((cause: unknown) => {
-    const remedy = 'install the npm package of a release or, in a checkout, run `make deps`'
-    throw new Error(`cannot read the report's script ${file}; ${remedy}`, { cause })
-  })
+  const read = (name: string): Promise<string> =>
+    readFile(join(directory, name), 'utf8').catch((cause: unknown) => {
+      const remedy = 'install the npm package of a release or, in a checkout, run `make deps`'
+      throw new Error(`the report's script is not built (${directory} has no ${name}); ${remedy}`, { cause })
+    })
+  return `${await read('charts.js')}\n${await read('report.js')}`
 }
 
 function hash(text: string): string {

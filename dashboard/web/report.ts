@@ -3,7 +3,6 @@ import { describeChart } from '#dashboard/display/chart.ts'
 import { createComparisonChart } from '#dashboard/display/comparison.ts'
 import { parseAxis } from '#dashboard/display/curves.ts'
 import type { Comparison } from '#insights/comparison/comparison.ts'
-import { createDrawing } from './charts/draw.ts'
 
 function find<T extends HTMLElement>(id: string, type: new () => T): T {
   const element = document.getElementById(id)
@@ -18,7 +17,7 @@ const canvas = find('chart', HTMLCanvasElement)
 const dark = matchMedia('screen and (prefers-color-scheme: dark)')
 
 find('curves', HTMLElement).hidden = false
-const drawing = createDrawing(canvas, 'line')
+const drawing = tributaryCharts.createDrawing(canvas, 'line')
 
 function draw(): void {
   const spec = createComparisonChart(

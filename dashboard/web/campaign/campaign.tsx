@@ -1,0 +1,102 @@
+// A campaign, live or deleted.
+import { Button } from '@mantine/core'
+import type { ReactNode } from 'react'
+import { Link } from 'wouter'
+import { type CampaignPage, type CampaignRef, ROUTES } from '#dashboard/api.ts'
+import { Details, Events } from '../components/activity.tsx'
+import { Findings } from '../components/findings.tsx'
+import { Columns } from '../components/layout.tsx'
+import { State } from '../components/state.tsx'
+import { Age } from '../components/time.tsx'
+import { toCampaignKey, toComparePath, toPath } from '../data/paths.ts'
+import { useDocument } from '../data/use-document.ts'
+import { Banner, Page, PageHeader } from '../shell/page.tsx'
+import { Curves, Traffic } from './curves.tsx'
+import { Data, Remarks } from './data.tsx'
+import { EvaluationCards } from './evaluation.tsx'
+import { Nodes } from './nodes.tsx'
+import { Statistics } from './statistics.tsx'
+import { Totals } from './totals.tsx'
+import { Tree } from './tree.tsx'
+
+export function Campaign({ target }: { target: CampaignRef }): ReactNode {
+  return (
+    <Page live={useDocument<CampaignPage>(ROUTES.campaign(target))}>{(page) => <Content page={page} />}</Page>
+  )
+}
+
+function Content({ page }: { page: CampaignPage }): ReactNode {
+  const { row, campaign, record } = page
+  return (
+    <>
+      <Header page={page} />
+      <Circumstances page={page} />
+      <Findings findings={page.findings} about={{ ...row.ref, kind: 'FederatedRound' }} />
+      <Totals page={page} />
+      {row.task === 'Training' && <Curves page={page} />}
+      {row.task === 'Statistics' ? <Statistics page={page} /> : <EvaluationCards page={page} />}
+      {row.task === 'Training' && <Traffic page={page} />}
+      {campaign && (
+        <>
+          <Tree campaign={campaign} />
+          <Nodes campaign={campaign} metric={row.metric?.name} />
+          <Columns>
+            <Data data={campaign.status?.data} />
+            <Remarks status={campaign.status ?? {}} />
+          </Columns>
+          <Events {...page} />
+        </>
+      )}
+      <Details
+        spec={campaign?.spec ?? record?.spec.campaign.spec}
+        conditions={campaign?.status?.conditions}
+      />
+    </>
+  )
+}
+
+function Header({ page: { row, campaign, record } }: { page: CampaignPage }): ReactNode {
+  const { namespace } = row.ref
+  const spec = campaign?.spec ?? record?.spec.campaign.spec ?? {}
+  const strategy = row.task === 'Training' && spec.aggregation?.strategy.type
+  return (
+    <PageHeader
+      context={`${row.task} campaign in ${namespace}`}
+      title={row.name}
+      state={<State state={row.phase} />}
+      facts={[
+        row.model && (
+          <>
+            Model <Link href={toPath('models', { namespace, name: row.model })}>{row.model}</Link>
+          </>
+        ),
+        spec.dataset && `Data set ${spec.dataset}`,
+        strategy && `Strategy ${strategy}`,
+        spec.trainer?.container && `Trainer ${spec.trainer.container.image}`,
+        row.createdAt && (
+          <>
+            Created <Age time={row.createdAt} />
+          </>
+        ),
+      ]}
+      actions={
+        <Button component={Link} href={toComparePath([toCampaignKey(row.ref)])} size="xs" variant="default">
+          Compare with…
+        </Button>
+      }
+    />
+  )
+}
+
+function Circumstances({ page: { campaign, record } }: { page: CampaignPage }): ReactNode {
+  if (!campaign) {
+    const reason = record?.spec.reason
+    return (
+      <Banner tone="neutral" title="This campaign was deleted.">
+        {reason && `It ended with ${reason}. `}Its record remains, without nodes and events.
+      </Banner>
+    )
+  }
+  if (campaign.metadata.deletionTimestamp) return <Banner tone="warn">This campaign is being deleted.</Banner>
+  return campaign.status?.restarted && <Banner tone="neutral">{campaign.status.restarted}</Banner>
+}

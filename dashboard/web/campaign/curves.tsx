@@ -1,0 +1,83 @@
+// The charts over the rounds of a training campaign.
+import type { ReactNode } from 'react'
+import type { CampaignPage } from '#dashboard/api.ts'
+import { formatCount } from '#dashboard/display/format.ts'
+import { Chart } from '../charts/chart.tsx'
+import { Choice } from '../components/filters.tsx'
+import { Card, Columns, Notes } from '../components/layout.tsx'
+import { useQuery } from '../data/use-query.ts'
+import { createBytesChart, createLearningCurve, createLossCurve, createUpdatesChart } from './charts.ts'
+import { listMetricNames } from './results.ts'
+
+const NO_ROUND = 'No round has finished yet.'
+
+function describeOmitted({
+  curve: { points, rounds, omitted },
+  record,
+  isLoadingRecords,
+}: CampaignPage): string | undefined {
+  if (omitted === 0) return undefined
+  const shown = `Shows ${formatCount(points.length)} of ${formatCount(rounds)} rounds`
+  if (!record)
+    return `${shown}: ${isLoadingRecords ? 'the record is loading' : 'there is no record of the others'}.`
+  const { thinned, missing } = record.spec.roundCounts
+  const counts = {
+    'thinned out evenly': thinned,
+    lost: missing,
+    'not recorded yet': omitted - thinned - missing,
+  }
+  const causes = Object.entries(counts).flatMap(([cause, count]) =>
+    count > 0 ? `${formatCount(count)} ${cause}` : [],
+  )
+  return `${shown}; ${causes.join(', ')}.`
+}
+
+export function Curves({ page }: { page: CampaignPage }): ReactNode {
+  const names = listMetricNames(page)
+  const wanted = useQuery('metric')
+  const metric = names.includes(wanted) ? wanted : (names[0] ?? '')
+  const hasRounds = page.curve.rounds > 0
+  return (
+    <Columns>
+      <Card
+        title="Learning curve"
+        controls={
+          names.length > 0 && <Choice label="Metric" parameter="metric" value={metric} options={names} />
+        }
+      >
+        <Chart
+          spec={createLearningCurve(page, metric)}
+          empty={hasRounds ? 'No round has metrics.' : NO_ROUND}
+        />
+        <Notes notes={[describeOmitted(page)]} />
+      </Card>
+      <Card title="Loss">
+        <Chart spec={createLossCurve(page.curve)} empty={hasRounds ? 'No round has a loss.' : NO_ROUND} />
+      </Card>
+    </Columns>
+  )
+}
+
+export function Traffic({ page }: { page: CampaignPage }): ReactNode {
+  const { points } = page.curve
+  if (points.length === 0) return null
+  const counted = points.findLast(({ bytes }) => bytes !== undefined)
+  const isBehind = counted && counted !== points.at(-1)
+  return (
+    <Columns>
+      <Card title="Updates per round">
+        <Chart size="small" spec={createUpdatesChart(page.curve)} empty={NO_ROUND} />
+        <Notes notes={[describeOmitted(page)]} />
+      </Card>
+      <Card title="Bytes per round">
+        <Chart size="small" spec={createBytesChart(page)} empty="No bytes have been recorded." />
+        <Notes
+          notes={[
+            isBehind &&
+              `Recorded up to round ${formatCount(counted.round)}; the record is written every 30 s.`,
+          ]}
+        />
+      </Card>
+    </Columns>
+  )
+}

@@ -1,0 +1,164 @@
+// The details of one evaluated round: its metrics, their spread over the nodes, and the confusion matrix.
+import type { CSSProperties, ReactNode } from 'react'
+import type { CampaignPage } from '#dashboard/api.ts'
+import { readMetric } from '#dashboard/display/curves.ts'
+import { formatCount, formatNumber, formatShare, sum, toWords } from '#dashboard/display/format.ts'
+import { type Column, DataTable, Scroller } from '../components/data-table.tsx'
+import { Card, Columns, Disclosure, Empty, Lines, Notes } from '../components/layout.tsx'
+import { describeCounts } from '../components/reasons.tsx'
+import { type Evaluation, findEvaluation } from './results.ts'
+
+export function EvaluationCards({ page }: { page: CampaignPage }): ReactNode {
+  const evaluation = findEvaluation(page)
+  const isTraining = page.row.task === 'Training'
+  if (!evaluation) {
+    return (
+      !isTraining && (
+        <Card title="Metrics">
+          <Empty>No node has sent its evaluation.</Empty>
+        </Card>
+      )
+    )
+  }
+  const round = isTraining ? `Round ${formatCount(evaluation.round)}. ` : ''
+  return (
+    <Columns>
+      <Metrics evaluation={evaluation} round={round} />
+      {(evaluation.confusion ?? evaluation.classes) && <Classes evaluation={evaluation} round={round} />}
+    </Columns>
+  )
+}
+
+interface Props {
+  evaluation: Evaluation
+  round: string
+}
+
+function Metrics({
+  evaluation: { metrics, baseline, spread = [], notes = [], withheld },
+  round,
+}: Props): ReactNode {
+  const node = (side: 'worst' | 'median' | 'best'): Column<string> | false =>
+    spread.length > 0 && {
+      title: `${toWords(side)} node`,
+      cell: (name) => {
+        const found = spread.find(({ metric }) => metric === name)?.[side]
+        return <Lines note={found?.node}>{formatNumber(found?.value)}</Lines>
+      },
+    }
+  const without = describeCounts(withheld)
+  return (
+    <Card
+      title={spread.length > 0 ? 'Metrics and their spread over nodes' : 'Metrics'}
+      description={
+        round + (baseline ? `The baseline predicts: ${toWords(baseline.type).toLowerCase()}.` : '')
+      }
+    >
+      <DataTable
+        label="Metrics"
+        rows={Object.keys(metrics)}
+        rowKey={String}
+        empty="This round has no metrics."
+        columns={[
+          { title: 'Metric', cell: (name) => <Lines>{name}</Lines> },
+          { title: 'Model', cell: (name) => <b>{formatNumber(metrics[name])}</b> },
+          baseline !== undefined && {
+            title: 'Baseline',
+            cell: (name) => formatNumber(readMetric(baseline.metrics, name)),
+          },
+          node('worst'),
+          node('median'),
+          node('best'),
+        ]}
+      />
+      <Notes notes={[...notes, without && `Nodes that sent no statistics: ${without}.`]} />
+    </Card>
+  )
+}
+
+/** The length of status.evaluation.classes. */
+const MAX_CLASSES = 100
+
+function Classes({ evaluation: { confusion, classes = [] }, round }: Props): ReactNode {
+  const table = (
+    <DataTable
+      label="Classes"
+      rows={classes}
+      rowKey={(_, index) => String(index)}
+      columns={[
+        { title: 'Class', cell: ({ name }) => <Lines>{name}</Lines> },
+        { title: 'Labels', isNumeric: true, cell: ({ support }) => formatCount(support) },
+        { title: 'Precision', isNumeric: true, cell: ({ precision }) => formatShare(precision) },
+        { title: 'Recall', isNumeric: true, cell: ({ recall }) => formatShare(recall) },
+      ]}
+    />
+  )
+  if (!confusion) {
+    return (
+      <Card
+        title="Classes"
+        description={`${round}Only a model with one label of at most 32 classes has a confusion matrix.`}
+      >
+        {table}
+        <Notes
+          notes={[classes.length >= MAX_CLASSES && `Only the first ${MAX_CLASSES} classes are listed.`]}
+        />
+      </Card>
+    )
+  }
+  return (
+    <Card
+      title="Confusion matrix"
+      description={`${round}Rows are labels and columns are predictions, shaded by their share of the row.`}
+    >
+      <Matrix rows={confusion} />
+      {classes.length > 0 && <Disclosure title="Precision and recall">{table}</Disclosure>}
+    </Card>
+  )
+}
+
+/** With more classes, columns are numbered instead of named. */
+const MAX_NAMED_COLUMNS = 6
+
+function Matrix({ rows }: { rows: NonNullable<Evaluation['confusion']> }): ReactNode {
+  const isDense = rows.length > MAX_NAMED_COLUMNS
+  const isNumbered = isDense && rows.some(({ label }) => label.length > 3)
+  return (
+    <Scroller label="Confusion matrix">
+      <table className={isDense ? 'matrix dense' : 'matrix'} aria-label="Confusion matrix">
+        <thead>
+          <tr>
+            <td />
+            {rows.map(({ label }, index) => (
+              <th key={index} scope="col" title={label} aria-label={`Predicted ${label}`}>
+                {isNumbered ? index + 1 : label}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ label, predicted }, index) => {
+            const total = sum(predicted)
+            return (
+              <tr key={index}>
+                <th scope="row" title={label}>
+                  {isNumbered ? `${index + 1}. ${label}` : label}
+                </th>
+                {predicted.map((count, column) => (
+                  <td
+                    key={column}
+                    data-tone={column === index ? 'busy' : 'warn'}
+                    title={`${formatShare(count / total)} of ${label}`}
+                    style={{ '--share': count / Math.max(total, 1) } as CSSProperties}
+                  >
+                    {formatCount(count)}
+                  </td>
+                ))}
+              </tr>
+            )
+          })}
+        </tbody>
+      </table>
+    </Scroller>
+  )
+}

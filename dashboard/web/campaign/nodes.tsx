@@ -1,0 +1,48 @@
+import type { ReactNode } from 'react'
+import { readMetric } from '#dashboard/display/curves.ts'
+import { formatCount, formatNumber, NONE, sum } from '#dashboard/display/format.ts'
+import type { CampaignNode, CampaignNodePage } from '#federation/wire/node-pages.ts'
+import type { Campaign } from '#insights/snapshot.ts'
+import { Lines } from '../components/layout.tsx'
+import { describeCounts } from '../components/reasons.tsx'
+import { toRef } from '../data/paths.ts'
+import { NodeTable } from '../nodes/node-table.tsx'
+import { useFilteredNodes } from '../nodes/use-nodes.ts'
+
+export function Nodes({ campaign, metric }: { campaign: Campaign; metric: string | undefined }): ReactNode {
+  const isTraining = campaign.status?.task === undefined
+  return (
+    <NodeTable
+      title="Nodes"
+      detail={useFilteredNodes<CampaignNodePage>('campaigns', toRef(campaign))}
+      problems={campaign.status?.participants}
+      columns={[
+        isTraining && { title: 'Last update', cell: (node) => <Update node={node} /> },
+        metric !== undefined && {
+          title: metric,
+          cell: ({ evaluation }) => (
+            <Lines note={evaluation?.withheld}>{formatNumber(readMetric(evaluation?.metrics, metric))}</Lines>
+          ),
+        },
+        { title: 'Samples', cell: ({ data, update }) => formatCount(data?.samples ?? update?.samples) },
+        {
+          title: 'Skipped',
+          cell: ({ data }) => (
+            <Lines note={describeCounts(data?.skipped)}>
+              {formatCount(data && sum(Object.values(data.skipped)))}
+            </Lines>
+          ),
+        },
+      ]}
+    />
+  )
+}
+
+function Update({ node: { update, progress, state } }: { node: CampaignNode }): ReactNode {
+  const note = update?.loss !== undefined && `loss ${formatNumber(update.loss)}`
+  const steps =
+    state === 'Training' &&
+    progress &&
+    `step ${formatCount(progress.steps)} of ${formatCount(progress.totalSteps)}`
+  return <Lines note={steps || note}>{update ? `round ${formatCount(update.round)}` : NONE}</Lines>
+}

@@ -1,0 +1,48 @@
+// What a campaign has measured. Its status has the most detail; after deletion, its record has what remains.
+import type { EvaluationStatus } from '#crds/federated-round/results.ts'
+import type { CampaignPage } from '#dashboard/api.ts'
+
+interface NodeValue {
+  value: number
+  /** A record names no nodes. */
+  node?: string
+}
+
+export interface SpreadRow {
+  metric: string
+  worst: NodeValue
+  median: NodeValue
+  best: NodeValue
+}
+
+export interface Evaluation extends Pick<
+  EvaluationStatus,
+  'round' | 'metrics' | 'baseline' | 'classes' | 'confusion' | 'notes' | 'withheld'
+> {
+  spread?: SpreadRow[] | undefined
+}
+
+export function findEvaluation({ campaign, record, curve }: CampaignPage): Evaluation | undefined {
+  if (campaign?.status?.evaluation) return campaign.status.evaluation
+  const { best, baseline } = record?.spec ?? {}
+  if (!best) {
+    const last = curve.points.findLast(({ metrics }) => Object.keys(metrics).length > 0)
+    return last && { round: last.round, metrics: last.metrics, baseline }
+  }
+  const spread = best.spread?.map(({ metric, worst, median, best: value }) => ({
+    metric,
+    worst: { value: worst },
+    median: { value: median },
+    best: { value },
+  }))
+  return { round: best.round, metrics: best.metrics, confusion: best.confusion, baseline, spread }
+}
+
+/** The campaign's main metric comes first. */
+export function listMetricNames({ curve, row }: CampaignPage): string[] {
+  const names = new Set(
+    [curve.initial ?? {}, ...curve.points.map(({ metrics }) => metrics)].flatMap(Object.keys),
+  )
+  const main = row.metric?.name
+  return [...names].sort((a, b) => Number(b === main) - Number(a === main) || a.localeCompare(b))
+}

@@ -1,0 +1,66 @@
+// The figures at the top of the campaign page.
+import type { ReactNode } from 'react'
+import type { CampaignPage } from '#dashboard/api.ts'
+import { readMetric } from '#dashboard/display/curves.ts'
+import { formatBytes, formatCount, formatDuration, formatNumber, NONE } from '#dashboard/display/format.ts'
+import { Fraction, Stat, Stats } from '../components/layout.tsx'
+import { getTone } from '../components/state.tsx'
+import { findEvaluation } from './results.ts'
+
+export function Totals({ page }: { page: CampaignPage }): ReactNode {
+  const { row, curve } = page
+  const last = curve.points.at(-1)
+  const updates = row.updates ?? (last && { received: last.updates, wanted: last.wanted })
+  const isTraining = row.task === 'Training'
+  const counted = curve.points.findLast(({ totalBytes }) => totalBytes !== undefined)
+  const bytes =
+    counted && `${counted.partialTotals ? 'At least ' : ''}${formatBytes(counted.totalBytes)} transferred`
+  return (
+    <Stats>
+      {isTraining && (
+        <Fraction label="Round" value={row.round} total={row.rounds} tone={getTone(row.phase)} />
+      )}
+      <Fraction
+        label={isTraining ? 'Updates of the round' : 'Nodes that responded'}
+        value={updates?.received}
+        total={updates?.wanted}
+        tone={getTone(row.phase)}
+      />
+      {row.task !== 'Statistics' && <Metric page={page} />}
+      {isTraining && <Best page={page} />}
+      <Stat label="Duration" value={formatDuration(last?.seconds)} note={bytes} />
+      {row.task !== 'Statistics' && <Version page={page} />}
+    </Stats>
+  )
+}
+
+function Metric({ page }: { page: CampaignPage }): ReactNode {
+  const { name = 'Metric', value } = page.row.metric ?? {}
+  const baseline = readMetric(findEvaluation(page)?.baseline?.metrics, name)
+  return (
+    <Stat
+      label={name}
+      value={formatNumber(value)}
+      note={baseline !== undefined && `Baseline ${formatNumber(baseline)}`}
+    />
+  )
+}
+
+function Best({ page: { campaign, record } }: { page: CampaignPage }): ReactNode {
+  const best = campaign?.status?.best ?? record?.spec.best
+  return (
+    <Stat
+      label="Best round"
+      value={formatCount(best?.round)}
+      note={best && `${best.metricName} ${formatNumber(readMetric(best.metrics, best.metricName))}`}
+    />
+  )
+}
+
+function Version({ page: { row, campaign, record } }: { page: CampaignPage }): ReactNode {
+  const { baseVersion, publishedRound } = campaign?.status ?? record?.spec ?? {}
+  const base = baseVersion ? `v${baseVersion}` : undefined
+  if (row.task !== 'Training') return <Stat label="Evaluated version" value={base ?? NONE} />
+  const note = publishedRound ? `From round ${formatCount(publishedRound)}` : base && `Started from ${base}`
+  return <Stat label="Published" value={row.modelVersion ?? NONE} note={note} />
+}

@@ -1,0 +1,95 @@
+// A chart with its legend, its accessible name, and its values as a table.
+import { useComputedColorScheme } from '@mantine/core'
+import { type ReactNode, useEffect, useRef } from 'react'
+import {
+  type ChartSpec,
+  describeChart,
+  formatValue,
+  formatX,
+  getMarker,
+  type Series,
+} from '#dashboard/display/chart.ts'
+import { getSeriesColor, type Scheme } from '#dashboard/display/palette.ts'
+import { DataTable } from '../components/data-table.tsx'
+import { Disclosure, Empty } from '../components/layout.tsx'
+import type { Drawing } from './draw.ts'
+
+function useScheme(): Scheme {
+  return useComputedColorScheme('light', { getInitialValueInEffect: false })
+}
+
+export function Canvas({ spec, className }: { spec: ChartSpec; className: string }): ReactNode {
+  const canvas = useRef<HTMLCanvasElement>(null)
+  const drawing = useRef<Drawing>(undefined)
+  const scheme = useScheme()
+  useEffect(() => {
+    const created = canvas.current ? tributaryCharts.createDrawing(canvas.current, spec.type) : undefined
+    drawing.current = created
+    return () => created?.destroy()
+  }, [spec.type])
+  // Every poll creates new objects, so only the content tells whether there is anything to redraw.
+  const content = JSON.stringify(spec)
+  useEffect(() => drawing.current?.update(JSON.parse(content) as ChartSpec, scheme), [content, scheme])
+  return (
+    <div className={className}>
+      <canvas ref={canvas} role="img" aria-label={describeChart(spec)} />
+    </div>
+  )
+}
+
+export function Marker({ style, glyph }: { style: Series['style']; glyph?: string | undefined }): ReactNode {
+  return (
+    <span aria-hidden className="marker" style={{ color: getSeriesColor(useScheme(), style) }}>
+      {glyph ?? getMarker(style)}
+    </span>
+  )
+}
+
+interface Props {
+  spec: ChartSpec
+  /** Shown if no series has a point. */
+  empty: string
+  size?: 'small' | 'medium' | 'large'
+}
+
+export function Chart({ spec, empty, size = 'medium' }: Props): ReactNode {
+  if (spec.series.every(({ points }) => points.length === 0)) return <Empty>{empty}</Empty>
+  const barGlyph = ({ style }: Series): string => (style === 0 ? '■' : '□')
+  return (
+    <div>
+      <Canvas spec={spec} className={`chart ${size}`} />
+      {spec.series.length > 1 && (
+        <ul className="legend" aria-label="Legend">
+          {spec.series.map((series) => (
+            <li key={series.style}>
+              <Marker style={series.style} glyph={spec.type === 'bar' ? barGlyph(series) : undefined} />
+              {series.label}
+            </li>
+          ))}
+        </ul>
+      )}
+      <Disclosure title="Show values">
+        <Values spec={spec} />
+      </Disclosure>
+    </div>
+  )
+}
+
+function Values({ spec }: { spec: ChartSpec }): ReactNode {
+  const xs = new Set(spec.series.flatMap(({ points }) => points.map(({ x }) => x)))
+  const columns = spec.series.map(({ label, points }) => {
+    const values = Map.groupBy(points, ({ x }) => x)
+    // Several rounds can end in the same second.
+    const cell = (x: number): string =>
+      (values.get(x) ?? [undefined]).map((point) => formatValue(spec.y, point?.y)).join(', ')
+    return { title: label, isNumeric: true, cell }
+  })
+  return (
+    <DataTable
+      label={`Values of ${spec.y.title}`}
+      rows={[...xs].sort((a, b) => a - b)}
+      rowKey={String}
+      columns={[{ title: spec.x.title, cell: (x) => formatX(spec, x) }, ...columns]}
+    />
+  )
+}

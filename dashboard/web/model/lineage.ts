@@ -1,0 +1,40 @@
+// The versions of a model, from the hub or else from its status.
+import type { VersionSummary } from '#federation/wire/subresources.ts'
+import type { Model } from '#insights/snapshot.ts'
+
+export type Version = Partial<VersionSummary> &
+  Pick<VersionSummary, 'version' | 'digest' | 'created' | 'states'>
+
+/** The status has the ten latest versions, but not their nodes or the names of their campaigns. */
+export function listStatusVersions({ status = {} }: Model): Version[] {
+  const { versions = [], rollout } = status
+  return versions.map(
+    ({ version, digest, createdAt, parentDigest, origin, federatedRound, round, ...rest }) => {
+      const states = {
+        Stable: version === rollout?.stableVersion,
+        RollingOut: version === rollout?.candidateVersion,
+        Rejected: rollout?.refusedVersions?.includes(version),
+      }
+      const parent = versions.find((each) => each.digest === parentDigest && each.version < version)
+      return {
+        ...rest,
+        version,
+        digest,
+        created: createdAt,
+        states: Object.entries(states).flatMap(([state, applies]) => (applies ? state : [])),
+        origin: origin ?? (federatedRound === undefined ? undefined : { type: 'Training', round }),
+        parent: parentDigest === undefined ? undefined : { digest: parentDigest, version: parent?.version },
+      }
+    },
+  )
+}
+
+export function shortenDigest(digest: string): string {
+  return digest.replace('sha256:', '').slice(0, 12)
+}
+
+/** At most `count` metrics that the versions have, accuracy first. */
+export function chooseMetrics(versions: readonly Version[], count: number): string[] {
+  const names = new Set(versions.flatMap(({ metrics }) => Object.keys(metrics ?? {})))
+  return [...new Set([...['accuracy', 'loss'].filter((name) => names.has(name)), ...names])].slice(0, count)
+}

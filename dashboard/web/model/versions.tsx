@@ -1,0 +1,138 @@
+// The versions of a model, and where each came from.
+import { Button } from '@mantine/core'
+import type { ReactNode } from 'react'
+import { Link } from 'wouter'
+import { type Ref, ROUTES } from '#dashboard/api.ts'
+import { readMetric } from '#dashboard/display/curves.ts'
+import { formatBytes, formatCount, formatNumber, NONE, pluralize } from '#dashboard/display/format.ts'
+import type { VersionPage } from '#federation/wire/subresources.ts'
+import type { Model } from '#insights/snapshot.ts'
+import { type Column, PlainTable } from '../components/data-table.tsx'
+import { Card, Lines, Notes } from '../components/layout.tsx'
+import { State } from '../components/state.tsx'
+import { Age } from '../components/time.tsx'
+import { toPath } from '../data/paths.ts'
+import { setQuery, useQuery } from '../data/use-query.ts'
+import { useDetail } from '../nodes/use-nodes.ts'
+import { chooseMetrics, listStatusVersions, shortenDigest, type Version } from './lineage.ts'
+
+const VERSIONS_PER_PAGE = 10
+
+export function Versions({ target, model }: { target: Ref; model: Model }): ReactNode {
+  const before = Number(useQuery('before')) || undefined
+  const { data, unavailable } = useDetail<VersionPage>(
+    ROUTES.versions(target, { before, limit: VERSIONS_PER_PAGE }),
+  )
+  const versions = data?.items ?? listStatusVersions(model)
+  const metrics = chooseMetrics(versions, 2).map((name): Column<Version> => ({
+    title: name,
+    isNumeric: true,
+    cell: (version) => formatNumber(readMetric(version.metrics, name)),
+  }))
+  const turn = (label: string, to: number | undefined, isDisabled: boolean): ReactNode => (
+    <Button
+      size="xs"
+      variant="default"
+      disabled={isDisabled}
+      onClick={() => setQuery({ before: String(to ?? '') })}
+    >
+      {label}
+    </Button>
+  )
+  const controls = (before ?? data?.before) !== undefined && (
+    <>
+      {turn('Newest', undefined, before === undefined)}
+      {turn('Older', data?.before, data?.before === undefined)}
+    </>
+  )
+  return (
+    <Card title="Versions and lineage" controls={controls}>
+      <PlainTable<Version>
+        label="Versions"
+        rows={versions}
+        rowKey={({ version }) => String(version)}
+        empty={before === undefined ? 'The model has no version yet.' : 'There are no older versions.'}
+        columns={[
+          ...FIRST_COLUMNS,
+          { title: 'Origin', cell: (version) => <Origin version={version} namespace={target.namespace} /> },
+          ...metrics,
+          data !== undefined && {
+            title: 'Nodes',
+            isNumeric: true,
+            cell: ({ nodes }) => formatCount(nodes?.count),
+          },
+          data !== undefined && { title: 'Size', isNumeric: true, cell: ({ size }) => formatBytes(size) },
+          { title: 'Created', isNumeric: true, cell: ({ created }) => <Age time={created} /> },
+        ]}
+      />
+      <Notes
+        notes={[
+          ...versions.map(({ version, warning }) => warning && `v${version}: ${warning}`),
+          unavailable && `Only the latest versions, from the status. ${unavailable}`,
+        ]}
+      />
+    </Card>
+  )
+}
+
+const FIRST_COLUMNS: Column<Version>[] = [
+  {
+    title: 'Version',
+    cell: ({ version, digest, states }) => (
+      <Lines note={<code title={digest}>{shortenDigest(digest)}</code>}>
+        <div className="controls">
+          <b>v{version}</b>
+          {states.map((state) => (
+            <State key={state} state={state} />
+          ))}
+        </div>
+      </Lines>
+    ),
+  },
+  {
+    title: 'Parent',
+    cell: ({ parent }) => {
+      if (!parent) return NONE
+      return parent.version === undefined ? (
+        <code title={parent.digest}>{shortenDigest(parent.digest)}</code>
+      ) : (
+        `v${parent.version}`
+      )
+    },
+  },
+]
+
+const ORIGINS: Record<string, string> = {
+  Source: 'Imported',
+  Push: 'Pushed',
+  Promotion: 'Promoted',
+  Training: 'Trained',
+}
+
+function Origin({
+  version: { origin, participants, samples },
+  namespace,
+}: {
+  version: Version
+  namespace: string
+}): ReactNode {
+  if (!origin) return NONE
+  const { type, uri, campaign, round } = origin
+  const details = [
+    uri,
+    round && `round ${formatCount(round)}`,
+    participants && pluralize(participants, 'node'),
+    samples && pluralize(samples, 'sample'),
+  ]
+  return (
+    <Lines note={details.filter(Boolean).join(' · ')}>
+      {ORIGINS[type] ?? type}
+      {campaign && (
+        <>
+          {' by '}
+          <Link href={toPath('campaigns', { namespace, name: campaign })}>{campaign}</Link>
+        </>
+      )}
+    </Lines>
+  )
+}
