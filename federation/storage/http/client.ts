@@ -2,7 +2,7 @@
 // the proxy variables. It sends exactly one request; redirects.ts follows redirects.
 import { lookup } from 'node:dns'
 import { type ClientRequest, type IncomingHttpHeaders, request as plainRequest } from 'node:http'
-import { request } from 'node:https'
+import { type AgentOptions, request } from 'node:https'
 import type { LookupFunction } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls'
@@ -41,6 +41,9 @@ export type Fetch = (url: string, outgoing: HttpRequest) => Promise<HttpStream>
 /** Sends one request and buffers the response, which must be small. */
 export type Send = (url: string, outgoing: HttpRequest) => Promise<HttpResponse>
 
+/** Replaces the default CAs, adds a client certificate, or turns verification off. */
+export type TlsOptions = Pick<AgentOptions, 'secureContext' | 'rejectUnauthorized'>
+
 /** The maximum size of an OCI manifest. */
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 /** A server may need this long to process a large upload before it responds. */
@@ -57,11 +60,17 @@ export function createFetch(
   environment: Environment,
   resolve = denyLinkLocal(lookup),
   downloadPace = DOWNLOAD_PACE,
+  tls: TlsOptions = {},
 ): Fetch {
   return async (url, { method, headers = {}, body, signal }) => {
     const isLarge = Number(headers['content-length']) > EXPECT_CONTINUE_BYTES
     const options = { method, headers: { ...headers, ...(isLarge && { expect: '100-continue' }) }, signal }
-    const outgoing = openRequest(url, options, { environment, resolve, timeoutMs: downloadPace.windowMs })
+    const outgoing = openRequest(url, options, {
+      environment,
+      resolve,
+      tls,
+      timeoutMs: downloadPace.windowMs,
+    })
     abortOnStall(outgoing, method === 'GET' || method === 'HEAD' ? downloadPace : UPLOAD_PACE)
     const write = async (): Promise<void> => {
       if (isLarge) await waitForContinue(outgoing)
@@ -92,8 +101,8 @@ export async function readResponse({ status, headers, body }: HttpStream): Promi
 }
 
 /** For servers that the administrator chose, so link-local addresses are allowed. */
-export function createSend(environment: Environment): Send {
-  return toSend(createFetch(environment, lookup))
+export function createSend(environment: Environment, tls?: TlsOptions): Send {
+  return toSend(createFetch(environment, lookup, DOWNLOAD_PACE, tls))
 }
 
 interface OpenOptions {
@@ -105,6 +114,7 @@ interface OpenOptions {
 interface Route {
   readonly environment: Environment
   readonly resolve: LookupFunction
+  readonly tls: TlsOptions
   /** For opening a proxy's tunnel. */
   readonly timeoutMs: number
 }
@@ -124,7 +134,7 @@ function getSecureContext(): SecureContext {
 function openRequest(
   url: string,
   options: OpenOptions,
-  { environment, resolve, timeoutMs }: Route,
+  { environment, resolve, tls, timeoutMs }: Route,
 ): ClientRequest {
   const { protocol, hostname, port } = new URL(url)
   const headers = {
@@ -136,7 +146,7 @@ function openRequest(
   if (protocol === 'http:') return plainRequest(url, { ...options, headers, lookup: resolve })
   const proxy = proxyFor({ host: hostname, port: Number(port || 443) }, environment)
   const agent = createAgent(
-    { secureContext: getSecureContext(), ...(!proxy && { lookup: resolve }) },
+    { secureContext: getSecureContext(), ...tls, ...(!proxy && { lookup: resolve }) },
     proxy && { proxy, timeoutMs },
   )
   return request(url, { ...options, agent, headers })
