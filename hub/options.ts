@@ -10,6 +10,7 @@ import type { WallClock } from '#lib/clock.ts'
 import type { HubMemory } from './memory.ts'
 import type { ModelSource } from './models/source.ts'
 import type { Exporter } from './export/exported-version.ts'
+import type { RoundTable } from './export/rounds/table.ts'
 import type { RetentionOptions } from './retention/retention.ts'
 
 /** Used as both the ping interval and the ping timeout, so a dead connection is detected within 28 s. */
@@ -36,6 +37,8 @@ export interface HubOptions extends Pick<RetentionOptions, 'retentionIntervalMs'
   readonly modelSource: ModelSource
   /** Exports versions to registries and buckets. Undefined if no credentials are configured. */
   readonly exporter?: Exporter | undefined
+  /** Receives the rounds of every campaign. Undefined unless the export of rounds is enabled. */
+  readonly roundTable?: RoundTable | undefined
   /** Closed together with the hub. */
   readonly compiler: ModelCompiler
   /** Determines the connection limit, which is 20,000 by default. */

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { COMMON_SETTINGS, type Environment, parseEnvironment, port } from '#lib/settings.ts'
 import { ALL_SOURCES, SOURCE_PATTERN } from '#federation/storage/http/source-policy.ts'
+import { ROUND_EXPORT_URI } from './export/rounds/layout.ts'
 
 export const DEFAULT_ORPHAN_GRACE_SECONDS = 3600
 /** Node.js timers overflow just below 25 days. */
@@ -23,6 +24,15 @@ const HubEnvironment = z.object({
   TRIBUTARY_DATA_FOLDER: z.string(),
   /** Credentials for the servers that versions are exported to. */
   TRIBUTARY_PUBLISHING_FOLDER: z.string().optional(),
+  /** Empty: rounds are not exported. The keys are in the subdirectory `rounds` of the publishing folder. */
+  TRIBUTARY_ROUND_EXPORT_URI: z
+    .string()
+    .max(200)
+    .default('')
+    .refine(
+      (uri) => uri === '' || ROUND_EXPORT_URI.test(uri),
+      'expected s3://BUCKET/PATH, without a trailing slash, in the chart value hub.roundExport.storageUri',
+    ),
   /** Not named TRIBUTARY_HUB_PORT, because Kubernetes sets that variable for the Service tributary-hub. */
   TRIBUTARY_LISTEN_PORT: port.default(8443),
   /** Space-separated. An empty value allows no sources. */

@@ -19,8 +19,9 @@ import type { ReadSecret } from './models/source-secrets.ts'
 import { createModelSource, type ModelSource } from './models/source.ts'
 import type { Fetch, Send } from '#federation/storage/http/client.ts'
 import type { Exporter } from './export/exported-version.ts'
-import { mountedCredentials } from './export/credentials.ts'
+import { mountedCredentials, readS3Secret } from './export/credentials.ts'
 import { createExporter } from './export/exporter.ts'
+import { createRoundTable, type RoundTable } from './export/rounds/table.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { RunningHub } from './options.ts'
 import type { HubEnvironment } from './settings.ts'
@@ -74,6 +75,7 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
     agentUsername: account(environment.TRIBUTARY_AGENT_SERVICE_ACCOUNT),
     modelSource: await configureModelSource(environment, client, process),
     exporter: configureExporter(environment.TRIBUTARY_PUBLISHING_FOLDER, process),
+    roundTable: configureRoundTable(environment, process),
     compiler: startModelCompiler({
       entry: process.compilerEntry,
       folder: directory,
@@ -120,6 +122,17 @@ async function configureModelSource(
 function configureExporter(dir: string | undefined, { send, clock, log }: HubProcess): Exporter | undefined {
   if (dir === undefined) return undefined
   return createExporter({ credentials: mountedCredentials(dir), send, now: () => clock.now(), logger: log })
+}
+
+function configureRoundTable(
+  environment: HubEnvironment,
+  { send, clock, log }: HubProcess,
+): RoundTable | undefined {
+  const { TRIBUTARY_ROUND_EXPORT_URI: storageUri, TRIBUTARY_PUBLISHING_FOLDER: dir } = environment
+  if (storageUri === '') return undefined
+  if (dir === undefined) throw new Error('TRIBUTARY_ROUND_EXPORT_URI requires TRIBUTARY_PUBLISHING_FOLDER')
+  const readSettings = async () => readS3Secret(join(dir, 'rounds'))
+  return createRoundTable({ storageUri, readSettings, send, now: () => clock.now(), logger: log })
 }
 
 /** Returns undefined unless the review confirms a service account token whose audience is the hub. */

@@ -1,0 +1,56 @@
+// The row of one round. Every row has the same columns, so that engines which infer a schema agree on it. Names are
+// lowercase for Athena, and differ from the partition keys. Metric names are values, because users choose them.
+import { z } from 'zod'
+import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import { name, uid } from '#federation/coordinator/plan/fields.ts'
+import { ROW_FORMAT_VERSION } from './layout.ts'
+
+export const ExportedCampaign = z.object({
+  uid,
+  namespace: name,
+  name,
+  task: z.enum(['Training', 'Evaluation', 'Statistics']),
+  /** Name of the EdgeModel. */
+  model: z.string().optional(),
+})
+export type ExportedCampaign = z.output<typeof ExportedCampaign>
+
+/** JSON.stringify writes NaN and infinities as null. */
+export function toLine(campaign: ExportedCampaign, round: LoggedRound): string {
+  const row = {
+    format_version: ROW_FORMAT_VERSION,
+    campaign: campaign.name,
+    campaign_uid: campaign.uid,
+    task: campaign.task,
+    model: campaign.model,
+    round: round.round,
+    attempts: round.attempts ?? 1,
+    started_at: round.startedAt && toTimestamp(round.startedAt),
+    completed_at: toTimestamp(round.completedAt),
+    updates: round.updates,
+    wanted: round.wanted,
+    late_counted: round.late?.counted ?? 0,
+    late_dropped: round.late?.dropped ?? 0,
+    samples: round.samples,
+    evaluations: round.evaluations,
+    bytes_up: round.bytesUp,
+    bytes_down: round.bytesDown,
+    training_loss: round.trainingLoss,
+    baseline_type: round.baseline?.type,
+    metrics: listMetrics(round),
+  }
+  return `${JSON.stringify(row, (_key, value: unknown) => value ?? null)}\n`
+}
+
+function listMetrics({ metrics, baseline, spread = [] }: LoggedRound): object[] {
+  const baselines = new Map(Object.entries(baseline?.metrics ?? {}))
+  return Object.entries(metrics).map(([name, value]) => {
+    const { worst, median, best } = { ...spread.find(({ metric }) => metric === name) }
+    return { name, value, baseline: baselines.get(name), worst, median, best }
+  })
+}
+
+/** In UTC. Athena's TIMESTAMP has no "T" and no zone. */
+function toTimestamp(time: string): string {
+  return new Date(time).toISOString().replace('T', ' ').replace('Z', '')
+}
