@@ -1,0 +1,79 @@
+// Reads CampaignRecords with the user's kubeconfig and writes them to MLflow. The cluster never contacts MLflow.
+import { setTimeout } from 'node:timers/promises'
+import { createSend } from '#federation/storage/http/client.ts'
+import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
+import { sanitize } from '#insights/sanitize.ts'
+import { campaignRecords, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { findCampaigns, RECORD_PAGE_SIZE } from '../cluster/campaigns.ts'
+import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
+import type { Dependencies } from '../dependencies.ts'
+import { print, printNote } from '../output/print.ts'
+import { readConnection } from './mlflow/connection.ts'
+import { exportRecords, type ExportSummary } from './mlflow/export-records.ts'
+import { countOf, listExamples } from './mlflow/format.ts'
+import { createCall } from './mlflow/transport.ts'
+
+export interface ExportFlags extends ReaderFlags {
+  mlflow: string
+  experiment?: string
+  allNamespaces?: boolean
+  /** In seconds; 0 waits forever. */
+  timeout: number
+}
+
+/** The size of the column in MLflow's database. */
+const MAX_EXPERIMENT_LENGTH = 256
+
+export async function runExport(
+  names: readonly string[],
+  flags: ExportFlags,
+  { environment, random }: Pick<Dependencies, 'environment' | 'random'>,
+): Promise<void> {
+  const { experiment } = flags
+  if (experiment !== undefined && (experiment.trim() === '' || experiment.length > MAX_EXPERIMENT_LENGTH))
+    throw new Error(`--experiment must have 1 to ${MAX_EXPERIMENT_LENGTH} characters, and not only spaces`)
+  if (flags.allNamespaces && names.length > 0)
+    throw new Error('--all-namespaces cannot be combined with names; write each as NAMESPACE/NAME')
+  const connection = await readConnection(flags.mlflow, environment)
+  for (const warning of connection.warnings) printNote(warning)
+  const sources = await readCampaigns(names, flags)
+  const unrecorded = sources.filter(({ record }) => !record).map(identifyCampaign)
+  if (unrecorded.length > 0) {
+    const examples = listExamples(unrecorded.map(({ namespace, name }) => `${namespace}/${name}`))
+    const message = `${countOf(unrecorded.length, 'campaign')} without a CampaignRecord, which appears after round 1: ${examples}`
+    if (names.length > 0) throw new Error(`cannot export ${message}`)
+    printNote(`skipping ${message}`)
+  }
+  const records = sources.flatMap(({ record }) => record ?? [])
+  if (records.length === 0) return printNote('nothing to export; check --namespace, or use --all-namespaces')
+  const call = createCall(connection, createSend(environment, connection.tls), flags.timeout)
+  const output = { note: printNote, print: printLine }
+  await finish(
+    await exportRecords(records, { call, experiment, random, sleep: setTimeout, ...output }),
+    connection.url,
+  )
+}
+
+const printLine = async (line: string): Promise<void> => print(`${sanitize(line)}\n`)
+
+async function readCampaigns(names: readonly string[], flags: ExportFlags): Promise<CampaignSource[]> {
+  using reader = new ClusterReader(flags)
+  if (names.length > 0) return await findCampaigns(reader, names)
+  const namespace = flags.allNamespaces ? undefined : reader.namespace
+  const records = await reader.list(campaignRecords, { namespace, limit: RECORD_PAGE_SIZE })
+  // Campaigns only tell which records are still to come.
+  const campaigns = await reader.listIfAvailable(federatedRounds, { namespace })
+  return pairCampaigns(campaigns.items, records)
+}
+
+async function finish({ results, experiments }: ExportSummary, url: string): Promise<void> {
+  const count = (...kinds: ExportSummary['results']): number =>
+    results.filter((each) => kinds.includes(each)).length
+  await printLine(
+    `${count('created')} created, ${count('updated')} updated, ${count('unchanged')} unchanged, ${count('deleted', 'ahead')} skipped`,
+  )
+  for (const [name, id] of experiments)
+    await printLine(`${name}: ${url}/#/experiments/${encodeURIComponent(id)}`)
+  if (count('failed') > 0)
+    throw new Error(`failed to export ${count('failed')} of ${countOf(results.length, 'campaign')}`)
+}

@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest'
+import { buildRecord } from '#crds/campaign-record/build.ts'
+import { statisticsRound } from '#crds/testing/manifests.ts'
+import { endedWith, FIRST_ROUND_MS, loggedRound, recordedCampaign } from '#crds/testing/records.ts'
+import { planRun } from './run.ts'
+
+const COMPLETED = endedWith('Complete', 'RoundsDone')
+
+function listValues(
+  ...[campaign, round]: [ReturnType<typeof recordedCampaign>, ReturnType<typeof loggedRound>]
+) {
+  const { run } = planRun('city', buildRecord(campaign, { nowMs: FIRST_ROUND_MS, rounds: [round] }))
+  return Object.fromEntries(run.points.map(({ key, value }) => [key, value]))
+}
+
+it('exports the spread at once, but the best round and the baseline only when they are final', () => {
+  const spread = [{ metric: 'loss', worst: 3, median: 2, best: 1 }]
+  const round = loggedRound(1, { spread, baseline: { type: 'Mean', metrics: { loss: 4 } } })
+  const running = listValues(recordedCampaign(), round)
+  expect(running).toMatchObject({ '_nodes/loss/worst': 3, '_nodes/loss/median': 2, '_nodes/loss/best': 1 })
+  expect(Object.keys(running).filter((key) => /^_(best|baseline)/.test(key))).toEqual([])
+  expect(listValues(recordedCampaign(COMPLETED), round)).toMatchObject({
+    '_best/loss': 1,
+    '_baseline/loss': 4,
+  })
+})
+
+it('exports the columns of a Statistics task, without the values that were withheld', () => {
+  const columns = [{ name: 'age', count: 90, missing: 10, mean: 41.5 }]
+  const statistics = { nodes: 3, rows: 100, suppressedRows: 0, suppressedShare: 0, columns }
+  const campaign = recordedCampaign({ ...COMPLETED, statistics }, statisticsRound())
+  const values = listValues(campaign, loggedRound(1, { metrics: {} }))
+  expect(values).toMatchObject({
+    '_statistics/rows': 100,
+    '_columns/age/mean': 41.5,
+    '_columns/age/missing': 10,
+  })
+  expect(values).not.toHaveProperty(['_columns/age/deviation'])
+})

@@ -1,0 +1,127 @@
+// Describes a CampaignRecord as an MLflow run. Pure. A point's value never changes once its round has finished, because
+// MLflow only appends to a metric.
+import { hash } from 'node:crypto'
+import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
+import type { RecordedRound } from '#crds/campaign-record/round.ts'
+import type { Entry, Point, RunStatus } from './api.ts'
+import { Limits } from './limits.ts'
+
+/** Increment when the names or the meaning of exported values change. */
+const FORMAT_VERSION = 1
+const STATUSES = { Running: 'RUNNING', Completed: 'FINISHED', Failed: 'FAILED', Deleted: 'KILLED' } as const
+/** A declared metric must begin with a letter, so it cannot take one of these names. */
+const OWN = '_'
+
+type Values = Record<string, number | undefined>
+
+export interface PlannedRun {
+  /** Identifies the campaign, also after a restore. Its value is hexadecimal. */
+  readonly identity: Entry
+  readonly name: string
+  readonly startMs: number
+  readonly endMs: number | undefined
+  readonly status: RunStatus
+  readonly params: readonly Entry[]
+  readonly tags: readonly Entry[]
+  readonly points: readonly Point[]
+  /** The number of finished rounds. */
+  readonly rounds: number
+}
+
+export function planRun(namespace: string, record: CampaignRecordSpec): { run: PlannedRun; limits: Limits } {
+  const { campaign, outcome, startedAt, endedAt, roundCounts } = record
+  const { suspend: _state, ...settings } = campaign.spec
+  const limits = new Limits()
+  const toEntry = ([key, value]: [string, string]): Entry => ({
+    key: limits.fitKey(key),
+    value: limits.fitValue(key, value),
+  })
+  const params = flatten(settings, '').map(toEntry)
+  const points = listPoints(record).map((point) => ({ ...point, key: limits.fitKey(point.key) }))
+  const renamed = limits.renamed.size > 0 ? JSON.stringify(Object.fromEntries(limits.renamed)) : undefined
+  const truncated = limits.truncated.length > 0 ? limits.truncated : undefined
+  const run = {
+    identity: { key: 'tributary.id', value: hash('sha256', `${namespace}/${campaign.name}/${campaign.uid}`) },
+    name: campaign.name,
+    startMs: toMs(startedAt),
+    endMs: endedAt === undefined ? undefined : toMs(endedAt),
+    status: STATUSES[outcome],
+    params,
+    tags: flatten({ tributary: { ...describeTags(namespace, record), renamed, truncated } }, '').map(toEntry),
+    points,
+    rounds: roundCounts.finished,
+  }
+  return { run, limits }
+}
+
+/** MLflow rejects a negative time. */
+const toMs = (time: string): number => Math.max(0, Date.parse(time))
+
+/** Names each field by its path. A list is one value, in JSON. */
+function flatten(value: unknown, path: string): [string, string][] {
+  if (value === undefined) return []
+  const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
+  const fields = isObject ? Object.entries(value) : []
+  if (fields.length > 0)
+    return fields.flatMap(([name, child]) => flatten(child, path ? `${path}.${name}` : name))
+  return path === '' ? [] : [[path, typeof value === 'string' ? value : JSON.stringify(value)]]
+}
+
+function describeTags(namespace: string, record: CampaignRecordSpec): object {
+  const { name, uid, task, model, copyOf, omittedFields } = record.campaign
+  const { outcome, reason, baseVersion, modelVersion, publishedRound, baseline, best, roundCounts } = record
+  return {
+    ...{ formatVersion: FORMAT_VERSION, namespace, campaign: name, uid, task, model, copyOf, omittedFields },
+    ...{ outcome, reason, baseVersion, modelVersion, publishedRound },
+    rounds: { finished: roundCounts.finished, thinned: roundCounts.thinned, missing: roundCounts.missing },
+    best: best && { round: best.round, metric: best.metricName },
+    baseline: baseline?.type,
+  }
+}
+
+function listPoints(record: CampaignRecordSpec): Point[] {
+  const { initial, rounds, startedAt, endedAt = startedAt, roundCounts } = record
+  return [
+    ...toPoints(initial?.metrics ?? {}, 0, startedAt),
+    ...rounds.flatMap((round) => toPoints(listRoundValues(round), round.round, round.completedAt)),
+    // These change until the campaign ends.
+    ...(record.outcome === 'Running' ? [] : toPoints(listResults(record), roundCounts.finished, endedAt)),
+  ]
+}
+
+function toPoints(values: Values, step: number, time: string): Point[] {
+  const timestamp = toMs(time)
+  return Object.entries(values).flatMap(([key, value]) =>
+    value === undefined ? [] : { key, value, step, timestamp },
+  )
+}
+
+function listRoundValues(round: RecordedRound): Values {
+  const { metrics, spread = [], trainingLoss, updates, wanted, samples, evaluations, attempts = 1 } = round
+  const { late, bytesUp, bytesDown, totalBytesUp, totalBytesDown, totalSeconds } = round
+  return Object.assign(
+    { ...metrics },
+    prefix('round', {
+      ...{ trainingLoss, updates, wanted, samples, evaluations, attempts },
+      ...{ lateCounted: late?.counted ?? 0, lateDropped: late?.dropped ?? 0, bytesUp, bytesDown },
+    }),
+    prefix('total', { bytesUp: totalBytesUp, bytesDown: totalBytesDown, seconds: totalSeconds }),
+    ...spread.map(({ metric, ...values }) => prefix(`nodes/${metric}`, values)),
+  ) as Values
+}
+
+function listResults({ best, baseline, statistics }: CampaignRecordSpec): Values {
+  const { nodes, rows, suppressedRows, columns = [] } = { ...statistics }
+  return Object.assign(
+    prefix('best', best?.metrics ?? {}),
+    prefix('baseline', baseline?.metrics ?? {}),
+    prefix('statistics', { nodes, rows, suppressedRows }),
+    ...columns.map(({ name, count, missing, mean, deviation }) =>
+      prefix(`columns/${name}`, { count, missing, mean, deviation }),
+    ),
+  ) as Values
+}
+
+function prefix(group: string, values: Values): Values {
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [`${OWN}${group}/${name}`, value]))
+}
