@@ -2,7 +2,9 @@
 import { Command, Option } from 'commander'
 import packageDescription from '../package.json' with { type: 'json' }
 import { createCheckCommand } from './check/command.ts'
+import { createDashboardCommand } from './dashboard/command.ts'
 import { createDataCommand } from './data/command.ts'
+import { createExportCommand } from './export/command.ts'
 import { createModelCommand } from './model/command.ts'
 import { createNewCommand } from './new/command.ts'
 import { createPullCommand } from './pull/command.ts'
@@ -25,10 +27,12 @@ export function createProgram(dependencies: Dependencies): Command {
   program.addCommand(createRunCommand(dependencies))
   program.addCommand(createSimulateCommand(dependencies))
   program.addCommand(createWatchCommand(dependencies))
+  program.addCommand(createDashboardCommand(dependencies))
   program.addCommand(createRolloutCommand())
   program.addCommand(createPushCommand())
   program.addCommand(createPullCommand())
   program.addCommand(createVersionsCommand())
+  program.addCommand(createExportCommand(dependencies))
   program.addCommand(createServeCommand(dependencies))
   program.addCommand(createCheckCommand())
   program.addCommand(createModelCommand())

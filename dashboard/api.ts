@@ -29,7 +29,7 @@ const at = (kind: string, { namespace, name }: Ref): string =>
 
 function withQuery(path: string, query: object): string {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '')
-  return `${path}?${new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()}`
+  return `${path}?${new URLSearchParams(given.map(([name, value]): [string, string] => [name, String(value)])).toString()}`
 }
 
 /** All are GET, except `action`. A failure has a 4xx or 5xx status and a `Failure` as its body. */
@@ -94,6 +94,8 @@ export interface Session {
 export interface CampaignRow {
   /** `records` if the FederatedRound was deleted. */
   ref: CampaignRef
+  /** The FederatedRound's name. That of a record has a suffix. */
+  name: string
   task: string
   phase: string
   model?: string | undefined
@@ -155,7 +157,7 @@ export interface EventRow {
   count: number
 }
 
-interface ObjectPage {
+export interface ObjectPage {
   findings: Finding[]
   /** Newest first, at most 100. */
   events: EventRow[]

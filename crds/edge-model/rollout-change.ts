@@ -12,7 +12,7 @@ export interface ActionFlags {
 }
 
 interface Model {
-  readonly metadata: { readonly generation?: number | undefined }
+  readonly metadata: { readonly name: string; readonly generation?: number | undefined }
   readonly spec: EdgeModelSpec
   readonly status?: EdgeModelStatus | undefined
 }

@@ -1,0 +1,18 @@
+import { Command, Option } from 'commander'
+import { addConnectionOptions } from '../cluster/options.ts'
+import type { Dependencies } from '../dependencies.ts'
+import { runAndReportErrors } from '../errors.ts'
+import type { ClusterDashboardFlags } from './dashboard.ts'
+import { parsePort } from './options.ts'
+
+export function createDashboardCommand(dependencies: Dependencies): Command {
+  const command = new Command('dashboard').description(
+    "show a cluster's campaigns, models and devices in a web browser, with your own permissions",
+  )
+  return addConnectionOptions(command)
+    .addOption(new Option('-A, --all-namespaces', 'show all namespaces').conflicts('namespace'))
+    .option('-p, --port <port>', 'port on 127.0.0.1 (default: a free one)', parsePort)
+    .action((flags: ClusterDashboardFlags) =>
+      runAndReportErrors(async () => (await import('./dashboard.ts')).serveDashboard(flags, dependencies)),
+    )
+}

@@ -1,0 +1,33 @@
+// Asks the hub for nodes and versions. A failure is an answer too, because pages can do without these.
+import type { Clock } from '#lib/clock.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import type { DetailReader } from '#operator/runtime/detail-reader.ts'
+import type { Detail } from '../../api.ts'
+import { RequestError } from '../failure.ts'
+import type { DetailRequest, Source } from '../source.ts'
+import { RecentAnswers } from './recent-answers.ts'
+
+const REFRESH_MS = 1_000
+
+export function shareDetails(reader: DetailReader, clock: Clock): Source['readDetail'] {
+  const answers = new RecentAnswers<Detail<unknown>>(clock, REFRESH_MS)
+  return async (request) => {
+    const answer = await answers.get(JSON.stringify(request), () => load(reader, request))
+    if (!answer) throw new RequestError('Loading', 'Waiting for the hub.')
+    return answer
+  }
+}
+
+async function load(reader: DetailReader, request: DetailRequest): Promise<Detail<unknown>> {
+  const { plural, subresource, query, ...ref } = request
+  try {
+    return {
+      data: await (subresource === 'nodes' ? reader.nodes(plural, ref, query) : reader.versions(ref, query)),
+    }
+  } catch (error) {
+    const message = getErrorMessage(error).replace(/\.$/, '')
+    return {
+      unavailable: `${message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1))}.`,
+    }
+  }
+}

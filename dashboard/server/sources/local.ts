@@ -1,0 +1,34 @@
+// A local run as a source. Its objects, operator and hub are in this process, and the user may do everything.
+import type { Finding } from '#insights/finding.ts'
+import type { DetailReader } from '#operator/runtime/detail-reader.ts'
+import { applyAction } from '../rollout-actions.ts'
+import type { Source } from '../source.ts'
+import { shareDetails } from './details.ts'
+import { WatchedFleet } from './watched-fleet.ts'
+import type { WatchContext } from './watched-kind.ts'
+
+export interface LocalOptions extends WatchContext {
+  readonly title: string
+  readonly details: DetailReader
+}
+
+export function startLocalSource(options: LocalOptions): Source & AsyncDisposable {
+  const { title, client, clock, details } = options
+  const watched = new WatchedFleet(options, true)
+  return {
+    describe: () => ({ mode: 'run', title, notices: watched.listNotices() }),
+    read: () => {
+      const fleet = watched.read()
+      return { ...fleet, diagnose: () => withoutCommands(fleet.diagnose()) }
+    },
+    readDetail: shareDetails(details, clock),
+    explainReadOnly: () => Promise.resolve(undefined),
+    act: (model, request) => applyAction(client, model, request),
+    [Symbol.asyncDispose]: () => watched[Symbol.asyncDispose](),
+  }
+}
+
+/** The commands use kubectl, and so would address some other cluster. */
+export function withoutCommands(findings: readonly Finding[]): Finding[] {
+  return findings.map((finding) => ({ ...finding, command: undefined }))
+}

@@ -1,0 +1,38 @@
+// Runs a command that serves the dashboard, as a user would.
+import { fileURLToPath } from 'node:url'
+import { ProcessGroup } from '#cli/testing/process-group.ts'
+import { DashboardClient, findUrl } from '#dashboard/server/testing/client.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
+
+export interface DashboardCommand extends Disposable {
+  readonly process: ProcessGroup
+  readonly url: string
+  readonly client: DashboardClient
+}
+
+export function startTributary(
+  args: readonly string[],
+  environment: Record<string, string> = {},
+): ProcessGroup {
+  const program = fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))
+  return new ProcessGroup([program, ...args], '/', environment)
+}
+
+/** Resolves once the command has printed its address. */
+export async function startDashboardCommand(
+  ...args: Parameters<typeof startTributary>
+): Promise<DashboardCommand> {
+  const process = startTributary(...args)
+  let status: number | string | undefined
+  process.ended.then((ended) => (status = ended)).catch(() => undefined)
+  const options = { what: "the dashboard's address", timeoutMs: 120_000, intervalMs: 20 }
+  const url = await waitFor(options, () =>
+    Promise.resolve(findUrl(process.output) ?? (status === undefined ? undefined : '')),
+  ).catch(() => '')
+  if (url === '') {
+    process.killAll()
+    throw new Error(`the command printed no address (exit status ${status ?? 'none'}): ${process.errors}`)
+  }
+  return { process, url, client: new DashboardClient(url), [Symbol.dispose]: () => process.killAll() }
+}
