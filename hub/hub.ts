@@ -9,6 +9,7 @@ import { AgentStreams } from './fleet/agent-streams.ts'
 import { createDistributionService } from './api/distribution.ts'
 import { Pushes } from './api/subresources/pushes.ts'
 import { createSubresourcesService } from './api/subresources/service.ts'
+import { RoundExport } from './export/rounds/round-export.ts'
 import { Fleet } from './fleet/fleet.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
@@ -24,7 +25,7 @@ import type { HubOptions, RunningHub } from './options.ts'
 import { startRetention } from './retention/retention.ts'
 import { createRecoveryService } from './recovery/upload-service.ts'
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
-import { isZoneController, isParticipant } from '#federation/coordinator/campaign/authorization.ts'
+import { createBlobAccess } from './api/blob-access.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { Campaigns } from './campaigns/campaigns.ts'
 import { getPhase } from '#federation/coordinator/campaign/decide.ts'
@@ -81,7 +82,7 @@ class Hub {
   readonly #spares: SpareFiles
   readonly #changes = new ChangeNotifier(() => this.#models.recovery.onOperatorConnected())
   readonly #agents = new AgentStreams()
-  readonly #collectors = new Collectors()
+  readonly #collectors = new Collectors(() => this.#options.clock.now())
   readonly #identities: Authenticator
   readonly #metrics: HubMetrics
   readonly #fleet: Fleet
@@ -89,6 +90,7 @@ class Hub {
   readonly #campaigns: Campaigns
   readonly #pushes: Pushes
   readonly #mirrors = new Mirrors(() => this.#campaigns.all())
+  #roundExport: RoundExport | undefined
   #stopRetention: (() => Promise<void>) | undefined
 
   static async open(options: HubOptions): Promise<Hub> {
@@ -104,6 +106,9 @@ class Hub {
       await hub.#campaigns.load()
     })
     await hub.#pushes.load()
+    const { roundTable: table } = options
+    const sources = { campaigns: hub.#campaigns, models: hub.#models }
+    hub.#roundExport = table && (await RoundExport.start({ ...options, ...sources, table }))
     hub.#sweep()
     hub.#stopRetention = startRetention(options, {
       ...{ models: hub.#models, campaigns: hub.#campaigns, blobs: hub.#blobs },
@@ -188,6 +193,7 @@ class Hub {
     this.#changes.stop()
     this.#agents.stop()
     await this.#stopRetention?.()
+    await this.#roundExport?.stop()
     await this.#pushes.stop()
     await this.#campaigns.stop()
     await this.#models.stop()
@@ -235,8 +241,8 @@ class Hub {
   #routes(): Routes {
     const { clock, kernels, idleMs = DEFAULT_IDLE_MS } = this.#options
     const shared = { metrics: this.#metrics, idleMs }
-    const mayRead = (identity: ReviewedIdentity, digest: string): boolean => this.#canRead(identity, digest)
-    const blobs = new BlobServer({ ...shared, blobs: this.#blobs, mayRead })
+    const access = createBlobAccess(this.#models, this.#campaigns, this.#options.agentUsername)
+    const blobs = new BlobServer({ ...shared, ...access, blobs: this.#blobs })
     const [campaigns, spares] = [this.#campaigns, this.#spares]
     const uploads = new Uploads({ ...shared, campaigns, clock, kernels, spares })
     const identify = async (authorization: string | undefined): Promise<ReviewedIdentity> =>
@@ -247,23 +253,6 @@ class Hub {
       update: async (exchange, key) =>
         uploads.serve(exchange, await identify(exchange.request.headers.authorization), key),
     }
-  }
-
-  #canRead(identity: ReviewedIdentity, digest: string): boolean {
-    if (identity.username === this.#options.agentUsername) {
-      return this.#models.all().some((model) => model.referencedBlobs().includes(digest))
-    }
-    return this.#campaigns.all().some((campaign) => this.#canReadCampaignBlob(campaign, identity, digest))
-  }
-
-  /** An edge controller may also read the model's blobs, which it mirrors for the agents of its zone. */
-  #canReadCampaignBlob(campaign: Campaign, identity: ReviewedIdentity, digest: string): boolean {
-    const isController = isZoneController(identity, campaign)
-    if (!isController && !isParticipant(identity, campaign)) return false
-    if (campaign.referencedBlobs().includes(digest)) return true
-    return (
-      isController && (this.#models.get(campaign.plan.modelUid)?.referencedBlobs() ?? []).includes(digest)
-    )
   }
 
   #notifyModelChange(model: Model): void {

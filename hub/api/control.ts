@@ -52,6 +52,9 @@ export interface ControlContext extends CallContext {
   readonly instance: string
 }
 
+/** A round has less than 20 KB, so a page stays below MAX_MESSAGE_BYTES. */
+const ROUNDS_PER_PAGE = 200
+
 export function createControlService(context: ControlContext): ControlServer {
   const { models, campaigns } = context
   const forOperator = <Request, Response>(handler: (request: Request) => Promise<Response>) =>
@@ -102,6 +105,10 @@ export function createControlService(context: ControlContext): ControlServer {
       return getState(campaign)
     }),
     getCampaign: forOperator(async ({ uid }) => Promise.resolve(findState(uid))),
+    readRounds: forOperator(async ({ uid, afterRound }) => {
+      const rounds = await campaigns.readRounds(uid, afterRound, ROUNDS_PER_PAGE)
+      return { rounds: rounds.map((round) => JSON.stringify(round)) }
+    }),
     deleteCampaign: forOperator(async ({ uid, orphaned }) => {
       if (!orphaned) await campaigns.completions.forget(uid)
       await campaigns.delete(uid)

@@ -122,7 +122,7 @@ export function unknownCampaign(uid: string): CampaignState {
 }
 
 /** Omits participant names: ten rounds with thousands of nodes would not fit in one message. */
-function buildRoundState(campaign: Campaign, round: Round): RoundState {
+export function buildRoundState(campaign: Campaign, round: Round): RoundState {
   return {
     round: round.number,
     attempt: round.attempt.attempt,

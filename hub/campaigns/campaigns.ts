@@ -1,5 +1,6 @@
 // Registry of the hub's campaigns. Loads them from disk at startup and starts one runner for each.
 import { join } from 'node:path'
+import type { LoggedRound } from '#crds/campaign-record/round.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { CheckedCampaignPlan } from '#federation/coordinator/plan/plan.ts'
@@ -10,6 +11,12 @@ import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'
 import { CampaignRunner, type RunnerContext } from '#federation/coordinator/campaign/runner.ts'
 import { Completions } from './completions.ts'
 import { dropStatistics } from './results/summarize-round.ts'
+import { getRoundLog } from './round-log/round-log.ts'
+
+type DeleteHook = (
+  campaign: Campaign,
+  read: (afterRound: number, limit: number) => Promise<LoggedRound[]>,
+) => Promise<void>
 
 interface CampaignsContext extends RunnerContext {
   readonly spares: SpareFiles
@@ -23,6 +30,7 @@ export class Campaigns {
   readonly #deletions = new Map<string, Promise<void>>()
   readonly #onChange: (campaign: Campaign) => void
   readonly #creations = new SerialQueue()
+  readonly #deleteHooks: DeleteHook[] = []
 
   constructor(root: string, context: CampaignsContext, onChange: (campaign: Campaign) => void) {
     this.#directory = join(root, 'campaigns')
@@ -71,6 +79,17 @@ export class Campaigns {
     return campaign
   }
 
+  /** Returns up to `limit` finished rounds with a number above `afterRound`, oldest first. */
+  async readRounds(uid: string, afterRound: number, limit: number): Promise<LoggedRound[]> {
+    const campaign = this.get(uid)
+    return campaign ? getRoundLog(campaign, this.#context.logger).read(afterRound, limit) : []
+  }
+
+  /** The hook runs when a campaign has stopped and its round log still exists. It delays the deletion. */
+  beforeDelete(hook: DeleteHook): void {
+    this.#deleteHooks.push(hook)
+  }
+
   /** Resolves once the campaign is fully removed. Concurrent calls share one deletion. */
   async delete(uid: string): Promise<void> {
     const entry = this.#entries.get(uid)
@@ -84,9 +103,20 @@ export class Campaigns {
   async #delete(entry: { campaign: Campaign; runner: CampaignRunner }): Promise<void> {
     entry.campaign.end('CampaignDeleted')
     await entry.runner.stop()
+    await this.#runDeleteHooks(entry.campaign)
     await removeTree(entry.campaign.directory)
     this.#onChange(entry.campaign)
     this.#context.sweep()
+  }
+
+  async #runDeleteHooks(campaign: Campaign): Promise<void> {
+    const { logger } = this.#context
+    const log = getRoundLog(campaign, logger)
+    for (const hook of this.#deleteHooks) {
+      await hook(campaign, (afterRound, limit) => log.read(afterRound, limit)).catch((error: unknown) => {
+        logger.error({ err: error, campaign: campaign.uid }, 'failed to save rounds of a deleted campaign')
+      })
+    }
   }
 
   /** Wakes campaigns that may be waiting for this model's first version. */

@@ -25,6 +25,7 @@ import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { describeLargestUpdate } from '#federation/coordinator/summary/largest-update.ts'
 import { listSurveyOutliers } from './results/round-outliers.ts'
 import { dropFinalStatistics, dropStatistics, summarizeRound } from './results/summarize-round.ts'
+import { getRoundLog } from './round-log/round-log.ts'
 import { skipMerge, validateVersion } from './tasks.ts'
 import { selectEvaluators } from './evaluators.ts'
 import { mergeRound, type Merged } from '#federation/coordinator/merging/merging.ts'
@@ -140,7 +141,10 @@ export class HubStages implements Stages {
   }
 
   async close(campaign: Campaign, round: Round, closedMs: number): Promise<void> {
-    await round.save('closed', { closedMs, results: await summarizeRound(campaign, round) })
+    const sent = campaign.sent.read()
+    await round.save('closed', { closedMs, results: await summarizeRound(campaign, round), sent })
+    campaign.sent.subtract(sent)
+    await getRoundLog(campaign, this.#context.logger).update()
     await dropStatistics(round)
   }
 

@@ -8,7 +8,10 @@ import { findBestRound } from '#federation/coordinator/summary/finished-rounds.t
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 
-type Basis = Pick<AttemptRecord, 'base' | 'state' | 'learningRate' | 'population' | 'surveys' | 'bestRound'>
+type Basis = Pick<
+  AttemptRecord,
+  'base' | 'state' | 'learningRate' | 'population' | 'surveys' | 'bestRound' | 'firstOpenedMs'
+>
 
 /** A Statistics task has no model. */
 const NO_MODEL: Basis = { base: { digest: '', size: 0 }, state: {}, learningRate: 1, population: 1 }
@@ -42,6 +45,7 @@ function getAttemptBasis({ plan, current }: Campaign): Basis | undefined {
     state,
     learningRate,
     population,
+    firstOpenedMs: current.attempt.firstOpenedMs ?? current.attempt.openedMs,
     ...(surveys && { surveys }),
     ...(bestRound && { bestRound }),
   }

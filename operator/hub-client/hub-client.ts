@@ -1,4 +1,5 @@
 // Client for the hub's Control service. The change stream carries only object names and reconnects by itself.
+import { LoggedRound } from '#crds/campaign-record/round.ts'
 import { Backoff } from '#lib/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
@@ -37,6 +38,8 @@ export interface HubClient {
   getCampaign(uid: string): Promise<CampaignState>
   /** The hub's completion record, or '' if none exists. Undefined for an older hub and in a simulation. */
   getCompletion(identity: CampaignIdentity): Promise<string | undefined>
+  /** The next page of a campaign's round log, oldest first. Empty at its end, or if the hub has no such log. */
+  readRounds(uid: string, afterRound: number): Promise<LoggedRound[]>
   /** `orphaned` means that the FederatedRound vanished without cleanup. The hub then keeps the completion record. */
   deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void>
   publishVersion(request: PublishRequest): Promise<ModelVersion>
@@ -93,6 +96,10 @@ export function createControlClient(options: HubClientOptions, now: () => number
         identity,
       })
       return campaign?.completion
+    },
+    readRounds: async (uid, afterRound) => {
+      const { rounds } = await rpc.readRounds({ uid, afterRound })
+      return rounds.map((json) => LoggedRound.parse(JSON.parse(json)))
     },
     deleteCampaign: async (uid, deletion) => {
       await rpc.call((hub, ...rest) => hub.deleteCampaign({ uid, ...deletion }, ...rest))

@@ -9,6 +9,8 @@ import {
   type ControlClient,
   type Plan,
   type PlanTaken,
+  type RoundsPage,
+  type RoundsRequest,
   type StateRequest,
 } from '#federation/wire/generated/tributary.ts'
 import { joinPieces, splitIntoPieces } from '#federation/wire/pieces.ts'
@@ -73,6 +75,14 @@ export class HubRpc {
     return withFallback<CollectionState | undefined>(
       () => this.call((client, ...rest) => client.readCollection(request, ...rest)),
       () => Promise.resolve(undefined),
+    )
+  }
+
+  /** An older hub lacks this RPC, and has no round log. */
+  readRounds(request: RoundsRequest): Promise<RoundsPage> {
+    return withFallback(
+      () => this.call<RoundsPage>((client, ...rest) => client.readRounds(request, ...rest)),
+      () => Promise.resolve({ rounds: [] }),
     )
   }
 

@@ -1,8 +1,10 @@
 // A fake hub for reconciler tests. It stores plans, returns scripted states and can simulate an outage.
+import type { LoggedRound } from '#crds/campaign-record/round.ts'
 import {
   CampaignState,
   Change_Kind as ChangeKind,
   CollectionState,
+  EvaluationSummary,
   ModelState,
   ModelState_Phase as Phase,
   ModelVersion,
@@ -33,6 +35,8 @@ export class ScriptedHub implements HubClient {
   readonly orphanedModels = new Set<string>()
   /** Campaign records by namespace and name. */
   readonly completions = new Map<string, CampaignPlan>()
+  /** Round logs by campaign UID. A campaign without one behaves as on a hub of 0.2.0. */
+  readonly roundLogs = new Map<string, LoggedRound[]>()
   readonly #collections = new Map<string, CollectionState>()
   silent = false
   #listener: HubListener = NO_LISTENER
@@ -84,8 +88,10 @@ export class ScriptedHub implements HubClient {
       const before =
         known?.state ??
         CampaignState.fromPartial({ uid: plan.uid, known: true, baseVersion: 1, modelUid: plan.modelUid })
+      const logged = this.roundLogs.get(plan.uid)?.at(-1)?.round ?? 0
       const isNew =
         plan.round &&
+        plan.round.round > logged &&
         (plan.round.round !== before.current?.round || plan.round.attempt !== before.current.attempt)
       const state =
         plan.round && isNew
@@ -110,11 +116,18 @@ export class ScriptedHub implements HubClient {
     })
   }
 
+  readRounds(uid: string, afterRound: number): Promise<LoggedRound[]> {
+    return this.#respond(() =>
+      (this.roundLogs.get(uid) ?? []).filter(({ round }) => round > afterRound).slice(0, 200),
+    )
+  }
+
   deleteCampaign(uid: string, { orphaned }: { orphaned: boolean }): Promise<void> {
     return this.#respond(() => {
       for (const [key, plan] of this.completions)
         if (plan.uid === uid && !orphaned) this.completions.delete(key)
       this.campaigns.delete(uid)
+      this.roundLogs.delete(uid)
     })
   }
 
@@ -180,6 +193,18 @@ export class ScriptedHub implements HubClient {
     this.#notify(ChangeKind.CAMPAIGN, campaign.plan)
   }
 
+  /** Finishes these rounds of the namespace's campaign at once and logs them. The one with the lowest loss is best. */
+  logRounds(namespace: string, rounds: readonly LoggedRound[]): void {
+    const campaign = this.requireCampaign(namespace)
+    const log = [...(this.roundLogs.get(campaign.plan.uid) ?? []), ...rounds]
+    this.roundLogs.set(campaign.plan.uid, log)
+    const history = log.slice(-10).map(toDoneRound).reverse()
+    const [lowest] = log.toSorted((a, b) => (a.metrics['loss'] ?? 0) - (b.metrics['loss'] ?? 0))
+    const best = EvaluationSummary.fromPartial({ ...lowest, details: { confusion: [4, 1, 0, 4] } })
+    campaign.state = { ...campaign.state, current: history[0], history, best, bestBy: 'loss' }
+    this.#notify(ChangeKind.CAMPAIGN, campaign.plan)
+  }
+
   /** Marks all edge controllers of the namespace's campaign as connected, except those listed in `silent`. */
   connectControllers(namespace: string, { silent = [] }: { silent?: readonly string[] } = {}): void {
     const campaign = this.requireCampaign(namespace)
@@ -236,6 +261,14 @@ function toOpenRound(round: NonNullable<CampaignPlan['round']>): RoundState {
   })
 }
 
+function toDoneRound({ round, updates, wanted, metrics, completedAt }: LoggedRound): RoundState {
+  return RoundState.fromPartial({
+    ...{ round, attempt: 1, phase: RoundState_Phase.DONE, received: updates, wanted, metrics },
+    closedUnixMs: Date.parse(completedAt),
+  })
+}
+
 function getHistory({ current, history }: CampaignState): RoundState[] {
-  return current?.phase === RoundState_Phase.DONE ? [current, ...history] : history
+  const isNew = current?.phase === RoundState_Phase.DONE && history[0]?.round !== current.round
+  return isNew ? [current, ...history] : history
 }

@@ -111,6 +111,7 @@ function createHubClient(campaigns: Campaigns): HubClient {
       return Promise.resolve(campaign ? buildCampaignState(campaign, published) : unknownCampaign(uid))
     },
     getCompletion: () => Promise.resolve(undefined),
+    readRounds: (uid, afterRound) => campaigns.readRounds(uid, afterRound, 1000),
     deleteCampaign: (uid) => campaigns.delete(uid),
     // Virtual devices read files and have no collectors.
     readCollection: () => Promise.resolve(undefined),

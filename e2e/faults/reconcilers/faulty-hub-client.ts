@@ -1,4 +1,5 @@
 // The hub client of one operator instance. Injects faults, and fails every call after that instance crashes.
+import type { LoggedRound } from '#crds/campaign-record/round.ts'
 import type {
   CampaignIdentity,
   CampaignPlan,
@@ -73,6 +74,10 @@ export class FaultyHubClient implements HubClient {
 
   getCompletion(identity: CampaignIdentity): Promise<string | undefined> {
     return this.#call('getCompletion', '', () => this.#options.hub.getCompletion(identity))
+  }
+
+  readRounds(uid: string, afterRound: number): Promise<LoggedRound[]> {
+    return this.#call('readRounds', '', () => this.#options.hub.readRounds(uid, afterRound))
   }
 
   deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void> {

@@ -24,6 +24,7 @@ import { Blockers } from './blockers.ts'
 import { Observers, zoneKey } from './observers.ts'
 import { referencedBlobs } from './referenced-blobs.ts'
 import { Round } from './round.ts'
+import { SentBytes } from './sent-bytes.ts'
 import type { Survey } from './survey.ts'
 
 /** How long to wait for a participant to reconnect, including after a hub restart. */
@@ -41,6 +42,7 @@ export class Campaign {
   readonly lateRule: LateRule | undefined
   /** Accepted updates, indexed by the round in which they are merged. */
   readonly counted = new CountedUpdates()
+  readonly sent = new SentBytes()
   readonly presence: Presence
   /** With FedBuff all nodes compete for one buffer, so per-node changes must run exclusively. */
   readonly #sharesBuffer: boolean
@@ -80,6 +82,7 @@ export class Campaign {
     const plan = await readRecord(join(directory, 'plan.json'), CampaignPlanSchema)
     if (!plan) return undefined
     const campaign = new Campaign(directory, plan)
+    campaign.sent.markPartial()
     campaign.#start = await readRecord(join(directory, 'start.json'), StartRecord)
     campaign.#failure = await readRecord(join(directory, 'failure.json'), CampaignFailureRecord)
     await campaign.presence.controllers.load()

@@ -2,7 +2,7 @@
 // pass starts from the persisted records, so it can resume after a failure or crash at any point.
 import type { Logger } from 'pino'
 import { toRequestError } from '../errors.ts'
-import type { HubMetrics } from '../server/metrics.ts'
+import { observeRound, type HubMetrics } from '../server/metrics.ts'
 import { wakeAfter, type WallClock } from '#lib/clock.ts'
 import type { AttemptRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
@@ -158,6 +158,7 @@ export class CampaignRunner {
         await (this.#context.stages.close?.(this.#campaign, round, nowMs) ??
           round.save('closed', { closedMs: nowMs }))
         this.#context.metrics.roundsEnded.inc({ outcome: 'done' })
+        observeRound(this.#context.metrics, round, nowMs)
         await this.#campaign.pruneOldRounds()
         this.#context.sweep()
         break

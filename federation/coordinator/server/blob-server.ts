@@ -13,10 +13,16 @@ import type { ReviewedIdentity } from './identity.ts'
 import { SmallBlobCache } from './small-blob-cache.ts'
 import type { BlobStore } from '../store/blobs.ts'
 
+interface ByteCounter {
+  add(bytes: number): void
+}
+
 export interface BlobServerContext {
   readonly blobs: BlobStore
   readonly metrics: HubMetrics
   readonly mayRead: (identity: ReviewedIdentity, digest: string) => boolean
+  /** Where to count this caller's downloads, besides the metrics. */
+  readonly findCounter?: (identity: ReviewedIdentity) => ByteCounter | undefined
   readonly idleMs: number
 }
 
@@ -38,31 +44,36 @@ export class BlobServer {
     const pacer = createPacer(exchange.request.headers)
     const start = writeBlobHeaders(exchange, { digest, size })
     if (start === undefined) return
+    const counter = this.#context.findCounter?.(identity)
+    const count = (sent: number): void => {
+      this.#context.metrics.bytesSent.inc(sent)
+      counter?.add(sent)
+    }
     if (bytes && !pacer) {
       this.#sendBuffer(bytes.subarray(start), exchange.response)
+      count(bytes.length - start)
       return
     }
     await using file = await open(this.#context.blobs.path(digest))
-    await this.#send(file, { start, end: size }, exchange.response, pacer)
+    await this.#send(file, { start, end: size }, exchange.response, { pacer, count })
   }
 
   #sendBuffer(bytes: Buffer, response: ServerResponse): void {
     const idle = new IdleTimer(this.#context.idleMs, () => response.destroy())
     response.once('close', () => idle.stop())
     response.end(bytes)
-    this.#context.metrics.bytesSent.inc(bytes.length)
   }
 
   async #send(
     file: FileHandle,
     range: ByteRange,
     response: ServerResponse,
-    pacer: Pacer | undefined,
+    { pacer, count }: { pacer: Pacer | undefined; count: (bytes: number) => void },
   ): Promise<void> {
     const idle = new IdleTimer(this.#context.idleMs, () => response.destroy())
     const onSent = (bytes: number): void => {
       idle.touch()
-      this.#context.metrics.bytesSent.inc(bytes)
+      count(bytes)
     }
     try {
       await sendFile(file, range, response, { onSent, pacer })

@@ -8,6 +8,7 @@
 //   models/<uid>/pruned/<n>.json             records of versions whose files were deleted
 //   models/<uid>/publishing.json             completed and pending exports
 //   campaigns/<uid>/plan.json start.json failure.json
+//   campaigns/<uid>/rounds.jsonl             a summary of every closed round; only the newest keep their directory
 //   campaigns/<uid>/rounds/<n>/plan.json     the current attempt
 //       updates/<node>/<hex>.update          an update trained from this round, maybe partial; deleted once merged
 //       updates/<node>/update.json           its acceptance record, which names the round in which it counts
@@ -103,6 +104,8 @@ export const AttemptRecord = z.object({
   handedOn: z.array(z.string()).optional(),
   minimumUpdates: z.number(),
   openedMs: z.number(),
+  /** When the round's first attempt opened, if this is a later one. */
+  firstOpenedMs: z.number().optional(),
   deadlineMs: z.number(),
   /** Set while the plan has no round. */
   pausedMs: z.number().optional(),

@@ -70,6 +70,14 @@ const ResultsRecord = z.object({
 })
 export type ResultsRecord = z.infer<typeof ResultsRecord>
 
-/** Only the hub writes `results`. */
-export const ClosedRecord = z.object({ closedMs: z.number(), results: ResultsRecord.optional() })
+/** The bytes that the campaign's pods downloaded since the previous round closed. */
+const SentRecord = z.object({ bytes: z.number(), isPartial: z.boolean().optional() })
+export type SentRecord = z.infer<typeof SentRecord>
+
+/** Only the hub writes `results` and `sent`. */
+export const ClosedRecord = z.object({
+  closedMs: z.number(),
+  results: ResultsRecord.optional(),
+  sent: SentRecord.optional(),
+})
 export type ClosedRecord = z.infer<typeof ClosedRecord>

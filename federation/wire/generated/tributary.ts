@@ -979,6 +979,16 @@ export interface SubresourceRequest {
   /** the query of the user's request */
   parameters: { [key: string]: string };
   body: Buffer;
+  /** the kind's plural; absent: edgemodels. model_uid is the UID of that object */
+  resource?:
+    | string
+    | undefined;
+  /** the object's namespace; absent from older operators */
+  namespace?:
+    | string
+    | undefined;
+  /** only for `nodes`. JSON: NodeRoster (federation/wire/node-roster.ts) */
+  roster?: string | undefined;
 }
 
 export interface SubresourceRequest_ParametersEntry {
@@ -1074,6 +1084,16 @@ export interface Piece {
   left: number;
 }
 
+export interface RoundsRequest {
+  uid: string;
+  afterRound: number;
+}
+
+export interface RoundsPage {
+  /** Oldest first; empty after the last round, and for an unknown campaign. */
+  rounds: string[];
+}
+
 export interface CollectionRequest {
   /** UID of the DeviceProfile */
   profile: string;
@@ -1097,7 +1117,11 @@ export interface CollectionState {
   /** ActuatorReport.fail_safe, summed */
   failSafeDevices: number;
   /** absent: no collector reports offers, or a hub of an older release */
-  offers?: OffersState | undefined;
+  offers?:
+    | OffersState
+    | undefined;
+  /** absent: no collector is connected, or a hub of an older release */
+  sources?: SourcesState | undefined;
 }
 
 export interface CollectionState_SkippedEntry {
@@ -1113,6 +1137,31 @@ export interface CollectionState_GuessedEntry {
 export interface CollectionState_IgnoredEntry {
   key: string;
   value: number;
+}
+
+/** The connected collectors' reports, summed by sensor and by actuator. */
+export interface SourcesState {
+  /** at most 32 */
+  sensors: SourceTotals[];
+  /** at most 32 */
+  actuators: SourceTotals[];
+  /** SensorReport.refused, late and dropped, summed */
+  dropped: number;
+  /** one per node with a device in fail-safe, at most 50 */
+  failSafe: CollectorProblem[];
+}
+
+export interface SourceTotals {
+  name: string;
+  collectors: number;
+  /** collectors that report a problem with it */
+  failing: number;
+  /** a sensor's active devices, or an actuator's devices in fail-safe */
+  devices: number;
+  /** sensors only */
+  dropped: number;
+  /** actuators only */
+  failSafeNodes: number;
 }
 
 /** The models that collectors offer to microcontrollers. */
@@ -9566,7 +9615,16 @@ export const ActuatorReport_IgnoredEntry: MessageFns<ActuatorReport_IgnoredEntry
 };
 
 function createBaseSubresourceRequest(): SubresourceRequest {
-  return { modelUid: "", subresource: "", user: "", parameters: {}, body: Buffer.alloc(0) };
+  return {
+    modelUid: "",
+    subresource: "",
+    user: "",
+    parameters: {},
+    body: Buffer.alloc(0),
+    resource: undefined,
+    namespace: undefined,
+    roster: undefined,
+  };
 }
 
 export const SubresourceRequest: MessageFns<SubresourceRequest> = {
@@ -9585,6 +9643,15 @@ export const SubresourceRequest: MessageFns<SubresourceRequest> = {
     });
     if (message.body.length !== 0) {
       writer.uint32(42).bytes(message.body);
+    }
+    if (message.resource !== undefined) {
+      writer.uint32(50).string(message.resource);
+    }
+    if (message.namespace !== undefined) {
+      writer.uint32(58).string(message.namespace);
+    }
+    if (message.roster !== undefined) {
+      writer.uint32(66).string(message.roster);
     }
     return writer;
   },
@@ -9645,6 +9712,30 @@ export const SubresourceRequest: MessageFns<SubresourceRequest> = {
             message.body = Buffer.from(reader.bytes());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.resource = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.namespace = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.roster = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9675,6 +9766,9 @@ export const SubresourceRequest: MessageFns<SubresourceRequest> = {
       {},
     );
     message.body = object.body ?? Buffer.alloc(0);
+    message.resource = object.resource ?? undefined;
+    message.namespace = object.namespace ?? undefined;
+    message.roster = object.roster ?? undefined;
     return message;
   },
 };
@@ -10222,6 +10316,128 @@ export const Piece: MessageFns<Piece> = {
   },
 };
 
+function createBaseRoundsRequest(): RoundsRequest {
+  return { uid: "", afterRound: 0 };
+}
+
+export const RoundsRequest: MessageFns<RoundsRequest> = {
+  encode(message: RoundsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.uid !== "") {
+      writer.uint32(10).string(message.uid);
+    }
+    if (message.afterRound !== 0) {
+      writer.uint32(16).uint32(message.afterRound);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RoundsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRoundsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.uid = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.afterRound = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RoundsRequest>): RoundsRequest {
+    return RoundsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RoundsRequest>): RoundsRequest {
+    const message = createBaseRoundsRequest();
+    message.uid = object.uid ?? "";
+    message.afterRound = object.afterRound ?? 0;
+    return message;
+  },
+};
+
+function createBaseRoundsPage(): RoundsPage {
+  return { rounds: [] };
+}
+
+export const RoundsPage: MessageFns<RoundsPage> = {
+  encode(message: RoundsPage, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.rounds) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RoundsPage {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRoundsPage();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.rounds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RoundsPage>): RoundsPage {
+    return RoundsPage.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RoundsPage>): RoundsPage {
+    const message = createBaseRoundsPage();
+    message.rounds = object.rounds?.map((e) => e) || [];
+    return message;
+  },
+};
+
 function createBaseCollectionRequest(): CollectionRequest {
   return { profile: "", namespace: "" };
 }
@@ -10300,6 +10516,7 @@ function createBaseCollectionState(): CollectionState {
     ignored: {},
     failSafeDevices: 0,
     offers: undefined,
+    sources: undefined,
   };
 }
 
@@ -10331,6 +10548,9 @@ export const CollectionState: MessageFns<CollectionState> = {
     }
     if (message.offers !== undefined) {
       OffersState.encode(message.offers, writer.uint32(74).fork()).join();
+    }
+    if (message.sources !== undefined) {
+      SourcesState.encode(message.sources, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -10429,6 +10649,14 @@ export const CollectionState: MessageFns<CollectionState> = {
             message.offers = OffersState.decode(reader, reader.uint32());
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.sources = SourcesState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10480,6 +10708,9 @@ export const CollectionState: MessageFns<CollectionState> = {
     message.failSafeDevices = object.failSafeDevices ?? 0;
     message.offers = (object.offers !== undefined && object.offers !== null)
       ? OffersState.fromPartial(object.offers)
+      : undefined;
+    message.sources = (object.sources !== undefined && object.sources !== null)
+      ? SourcesState.fromPartial(object.sources)
       : undefined;
     return message;
   },
@@ -10682,6 +10913,212 @@ export const CollectionState_IgnoredEntry: MessageFns<CollectionState_IgnoredEnt
     const message = createBaseCollectionState_IgnoredEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseSourcesState(): SourcesState {
+  return { sensors: [], actuators: [], dropped: 0, failSafe: [] };
+}
+
+export const SourcesState: MessageFns<SourcesState> = {
+  encode(message: SourcesState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.sensors) {
+      SourceTotals.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.actuators) {
+      SourceTotals.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.dropped !== 0) {
+      writer.uint32(24).uint64(message.dropped);
+    }
+    for (const v of message.failSafe) {
+      CollectorProblem.encode(v!, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SourcesState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSourcesState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.sensors.push(SourceTotals.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.actuators.push(SourceTotals.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.dropped = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.failSafe.push(CollectorProblem.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SourcesState>): SourcesState {
+    return SourcesState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SourcesState>): SourcesState {
+    const message = createBaseSourcesState();
+    message.sensors = object.sensors?.map((e) => SourceTotals.fromPartial(e)) || [];
+    message.actuators = object.actuators?.map((e) => SourceTotals.fromPartial(e)) || [];
+    message.dropped = object.dropped ?? 0;
+    message.failSafe = object.failSafe?.map((e) => CollectorProblem.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSourceTotals(): SourceTotals {
+  return { name: "", collectors: 0, failing: 0, devices: 0, dropped: 0, failSafeNodes: 0 };
+}
+
+export const SourceTotals: MessageFns<SourceTotals> = {
+  encode(message: SourceTotals, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.collectors !== 0) {
+      writer.uint32(16).uint32(message.collectors);
+    }
+    if (message.failing !== 0) {
+      writer.uint32(24).uint32(message.failing);
+    }
+    if (message.devices !== 0) {
+      writer.uint32(32).uint64(message.devices);
+    }
+    if (message.dropped !== 0) {
+      writer.uint32(40).uint64(message.dropped);
+    }
+    if (message.failSafeNodes !== 0) {
+      writer.uint32(48).uint32(message.failSafeNodes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SourceTotals {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSourceTotals();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.collectors = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.failing = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.devices = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.dropped = longToNumber(reader.uint64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.failSafeNodes = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SourceTotals>): SourceTotals {
+    return SourceTotals.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SourceTotals>): SourceTotals {
+    const message = createBaseSourceTotals();
+    message.name = object.name ?? "";
+    message.collectors = object.collectors ?? 0;
+    message.failing = object.failing ?? 0;
+    message.devices = object.devices ?? 0;
+    message.dropped = object.dropped ?? 0;
+    message.failSafeNodes = object.failSafeNodes ?? 0;
     return message;
   },
 };
@@ -18468,6 +18905,16 @@ export const ControlService = {
     responseSerialize: (value: CollectionState): Buffer => Buffer.from(CollectionState.encode(value).finish()),
     responseDeserialize: (value: Buffer): CollectionState => CollectionState.decode(value),
   },
+  /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  readRounds: {
+    path: "/tributary.v1alpha1.Control/ReadRounds" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RoundsRequest): Buffer => Buffer.from(RoundsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RoundsRequest => RoundsRequest.decode(value),
+    responseSerialize: (value: RoundsPage): Buffer => Buffer.from(RoundsPage.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RoundsPage => RoundsPage.decode(value),
+  },
   /**
    * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
    * object.
@@ -18504,6 +18951,8 @@ export interface ControlServer extends UntypedServiceImplementation {
   sendPlan: handleClientStreamingCall<Piece, PlanTaken>;
   /** Returns the aggregated reports of a DeviceProfile's collectors. */
   readCollection: handleUnaryCall<CollectionRequest, CollectionState>;
+  /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  readRounds: handleUnaryCall<RoundsRequest, RoundsPage>;
   /**
    * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known
    * object.
@@ -18668,6 +19117,22 @@ export interface ControlClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CollectionState) => void,
+  ): ClientUnaryCall;
+  /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  readRounds(
+    request: RoundsRequest,
+    callback: (error: ServiceError | null, response: RoundsPage) => void,
+  ): ClientUnaryCall;
+  readRounds(
+    request: RoundsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: RoundsPage) => void,
+  ): ClientUnaryCall;
+  readRounds(
+    request: RoundsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: RoundsPage) => void,
   ): ClientUnaryCall;
   /**
    * Streams the identity of each changed object; the operator then re-reads its state. Starts with one Change per known

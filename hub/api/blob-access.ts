@@ -1,0 +1,29 @@
+// Decides who may download a blob from the hub, and for which campaign the download counts.
+import { isParticipant, isZoneController } from '#federation/coordinator/campaign/authorization.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { BlobServerContext } from '#federation/coordinator/server/blob-server.ts'
+import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
+import type { Campaigns } from '../campaigns/campaigns.ts'
+import type { Models } from '../models/models.ts'
+
+export function createBlobAccess(
+  models: Models,
+  campaigns: Campaigns,
+  agentUsername: string,
+): Pick<BlobServerContext, 'mayRead' | 'findCounter'> {
+  /** An edge controller may also read the model's blobs, which it mirrors for the agents of its zone. */
+  const mayReadIn = (campaign: Campaign, identity: ReviewedIdentity, digest: string): boolean => {
+    const isController = isZoneController(identity, campaign)
+    if (!isController && !isParticipant(identity, campaign)) return false
+    if (campaign.referencedBlobs().includes(digest)) return true
+    return isController && (models.get(campaign.plan.modelUid)?.referencedBlobs() ?? []).includes(digest)
+  }
+  return {
+    mayRead: (identity, digest) =>
+      identity.username === agentUsername
+        ? models.all().some((model) => model.referencedBlobs().includes(digest))
+        : campaigns.all().some((campaign) => mayReadIn(campaign, identity, digest)),
+    findCounter: (identity) =>
+      campaigns.all().find((each) => isParticipant(identity, each) || isZoneController(identity, each))?.sent,
+  }
+}
