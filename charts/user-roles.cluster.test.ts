@@ -52,9 +52,18 @@ const read = 'get list watch'
 const write = 'create delete deletecollection get list patch update watch'
 
 it.each([
-  { role: 'view', want: { federatedrounds: read, edgemodels: read, deviceprofiles: read } },
-  { role: 'edit', want: { federatedrounds: write, edgemodels: write, deviceprofiles: read } },
-  { role: 'admin', want: { federatedrounds: write, edgemodels: write, deviceprofiles: read } },
+  {
+    role: 'view',
+    want: { federatedrounds: read, edgemodels: read, campaignrecords: read, deviceprofiles: read },
+  },
+  {
+    role: 'edit',
+    want: { federatedrounds: write, edgemodels: write, campaignrecords: write, deviceprofiles: read },
+  },
+  {
+    role: 'admin',
+    want: { federatedrounds: write, edgemodels: write, campaignrecords: write, deviceprofiles: read },
+  },
   { role: 'tributary-deviceprofile-edit', want: { deviceprofiles: write } },
 ])(
   'grants exactly the expected verbs, and none on status subresources (role $role)',

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { KINDS } from './definition.ts'
+import { largestRecord, recordManifest } from './testing/records.ts'
 import { DeviceProfileSpec } from './device-profile/device-profile.ts'
 import { EdgeModelSpec } from './edge-model/edge-model.ts'
 import { FederatedRoundSpec } from './federated-round/federated-round.ts'
@@ -259,7 +260,31 @@ describe('the CRDs on an API server', () => {
       expect(profile).toMatch(/^NAME +NODES +READY +DEVICES +AGE\nshown +4 +3 +12 +\S+\n$/)
     })
 
-    it('lists all three kinds under the tributary category', async () => {
+    it('shows a CampaignRecord in one line', async () => {
+      await applyManifest(recordManifest())
+      expect(await kubectl(['get', 'crec'])).toMatch(
+        /^NAME +CAMPAIGN +OUTCOME +ROUNDS +KEPT +METRIC +MODEL +VERSION +STARTED\ndigits-1 +digits +Completed +3 +3 +0\.900 +digits +v2 +\S+\n$/,
+      )
+    })
+
+    it('stores the largest CampaignRecord unchanged, in at most 128 KiB', async () => {
+      const name = 'n'.repeat(72)
+      const ownerReferences = [
+        { apiVersion: 'v1', kind: 'EdgeModel', name: 'm'.repeat(253), uid: 'u'.repeat(36) },
+      ]
+      const metadata = { name, namespace: 'default', ownerReferences, labels: { campaign: 'c'.repeat(63) } }
+      const record = { ...recordManifest(), metadata, spec: largestRecord() }
+      await kubectl(['create', '--filename=-'], record)
+      const stored = await kubectl([
+        'get',
+        `--raw=/apis/${record.apiVersion}/namespaces/default/campaignrecords/${name}`,
+      ])
+      expect(JSON.parse(stored)).toMatchObject({ spec: record.spec })
+      expect(Buffer.byteLength(stored)).toBeGreaterThan(96 * 1024)
+      expect(Buffer.byteLength(stored)).toBeLessThanOrEqual(128 * 1024)
+    })
+
+    it('lists all kinds under the tributary category', async () => {
       const everything = await kubectl(['get', 'tributary', '--output=name'])
       for (const { plural, kind } of KINDS)
         expect([plural, everything]).toEqual([

@@ -55,13 +55,12 @@ export function buildRecord(
   return addProgress({ ...previous, ...summary }, progress, { previous, status })
 }
 
-/** Ends the record of a campaign whose FederatedRound no longer exists. */
+/** Ends the record of a campaign whose FederatedRound has vanished at an unknown time. */
 export function closeRecord(previous: CampaignRecordSpec, progress: Progress): CampaignRecordSpec {
-  const ended = previous.outcome === 'Running' && {
-    outcome: 'Deleted' as const,
-    endedAt: toTime(progress.nowMs),
-  }
-  return addProgress({ ...previous, ...ended }, progress, { previous, status: {} })
+  const { best } = previous
+  const record = addProgress(previous, progress, { previous, status: best ? { best } : {} })
+  if (record.outcome !== 'Running') return record
+  return { ...record, outcome: 'Deleted', endedAt: record.rounds.at(-1)?.completedAt ?? previous.updatedAt }
 }
 
 function describeCampaign(
@@ -86,7 +85,7 @@ function describeCampaign(
 
 /** Omits the condition's message, which may name nodes. */
 function describeOutcome(
-  { conditions = [] }: FederatedRoundStatus,
+  { conditions = [], history = [] }: FederatedRoundStatus,
   deletedAt: string | undefined,
 ): Pick<Summary, 'outcome' | 'reason' | 'endedAt'> {
   const end = conditions.find(
@@ -95,7 +94,8 @@ function describeOutcome(
   if (!end)
     return deletedAt === undefined ? { outcome: 'Running' } : { outcome: 'Deleted', endedAt: deletedAt }
   const outcome = end.type === 'Complete' ? 'Completed' : 'Failed'
-  return { outcome, reason: end.reason.slice(0, 64), endedAt: end.lastTransitionTime }
+  const beforeRestore = end.reason === 'Restored' ? history[0]?.completedAt : undefined
+  return { outcome, reason: end.reason.slice(0, 64), endedAt: beforeRestore ?? end.lastTransitionTime }
 }
 
 interface Known {
@@ -108,10 +108,10 @@ function addProgress(summary: Summary, progress: Progress, known: Known): Campai
   const all = mergeRounds(status.history ?? [], previous?.rounds ?? [], progress.rounds)
   const best = chooseBest(all, summary, progress, status)
   const baseline = all.findLast((round) => round.baseline)?.baseline ?? status.evaluation?.baseline
-  const startedAt = all.find(({ round }) => round === 1)?.startedAt
   const updated = {
     ...summary,
-    ...withoutUndefined({ best, baseline, startedAt }),
+    ...withoutUndefined({ best, baseline, metric: formatMetric(summary, all.at(-1)) }),
+    startedAt: findStart(summary, all[0]),
     updatedAt: toTime(progress.nowMs),
   }
   const shown = [summary.metricName, best?.metricName]
@@ -133,7 +133,25 @@ function addProgress(summary: Summary, progress: Progress, known: Known): Campai
   return { ...updated, roundCounts: { finished, kept: rounds.length, thinned, missing, stride }, rounds }
 }
 
-const ROUND_COUNTS_BYTES = 128
+/** Also leaves room for the `endedAt` of `closeRecord`. */
+const ROUND_COUNTS_BYTES = 192
+
+/** The log can be ahead of the status. A completed campaign may show its best round instead of its last. */
+function formatMetric(
+  { outcome, metricName = '' }: Summary,
+  last: RecordedRound | undefined,
+): string | undefined {
+  if (outcome === 'Completed' || !last || !Object.hasOwn(last.metrics, metricName)) return undefined
+  return last.metrics[metricName]?.toFixed(3)
+}
+
+/** A restored campaign was created after its rounds. */
+function findStart({ startedAt }: Summary, first: RecordedRound | undefined): string {
+  if (!first) return startedAt
+  const earliest = first.startedAt ?? first.completedAt
+  const isExact = first.round === 1 && first.startedAt !== undefined
+  return isExact || Date.parse(earliest) < Date.parse(startedAt) ? earliest : startedAt
+}
 
 /** A later list takes precedence. Returns the rounds oldest first. */
 function mergeRounds(...lists: (readonly LoggedRound[])[]): LoggedRound[] {

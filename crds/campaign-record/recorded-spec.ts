@@ -7,11 +7,10 @@ type Path = readonly string[]
 
 const MAX_BYTES = 16 * 1024
 
-/** Any label or taint may identify one node, and any argument may be a credential. */
+/** Any label may identify one node, and any argument may be a credential. */
 const PRIVATE_FIELDS: readonly Path[] = [
   ['participants', 'nodeSelector'],
   ['hierarchy', 'zones', 'controller', 'nodeSelector'],
-  ['template', 'tolerations'],
   ['trainer', 'container', 'command'],
 ]
 const CONFIG: Path = ['trainer', 'container', 'config']
@@ -25,14 +24,27 @@ export interface RecordedSpec {
 
 /** Apply this to the spec of a live campaign before comparing it with that of a record. */
 export function toRecordedSpec(original: FederatedRoundSpec): RecordedSpec {
-  const spec = structuredClone(original) as Fields
-  const omitted = [...PRIVATE_FIELDS, ...listPrivateSettings(original)].filter((path) => remove(spec, path))
+  const spec = JSON.parse(JSON.stringify(original)) as Fields
+  const candidates = [
+    ...PRIVATE_FIELDS,
+    ...listPrivateTolerations(original),
+    ...listPrivateSettings(original),
+  ]
+  const omitted = candidates.filter((path) => remove(spec, path))
   while (measureJson(spec) > MAX_BYTES) {
     const path = findLargest(spec)
     remove(spec, path)
     omitted.push(path)
   }
   return { spec, ...(omitted.length > 0 && { omittedFields: omitted.map((path) => path.join('.')) }) }
+}
+
+/** A taint may identify one node too, but that of a role, as in the default, does not. */
+function listPrivateTolerations({ template }: Partial<FederatedRoundSpec>): Path[] {
+  const isGeneral = template?.tolerations.every(
+    ({ key = '', value }) => key.startsWith('node-role.') && !value,
+  )
+  return isGeneral ? [] : [['template', 'tolerations']]
 }
 
 /** Numbers and booleans stay, because they are the hyperparameters that a comparison is about. */

@@ -19,7 +19,10 @@ export function rankRounds(
   spec: Partial<FederatedRoundSpec>,
 ): Best | undefined {
   const metricName = getBestMetric(spec)
-  const declared = getContainerTrainer(spec)?.metrics
+  const declared = getContainerTrainer(spec)?.metrics.map((each) => ({
+    ...each,
+    as: each.reportAs ?? each.name,
+  }))
   let best: { round: RecordedRound; value: number } | undefined
   for (const round of rounds) {
     const value = Object.hasOwn(round.metrics, metricName) ? round.metrics[metricName] : undefined

@@ -22,6 +22,9 @@ export const LABELS = {
 export const COPY_OF_LABEL = `${GROUP}/copy-of`
 export const REASON_ANNOTATION = `${GROUP}/reason`
 
+/** On a CampaignRecord: the name of its FederatedRound. */
+export const CAMPAIGN_LABEL = `${GROUP}/campaign`
+
 /** Staged rollouts leave a node's model versions unchanged if the node has this label and it is not `false`. */
 export const HOLD_LABEL = `${GROUP}/hold`
 

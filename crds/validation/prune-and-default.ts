@@ -7,7 +7,7 @@ export function pruneAndDefault(schema: Schema, value: unknown, path: string, un
   if (type === 'array' && Array.isArray(value)) {
     return value.map((item, index) => pruneAndDefault(items, item, `${path}[${index}]`, unknown))
   }
-  if (type !== 'object' || !isFields(value)) return value
+  if (type !== 'object' || !isFields(value) || schema['x-kubernetes-preserve-unknown-fields']) return value
   const fields = withDefaults(schema, givenFields(value))
   return Object.fromEntries(
     Object.entries(fields).flatMap(([name, part]) => {

@@ -12,6 +12,7 @@ export interface Schema {
   readonly minLength?: number
   readonly maxLength?: number
   readonly pattern?: string
+  readonly format?: string
   readonly minItems?: number
   readonly maxItems?: number
   readonly items?: Schema
@@ -20,6 +21,7 @@ export interface Schema {
   readonly additionalProperties?: Schema
   readonly required?: readonly string[]
   readonly 'x-kubernetes-int-or-string'?: true
+  readonly 'x-kubernetes-preserve-unknown-fields'?: true
   readonly 'x-kubernetes-list-type'?: 'set' | 'map' | 'atomic'
   readonly 'x-kubernetes-list-map-keys'?: readonly string[]
   readonly 'x-kubernetes-validations'?: readonly Rule[]

@@ -60,7 +60,13 @@ function* validateString(schema: Schema, value: string, path: string): Generator
     yield { path, text: `Too long: may not be more than ${maxLength} bytes`, blocksRules: true }
   } else if (length < minLength) yield invalid(path, value, `be at least ${minLength} chars long`)
   else if (!new RegExp(pattern).test(value)) yield invalid(path, value, `match '${pattern}'`)
+  if (schema.format === 'date-time' && (!DATE_TIME.test(value) || Number.isNaN(Date.parse(value)))) {
+    const text = `Invalid value: ${formatValue(value)}: ${path} in body must be of type date-time: ${formatValue(value)}`
+    yield { path, text, blocksRules: true }
+  }
 }
+
+const DATE_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i
 
 function* validateList(schema: Schema, value: readonly unknown[], path: string): Generator<FieldError> {
   const { items = {}, minItems = 0, maxItems = Infinity } = schema

@@ -185,7 +185,9 @@ it('the validator supports every schema keyword that the CRDs use', () => {
     ],
     ...['minLength', 'maxLength', 'pattern', 'minItems', 'maxItems', 'items', 'maxProperties', 'properties'],
     ...['additionalProperties', 'required', 'x-kubernetes-int-or-string', 'x-kubernetes-validations'],
-    ...['x-kubernetes-list-type', 'x-kubernetes-list-map-keys'],
+    ...['x-kubernetes-list-type', 'x-kubernetes-list-map-keys', 'x-kubernetes-preserve-unknown-fields'],
+    // The map type affects only server-side apply.
+    ...['format', 'x-kubernetes-map-type'],
   ]
   const specs = KINDS.map(
     (kind) =>
