@@ -7,6 +7,7 @@ import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { makeNodes, SCENARIOS } from '#operator/testing/reconciler-scenarios.ts'
 import type { TestCluster } from '#operator/testing/reconciler-scenarios.ts'
+import { RECORD_SCENARIOS } from '#operator/testing/record-scenarios.ts'
 import { RESTORE_SCENARIOS } from '#operator/testing/restore-scenarios.ts'
 import { createLocalKubeClient } from './kube/client.ts'
 import { ObjectStore } from './kube/store.ts'
@@ -34,5 +35,5 @@ const cluster: TestCluster = {
 describe('reconcilers against the in-memory API server', () => {
   beforeAll(() => makeNodes(cluster))
 
-  it.each([...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(cluster))
+  it.each([...SCENARIOS, ...RESTORE_SCENARIOS, ...RECORD_SCENARIOS])('$name', ({ run }) => run(cluster))
 })

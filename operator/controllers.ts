@@ -1,6 +1,8 @@
 // Runs the leader's controllers: one per kind, plus one for orphans. They react to cache and hub changes.
 import type { Registry } from 'prom-client'
 import type { Clock } from '#lib/clock.ts'
+import { DEFAULT_RECORD_LIMIT, startRecordKeeper } from './campaign-record/controller.ts'
+import type { Recorder } from './campaign-record/recorder.ts'
 import { listCaches } from './runtime/caches.ts'
 import type { Caches } from './runtime/caches.ts'
 import type { CollectorPodSettings } from './device-profile/daemon-set.ts'
@@ -16,6 +18,7 @@ import type { KubeClient, Selection } from './kube/api.ts'
 import { runController } from './kube/controller.ts'
 import type { Controller, ReconcileResult } from './kube/controller.ts'
 import { createEventRecorder } from './kube/events.ts'
+import type { EventRecorder } from './kube/events.ts'
 import type { Leadership } from './kube/lease.ts'
 import type { KubeMetrics } from './kube/metrics.ts'
 import { createWorkQueue } from './kube/queue.ts'
@@ -37,6 +40,8 @@ export interface OperatorOptions {
   agentLimitBytes?: number | undefined
   /** The container trainers that may run. Default: none. */
   allowedTrainers?: AllowedTrainers | undefined
+  /** Ended CampaignRecords to keep per EdgeModel. Default: that of the chart. */
+  recordLimit?: number | undefined
   installation: Installation
   /** Name of this replica, for events. */
   instance: string
@@ -67,6 +72,22 @@ function startController(
   return { queue, controller: runController({ ...options, name, queue, reconcile, concurrency: 4 }) }
 }
 
+function startRecording(
+  options: OperatorOptions & { events: EventRecorder },
+  { campaigns, models }: Caches,
+): { recorder: Recorder; stop: () => Promise<void> } {
+  const limit = options.recordLimit ?? DEFAULT_RECORD_LIMIT
+  const keeper = startRecordKeeper({ ...options, campaigns, models, limit })
+  const { queue, controller } = startController(options, 'campaignrecord', keeper.reconcile)
+  keeper.feed(queue)
+  return {
+    recorder: keeper.recorder,
+    stop: async () => {
+      await Promise.all([controller.stop(), keeper.stop()])
+    },
+  }
+}
+
 /** Reconciles until leadership is lost or `stop` is called. */
 export async function startControllers(
   options: OperatorOptions,
@@ -88,7 +109,10 @@ export async function startControllers(
     now: () => options.clock.now(),
     listPods: (selection: Selection) => client.listAll(pods, selection),
   }
-  const context = { client, hub: options.hub, pods: options.podSettings, deleted }
+  const { recorder, ...recording } = startRecording({ ...options, client, events }, caches)
+  const beforeDeletion = recorder.beforeDeletion.bind(recorder)
+  const beforeDrop = recorder.beforeOrphanDeletion.bind(recorder)
+  const context = { client, hub: options.hub, pods: options.podSettings, deleted, beforeDeletion }
   const collectors = options.collectors && { ...options.collectors, pods: options.podSettings }
   const startReconciler = <Seen, Status extends object, Action>(
     name: string,
@@ -99,7 +123,7 @@ export async function startControllers(
   const models = startReconciler('edgemodel', edgeModelReconciler(sources, context))
   const profiles = startReconciler('deviceprofile', deviceProfileReconciler(sources, { client, collectors }))
   const orphans = startController(options, 'orphans', (key) =>
-    handleOrphan({ ...options, client, deleted }, key),
+    handleOrphan({ ...options, client, deleted, beforeDrop }, key),
   )
   const queues = {
     campaigns: campaigns.queue,
@@ -118,7 +142,8 @@ export async function startControllers(
     stop: async () => {
       unsubscribe()
       stopping.abort()
-      await Promise.all([campaigns, models, profiles, orphans].map(({ controller }) => controller.stop()))
+      const controllers = [campaigns, models, profiles, orphans].map(({ controller }) => controller)
+      await Promise.all([...controllers, recording].map((each) => each.stop()))
       await events.flush()
       await watching
     },

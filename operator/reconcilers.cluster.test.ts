@@ -8,9 +8,13 @@ import { createKubeClient } from './kube/client.ts'
 import { loadKubeConfig } from './kube/kube-config.ts'
 import { events, namespaces } from './kube/resources.ts'
 import { createHarness, until } from './kube/testing/harness.ts'
+import { federatedRounds } from './runtime/custom-resources.ts'
 import {
   getRound,
+  waitForDeletion,
   waitForEvent,
+  waitForPhase,
+  ref,
   makeNodes,
   listPods,
   waitForRound,
@@ -20,6 +24,7 @@ import {
   withCampaign,
 } from './testing/reconciler-scenarios.ts'
 import type { TestCluster } from './testing/reconciler-scenarios.ts'
+import { finishRounds, RECORD_SCENARIOS, waitForRecord, withRecording } from './testing/record-scenarios.ts'
 import { RESTORE_SCENARIOS } from './testing/restore-scenarios.ts'
 
 interface Policy {
@@ -78,7 +83,7 @@ describe('reconcilers against a real API server', () => {
     await server.stop()
   })
 
-  it.each([...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(world))
+  it.each([...SCENARIOS, ...RESTORE_SCENARIOS, ...RECORD_SCENARIOS])('$name', ({ run }) => run(world))
 
   it('has pods for a container trainer only while the chart allows it', async () => {
     const container = {
@@ -145,6 +150,27 @@ describe('reconcilers against a real API server', () => {
       })
     },
   )
+
+  it('trains and deletes campaigns without the CRD of records, warns, and catches up once it exists', async () => {
+    await kubectl(['delete', 'customresourcedefinition', 'campaignrecords.tributary.dev'])
+    await withRecording(world, { rounds: 20 }, async (running) => {
+      const { client, namespace } = running
+      finishRounds(running, 1, 5)
+      await waitForEvent(running, 'RecordNotWritten')
+      const warning = (await client.listAll(events, { namespace })).find(
+        ({ reason }) => reason === 'RecordNotWritten',
+      )
+      expect(warning?.note).toContain('lacks the CustomResourceDefinition campaignrecords.tributary.dev')
+      await client.delete(federatedRounds, ref(namespace))
+      await waitForDeletion(running)
+      await running.start({ rounds: 20 })
+      finishRounds(running, 1, 20)
+      await waitForPhase(running, 'Completed')
+      await installCrds(kubectl)
+      running.skipTime(60_000)
+      expect((await waitForRecord(running, 'Completed')).spec.rounds).toHaveLength(20)
+    })
+  })
 })
 
 function createWorld(server: ApiServer, kubectl: Kubectl): TestCluster {

@@ -2,7 +2,9 @@
 import { z } from 'zod'
 import { HOST_PATH } from '#crds/common/kubernetes.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
+import { DEFAULT_RECORD_LIMIT } from './campaign-record/controller.ts'
 import { AllowedTrainer } from './federated-round/allowed-trainers.ts'
+import { ObjectMetricsSettings } from './metrics/settings.ts'
 import { CollectorSettings } from './pods/collector-settings.ts'
 import { COMMON_SETTINGS, type Environment, parseEnvironment, port } from '#lib/settings.ts'
 
@@ -58,6 +60,10 @@ const OperatorSettings = z.object({
   TRIBUTARY_COLLECTOR: z.string().default('{}').transform(parseJson).pipe(CollectorSettings),
   /** The chart's `trainers.allowed`, as JSON. */
   TRIBUTARY_ALLOWED_TRAINERS: z.string().default('[]').transform(parseJson).pipe(z.array(AllowedTrainer)),
+  /** The chart's `monitoring.objects`, as JSON. Absent: campaigns, models and profiles have no metrics. */
+  TRIBUTARY_OBJECT_METRICS: z.string().transform(parseJson).pipe(ObjectMetricsSettings).optional(),
+  /** The chart's `operator.campaignRecordLimit`. */
+  TRIBUTARY_CAMPAIGN_RECORD_LIMIT: z.coerce.number().int().min(1).max(10000).default(DEFAULT_RECORD_LIMIT),
   /** Port of the aggregated API, on the pod and on its Service. Absent: the API is off. */
   TRIBUTARY_API_PORT: port.optional(),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),

@@ -17,6 +17,7 @@ import { loadKubeConfig } from './kube/kube-config.ts'
 import { startLeaderElection } from './kube/lease.ts'
 import { createKubeMetrics } from './kube/metrics.ts'
 import type { Logger, OwnerReference, Random } from './kube/types.ts'
+import { registerObjectMetrics } from './metrics/object-metrics.ts'
 import { listCaches, startCaches } from './runtime/caches.ts'
 import type { Caches, OperatorCaches } from './runtime/caches.ts'
 import { startControllers } from './controllers.ts'
@@ -81,8 +82,9 @@ export async function startOperator(
     collectors: collectorSettings(environment),
     agentLimitBytes: environment.TRIBUTARY_AGENT_RESOURCES,
     allowedTrainers: environment.TRIBUTARY_ALLOWED_TRAINERS,
+    recordLimit: environment.TRIBUTARY_CAMPAIGN_RECORD_LIMIT,
   }
-  const api = await startApiIfEnabled(environment, options, connection)
+  const api = await startApiIfEnabled(environment, options, connection, () => known.caches)
   const watches = startCaches(options)
   known.caches = watches.caches
   return runElection(options, watches, { environment, ownerReferences: trust.owner, api })
@@ -90,15 +92,17 @@ export async function startOperator(
 
 async function startApiIfEnabled(
   environment: OperatorEnvironment,
-  { client, clock, log, installation }: OperatorOptions,
+  { client, clock, log, installation, collectors }: OperatorOptions,
   connection: Parameters<typeof createSubresourceClient>[0],
+  getCaches: () => Caches | undefined,
 ): Promise<RunningApi | undefined> {
   const { TRIBUTARY_API_PORT: port, POD_NAMESPACE: namespace, POD_NAME: pod } = environment
   if (port === undefined) return undefined
   const trust = { client, namespace, deployment: environment.TRIBUTARY_DEPLOYMENT_NAME, now: clock.now() }
   const certificates = await ensureApiCertificates(trust, installation.ownerReferences)
   const hub = createSubresourceClient(connection, () => clock.now())
-  return startApi({ client, clock, log, namespace, pod, port, certificates, hub })
+  const collector = collectors?.collector
+  return startApi({ client, clock, log, namespace, pod, port, certificates, hub, getCaches, collector })
 }
 
 interface ElectionContext {
@@ -146,6 +150,9 @@ async function runElection(
       lost.resolve(reason)
     },
   })
+  const settings = environment.TRIBUTARY_OBJECT_METRICS
+  const source = { caches: watches.caches, isLeader: () => election.isLeader, now: () => clock.now() }
+  if (settings) registerObjectMetrics(registry, { ...source, settings })
   return {
     lost: lost.promise,
     stop: async () => {

@@ -19,6 +19,8 @@ export interface ActContext {
   hub: HubClient
   pods: PodSettings
   deleted: DeletedCampaigns
+  /** Saves the last rounds of a campaign that is being deleted. Absent in a simulation. */
+  beforeDeletion?: (campaign: FederatedRound, isHubReachable: boolean) => Promise<void>
 }
 
 export async function act(

@@ -27,7 +27,9 @@ export function federatedRoundReconciler(
     subject: (observed) => observed.campaign,
     decide,
     transitions: deriveEvents,
-    act: (action, observed) => {
+    act: async (action, observed) => {
+      if (action.kind === 'deleteCampaign' || action.kind === 'removeFinalizer')
+        await context.beforeDeletion?.(observed.campaign, observed.hub.kind === 'known')
       const acting = act(context, action, observed)
       const pod = getCreatedPodName(action)
       if (pod === undefined) return acting

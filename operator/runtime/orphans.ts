@@ -14,6 +14,8 @@ export interface OrphanContext {
   client: KubeClient
   hub: HubClient
   deleted: Pick<DeletedCampaigns, 'uids'>
+  /** Saves the rounds that the hub is about to delete. */
+  beforeDrop?: (campaign: Orphan) => Promise<void>
   log: Logger
 }
 
@@ -37,10 +39,12 @@ export async function handleOrphan(context: OrphanContext, key: Key): Promise<Re
   return {}
 }
 
-async function dropCampaign({ client, hub, deleted, log }: OrphanContext, orphan: Orphan): Promise<void> {
+async function dropCampaign(context: OrphanContext, orphan: Orphan): Promise<void> {
+  const { client, hub, deleted, log } = context
   const { namespace, name, uid } = orphan
   const found = await client.get(federatedRounds, { namespace, name })
   if (found?.metadata.uid === uid) return
+  await context.beforeDrop?.(orphan)
   log.info(orphan, 'deleting orphaned campaign from the hub: its FederatedRound no longer exists')
   // A campaign is not an orphan if it was deleted normally while the hub was down.
   await hub.deleteCampaign(uid, { orphaned: !(await deleted.uids()).includes(uid) })

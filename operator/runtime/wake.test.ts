@@ -144,7 +144,7 @@ describe('enqueueing on changes', () => {
       const { kind, name, own, campaigns } = given
       const change = () => put(kind, name, { metadata: { name, generation: 2 } })
       expect(change()).toEqual([...campaigns.map((campaign) => `campaign city/${campaign}`), own])
-      expect(change()).toEqual([own])
+      expect(change()).toEqual([kind === 'profiles' ? `${own} later` : own])
     },
   )
 

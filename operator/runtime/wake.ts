@@ -54,7 +54,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
           queues.profiles.add(toKey(metadata))
     }),
     caches.profiles.subscribe((change) => {
-      queues.profiles.add(change.key)
+      queues.profiles.addAfter(change.key, affectsOthers(change) ? 0 : BATCH_DELAY_MS)
       const { namespace, name } = change.object.metadata
       if (affectsOthers(change))
         wakeCampaigns(

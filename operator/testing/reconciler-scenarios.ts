@@ -97,13 +97,13 @@ let count = 0
 /** Starts an operator with a fresh namespace, unless `reuse` is set. */
 export async function startOperator(
   cluster: TestCluster,
-  { hub = new ScriptedHub(), reuse, wrapClock = (clock) => clock, allowedTrainers }: StartOptions = {},
+  { hub = new ScriptedHub(), reuse, wrapClock = (clock) => clock, ...settings }: StartOptions = {},
 ): Promise<RunningOperator> {
   const namespace = reuse ?? `reconcile-${++count}`
   if (!reuse) await cluster.makeNamespace(namespace)
   const { clock, random, log, lines, metrics, registry } = createHarness()
   const options: OperatorOptions = {
-    ...{ client: cluster.client, hub, random, log, metrics, registry, instance: 'test', allowedTrainers },
+    ...{ client: cluster.client, hub, random, log, metrics, registry, instance: 'test', ...settings },
     clock: wrapClock(clock),
     installation: { namespace, ownerReferences: [] },
     podSettings: {
@@ -138,7 +138,7 @@ export async function startOperator(
   }
 }
 
-interface StartOptions extends Pick<OperatorOptions, 'allowedTrainers'> {
+interface StartOptions extends Pick<OperatorOptions, 'allowedTrainers' | 'recordLimit'> {
   hub?: ScriptedHub
   /** Reuse this namespace, which a stopped operator left behind. */
   reuse?: string
@@ -271,6 +271,7 @@ const CAMPAIGNS: Scenario[] = [
         hub.endRound(namespace)
         await waitForPhase(running, 'Completed')
         await waitForModelVersion(running)
+        await until('the record', async () => (await getRound(running))?.status?.record !== undefined)
         await stop()
         const versions = async () =>
           Promise.all([

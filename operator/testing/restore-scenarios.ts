@@ -36,7 +36,7 @@ async function completeCampaign(running: RunningOperator): Promise<void> {
   running.hub.endRound(running.namespace)
   await waitForPhase(running, 'Completed')
   const record = () => running.hub.completions.get(`${running.namespace}/digits`)?.completion ?? ''
-  await until('the hub has the result', () => record().includes('result'))
+  await until('the hub has the result', () => record().includes('"record"'))
   await until('no pods', async () => !(await listPods(running)).some(isNotDeleted))
 }
 

@@ -1,4 +1,4 @@
-// Masks values that differ between runs (namespace, lane, UIDs, timestamps, pod name hashes) for comparison.
+// Masks values that differ between runs (namespace, lane, UIDs, timestamps, name hashes) for comparison.
 
 export interface Mask {
   namespace: string
@@ -7,7 +7,8 @@ export interface Mask {
 
 const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g
 const UID = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g
-const POD_HASH = /digits-[0-9a-f]{12}/g
+/** In the name of a pod or a CampaignRecord. */
+const NAME_HASH = /digits-([0-9a-f]{12}|[0-9a-f]{8})/g
 
 export function applyMask(text: string, { namespace, lane }: Mask): string {
   return text
@@ -15,5 +16,5 @@ export function applyMask(text: string, { namespace, lane }: Mask): string {
     .replaceAll(`-${lane}`, '')
     .replaceAll(TIME, '<time>')
     .replaceAll(UID, '<uid>')
-    .replaceAll(POD_HASH, 'digits-<hash>')
+    .replaceAll(NAME_HASH, 'digits-<hash>')
 }

@@ -19,7 +19,7 @@ import { buildSurveyStatus } from './survey.ts'
 import { buildZonesStatus } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
 
-/** Number of rounds kept in the status; the hub has the older ones. */
+/** Number of rounds kept in the status; the CampaignRecord has older ones. */
 const MAX_HISTORY = 10
 
 export function buildStatus(

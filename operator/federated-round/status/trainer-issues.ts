@@ -17,7 +17,10 @@ const LOGGED_FAILURES = new Set([
 ])
 
 /** What the kubelet's report says about the trainer; undefined if it is running or starting normally. */
-export function diagnoseTrainer({ campaign, now }: Observation, pod: PodView): Cause | undefined {
+export function diagnoseTrainer(
+  { campaign, now }: Pick<Observation, 'campaign' | 'now'>,
+  pod: PodView,
+): Cause | undefined {
   const { problem, awaitedFile } = pod.trainer ?? {}
   if (problem) return { reason: problem.reason, message: describeProblem(campaign.namespace, pod, problem) }
   if (awaitedFile === undefined || now - pod.createdAt < MOUNT_TIMEOUT_MS) return undefined
