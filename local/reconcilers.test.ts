@@ -7,7 +7,7 @@ import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { makeNodes, SCENARIOS } from '#operator/testing/reconciler-scenarios.ts'
 import type { TestCluster } from '#operator/testing/reconciler-scenarios.ts'
-import { RECORD_SCENARIOS } from '#operator/testing/record-scenarios.ts'
+import { RECORD_POLICY_SCENARIOS, RECORD_SCENARIOS } from '#operator/testing/record-scenarios.ts'
 import { RESTORE_SCENARIOS } from '#operator/testing/restore-scenarios.ts'
 import { createLocalKubeClient } from './kube/client.ts'
 import { ObjectStore } from './kube/store.ts'
@@ -35,5 +35,8 @@ const cluster: TestCluster = {
 describe('reconcilers against the in-memory API server', () => {
   beforeAll(() => makeNodes(cluster))
 
-  it.each([...SCENARIOS, ...RESTORE_SCENARIOS, ...RECORD_SCENARIOS])('$name', ({ run }) => run(cluster))
+  it.each([...SCENARIOS, ...RESTORE_SCENARIOS, ...RECORD_SCENARIOS, ...RECORD_POLICY_SCENARIOS])(
+    '$name',
+    ({ run }) => run(cluster),
+  )
 })

@@ -83,7 +83,7 @@ describe('reconcilers against a real API server', () => {
     await server.stop()
   })
 
-  it.each([...SCENARIOS, ...RESTORE_SCENARIOS, ...RECORD_SCENARIOS])('$name', ({ run }) => run(world))
+  it.each([...RECORD_SCENARIOS, ...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(world))
 
   it('has pods for a container trainer only while the chart allows it', async () => {
     const container = {

@@ -1,8 +1,8 @@
 // Converts a campaign's results to their form in a record: without node names, and bounded. Pure.
-import { isBetter } from '#federation/metrics/settings.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
+import { getMetricDirection } from '../federated-round/metric-direction.ts'
 import type { EvaluationStatus } from '../federated-round/results.ts'
-import { getBestMetric, getContainerTrainer } from '../federated-round/spec-access.ts'
+import { getBestMetric } from '../federated-round/spec-access.ts'
 import type { StatisticsStatus } from '../federated-round/statistics.ts'
 import type { CampaignRecordSpec } from './campaign-record.ts'
 import { MAX_CLASS_NAME_LENGTH, measureJson } from './limits.ts'
@@ -19,15 +19,11 @@ export function rankRounds(
   spec: Partial<FederatedRoundSpec>,
 ): Best | undefined {
   const metricName = getBestMetric(spec)
-  const declared = getContainerTrainer(spec)?.metrics.map((each) => ({
-    ...each,
-    as: each.reportAs ?? each.name,
-  }))
+  const sign = getMetricDirection(spec, metricName) === 'Higher' ? 1 : -1
   let best: { round: RecordedRound; value: number } | undefined
   for (const round of rounds) {
     const value = Object.hasOwn(round.metrics, metricName) ? round.metrics[metricName] : undefined
-    if (value !== undefined && (!best || isBetter(metricName, value, best.value, declared)))
-      best = { round, value }
+    if (value !== undefined && (!best || sign * value > sign * best.value)) best = { round, value }
   }
   return best && { round: best.round.round, metricName, metrics: best.round.metrics }
 }

@@ -39,7 +39,7 @@ export class Campaigns {
     this.completions = new Completions(root, {
       now: () => context.clock.now(),
       onDropped: ({ namespace, name }) =>
-        context.logger.warn({ namespace, name }, 'too many campaign records: dropped the oldest'),
+        context.logger.warn({ namespace, name }, 'too many completion records: dropped the oldest'),
     })
   }
 

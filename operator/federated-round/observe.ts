@@ -82,12 +82,12 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   }
   // Only training has a completion record. Other tasks publish nothing, so they may run again after a restore.
   return observed.hub.kind === 'known' && isTrainingSpec(campaign.spec)
-    ? { ...observed, ...(await fetchCampaignRecord(sources, campaign)) }
+    ? { ...observed, ...(await fetchCompletionRecord(sources, campaign)) }
     : observed
 }
 
 /** Treats a failed lookup as an unreachable hub. The campaign may already be complete, so it must not start. */
-async function fetchCampaignRecord(
+async function fetchCompletionRecord(
   { hub, deletedCampaigns }: Sources,
   campaign: FederatedRound,
 ): Promise<Partial<Observation>> {

@@ -10,7 +10,7 @@ import type { HubResult } from '../hub-client/hub-result.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '../runtime/types.ts'
 import type { AllowedTrainers } from './allowed-trainers.ts'
 import type { NodeDataset, ModelDataConfig } from './training-pod/dataset-config.ts'
-import type { CampaignRecord } from './restore/record.ts'
+import type { CompletionRecord } from './restore/record.ts'
 
 export interface ModelView {
   uid: string
@@ -48,7 +48,7 @@ export interface Observation {
   recorded?: {
     text: string
     /** Undefined if no record exists, or if its FederatedRound was deleted. */
-    record: CampaignRecord | undefined
+    record: CompletionRecord | undefined
   }
   /** The agents' memory limit. Default: that of the chart. */
   agentLimitBytes?: number | undefined

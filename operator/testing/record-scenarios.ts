@@ -142,6 +142,7 @@ const waitForStatus = (running: RunningOperator, round: number): Promise<void> =
     async () => (await getRound(running))?.status?.history?.[0]?.round === round,
   )
 
+/** These depend on what the API server stores. */
 export const RECORD_SCENARIOS: readonly Scenario[] = [
   {
     name: 'record 1,000 rounds, most of which finish while the operator is down, and keep them after the deletion',
@@ -170,6 +171,41 @@ export const RECORD_SCENARIOS: readonly Scenario[] = [
         expect([...numbers.slice(0, 4), ...numbers.slice(-2)]).toEqual([1, 4, 7, 8, 996, 1000])
       }),
   },
+  {
+    name: 'keep one record across restores, whichever object comes first, and link it to the new model',
+    run: (cluster) =>
+      withRecording(cluster, { rounds: 30 }, async (running) => {
+        finishRounds(running, 1, 15)
+        const early = await waitForRecord(running, 'Running')
+        finishRounds(running, 16, 30)
+        const name = await waitForEnd(running)
+        const final = await waitForRecord(running, 'Completed')
+        const restoreOthers = async (): Promise<void> => {
+          for (const type of [federatedRounds, edgeModels]) await forceDelete(running, type)
+          await startCampaign(running, { rounds: 30 })
+        }
+        await running.restart(async () => {
+          await restoreRecord(running, early)
+          await restoreOthers()
+        })
+        await waitForEnd(running)
+        await until('the old campaign is dropped', () => !running.hub.campaigns.has(final.spec.campaign.uid))
+        const caughtUp = await waitForRecord(running, 'Completed')
+        expect(caughtUp.spec).toMatchObject({ rounds: final.spec.rounds, campaign: final.spec.campaign })
+        await running.restart(async () => {
+          await running.client.delete(campaignRecords, { namespace: running.namespace, name })
+          await restoreOthers()
+        })
+        await waitForPhase(running, 'Completed')
+        await restoreRecord(running, final, true)
+        expect(await waitForOwner(running)).toMatchObject([{ metadata: { name }, spec: final.spec }])
+        expect((await getRound(running))?.status?.record).toBe(name)
+      }),
+  },
+]
+
+/** These test only the operator's decisions, so they run only against the cheaper in-memory server. */
+export const RECORD_POLICY_SCENARIOS: readonly Scenario[] = [
   {
     name: 'write a running record at most every 30 s, even across a restart, and completely on deletion',
     run: (cluster) =>
@@ -259,37 +295,6 @@ export const RECORD_SCENARIOS: readonly Scenario[] = [
         await running.restart(() => client.delete(campaignRecords, { namespace, name }).then(() => undefined))
         await deleteCampaign(running)
         expect(await listRecords(running)).toEqual([])
-      }),
-  },
-  {
-    name: 'keep one record across restores, whichever object comes first, and link it to the new model',
-    run: (cluster) =>
-      withRecording(cluster, { rounds: 30 }, async (running) => {
-        finishRounds(running, 1, 15)
-        const early = await waitForRecord(running, 'Running')
-        finishRounds(running, 16, 30)
-        const name = await waitForEnd(running)
-        const final = await waitForRecord(running, 'Completed')
-        const restoreOthers = async (): Promise<void> => {
-          for (const type of [federatedRounds, edgeModels]) await forceDelete(running, type)
-          await startCampaign(running, { rounds: 30 })
-        }
-        await running.restart(async () => {
-          await restoreRecord(running, early)
-          await restoreOthers()
-        })
-        await waitForEnd(running)
-        await until('the old campaign is dropped', () => !running.hub.campaigns.has(final.spec.campaign.uid))
-        const caughtUp = await waitForRecord(running, 'Completed')
-        expect(caughtUp.spec).toMatchObject({ rounds: final.spec.rounds, campaign: final.spec.campaign })
-        await running.restart(async () => {
-          await running.client.delete(campaignRecords, { namespace: running.namespace, name })
-          await restoreOthers()
-        })
-        await waitForPhase(running, 'Completed')
-        await restoreRecord(running, final, true)
-        expect(await waitForOwner(running)).toMatchObject([{ metadata: { name }, spec: final.spec }])
-        expect((await getRound(running))?.status?.record).toBe(name)
       }),
   },
   {

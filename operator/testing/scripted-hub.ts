@@ -33,7 +33,7 @@ export class ScriptedHub implements HubClient {
   readonly campaigns = new Map<string, Campaign>()
   readonly models = new Map<string, { plan: ModelPlan; state: ModelState }>()
   readonly orphanedModels = new Set<string>()
-  /** Campaign records by namespace and name. */
+  /** Completion records by namespace and name. */
   readonly completions = new Map<string, CampaignPlan>()
   /** Round logs by campaign UID. A campaign without one behaves as on a hub of 0.2.0. */
   readonly roundLogs = new Map<string, LoggedRound[]>()

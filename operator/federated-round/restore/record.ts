@@ -17,8 +17,8 @@ export const Result = FederatedRoundStatus.pick({
 export type CampaignResult = z.output<typeof Result>
 
 /** A result that this release cannot parse still marks the campaign as complete. */
-const CampaignRecord = z.object({ uid: z.string(), result: Result.catch({}).optional() })
-export type CampaignRecord = z.output<typeof CampaignRecord>
+const CompletionRecord = z.object({ uid: z.string(), result: Result.catch({}).optional() })
+export type CompletionRecord = z.output<typeof CompletionRecord>
 
 /** Excludes `suspend`, which users toggle and which does not affect what is trained. */
 const digestSpec = memoize((spec: FederatedRound['spec']): string =>
@@ -30,9 +30,9 @@ export function identifyCampaign({ namespace, name, spec }: FederatedRound): Cam
 }
 
 /** Returns undefined if the text is empty or invalid. */
-export function parseRecord(text: string): CampaignRecord | undefined {
+export function parseRecord(text: string): CompletionRecord | undefined {
   try {
-    return CampaignRecord.parse(JSON.parse(text))
+    return CompletionRecord.parse(JSON.parse(text))
   } catch {
     return undefined
   }
