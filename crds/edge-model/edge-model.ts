@@ -120,6 +120,8 @@ const PersonalizationStatus = z
     'The models that nodes serve, as last reported. Present if a campaign has personalization.serve: Personalized.',
   )
 
+export const MAX_UNLISTED_REASONS = 32
+
 export const EdgeModelStatus = z
   .object({
     observedGeneration: ObservedGeneration,
@@ -174,6 +176,11 @@ export const EdgeModelStatus = z
       .describe(
         'Serving nodes whose agent has not loaded its target version, is held, is disconnected or is not running.',
       ),
+    unlistedAgents: z
+      .record(z.string().max(64), z.int().min(1))
+      .meta({ maxProperties: MAX_UNLISTED_REASONS })
+      .optional()
+      .describe('Number of the nodes that do not fit in `agents`, for the most frequent reasons.'),
     personalization: PersonalizationStatus.optional(),
     source: SourceStatus.optional(),
     history: HistoryStatus.optional(),

@@ -1290,6 +1290,13 @@ spec:
                       - version
                       - reason
                       - message
+                unlistedAgents:
+                  description: Number of the nodes that do not fit in `agents`, for the most frequent reasons.
+                  type: object
+                  additionalProperties:
+                    type: integer
+                    minimum: 1
+                  maxProperties: 32
                 personalization:
                   type: object
                   properties:

@@ -51,6 +51,7 @@ function summarize(agents: AgentState[], changes: Partial<Observation> = {}) {
     row: `${status?.phase ?? ''} ${status?.updated ?? ''} ${ready?.status ?? ''} ${ready?.reason ?? ''}`,
     message: ready?.message,
     agents: status?.agents?.map(({ node, reason, message }) => `${node} ${reason}: ${message}`),
+    unlistedAgents: status?.unlistedAgents,
     looksAgain: requeueAfterMs !== undefined,
   }
 }
@@ -171,8 +172,13 @@ describe('many failing agents', () => {
         ? { ...connectedAgent(node), version: 1, digest: 'sha256:1', ...failure }
         : disconnectedAgent(node, { version: 1 }),
     )
-    const { message, agents: listed } = summarize(agents, { nodes: names.map((name) => aNode(name)) })
+    const {
+      message,
+      agents: listed,
+      unlistedAgents,
+    } = summarize(agents, { nodes: names.map((name) => aNode(name)) })
     expect(listed).toHaveLength(50)
+    expect(unlistedAgents).toEqual({ ModelNotLoadable: 40, NotConnected: 10 })
     expect(message).toBe(
       '0 of 100 agents have loaded version 2; see status.agents for the failures; 50 not in status.agents: 40 ' +
         'ModelNotLoadable, 10 NotConnected',

@@ -50,15 +50,20 @@ function evaluateGates(observed: Observation): ConditionInput[] {
   ]
 }
 
-/** For the agents that do not fit in status.agents, appends a count per reason. */
-function appendUnlistedCounts(verdict: ConditionState, rollout: AgentSummary | undefined): ConditionState {
-  const unlisted = rollout ? [...rollout.behind, ...rollout.disconnected].slice(MAX_AGENTS) : []
-  if (unlisted.length === 0) return verdict
+/** Counts the agents that do not fit in status.agents by reason, most frequent first. */
+export function countUnlistedAgents({ behind, disconnected }: AgentSummary): [string, number][] {
   const counts = new Map<string, number>()
-  for (const { reason } of unlisted) counts.set(reason, (counts.get(reason) ?? 0) + 1)
-  const byFrequency = [...counts].sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
-  const reasons = byFrequency.map(([reason, count]) => `${count} ${reason}`).join(', ')
-  return { ...verdict, message: `${verdict.message}; ${unlisted.length} not in status.agents: ${reasons}` }
+  for (const { reason } of [...behind, ...disconnected].slice(MAX_AGENTS))
+    counts.set(reason, (counts.get(reason) ?? 0) + 1)
+  return [...counts].sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
+}
+
+function appendUnlistedCounts(verdict: ConditionState, rollout: AgentSummary | undefined): ConditionState {
+  const counts = rollout ? countUnlistedAgents(rollout) : []
+  if (counts.length === 0) return verdict
+  const total = counts.reduce((sum, [, count]) => sum + count, 0)
+  const reasons = counts.map(([reason, count]) => `${count} ${reason}`).join(', ')
+  return { ...verdict, message: `${verdict.message}; ${total} not in status.agents: ${reasons}` }
 }
 
 function evaluateHubSupport(observed: Observation): ConditionState | undefined {

@@ -1,5 +1,5 @@
 // Builds an EdgeModel's status (admission result, versions, rollout progress) and the events for its changes.
-import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import { type EdgeModelStatus, MAX_UNLISTED_REASONS } from '#crds/edge-model/edge-model.ts'
 import type { ModelState, ModelVersion, RolloutState } from '#federation/wire/generated/tributary.ts'
 import { checkAgentMemory } from '../runtime/agent-memory.ts'
 import { buildCommonStatus, type ConditionInput, formatTimestamp, truncate } from '../runtime/conditions.ts'
@@ -8,7 +8,13 @@ import { conditionEvents, nodeEvents } from '../runtime/status-events.ts'
 import type { NodeView } from '../runtime/types.ts'
 import { findMetric } from '#federation/metrics/settings.ts'
 import { toStatusMetrics } from '../runtime/status-metrics.ts'
-import { buildConditions, MAX_AGENTS, BENIGN_REASONS, derivePhase } from './conditions.ts'
+import {
+  buildConditions,
+  countUnlistedAgents,
+  MAX_AGENTS,
+  BENIGN_REASONS,
+  derivePhase,
+} from './conditions.ts'
 import type { Observation } from './types.ts'
 import { buildNameConflictConditions } from './name-conflict.ts'
 import { buildPersonalizationStatus } from './personalization.ts'
@@ -93,7 +99,8 @@ function buildRecoveryStatus(
   const updated = agents.filter(
     ({ connected, version }) => connected && `v${version}` === model.status?.latestVersion,
   )
-  return { updated: `${updated.length}/${serving.length}`, agents: [] }
+  const cleared = model.status?.unlistedAgents && { unlistedAgents: {} }
+  return { updated: `${updated.length}/${serving.length}`, agents: [], ...cleared }
 }
 
 function getRolloutTarget(
@@ -208,6 +215,7 @@ function buildHubFields(
 ): Partial<EdgeModelStatus> {
   const { latest, serving, updated, behind, disconnected, held } = rollout
   const metric = latest && chooseMetric(latest.metrics)
+  const unlisted = countUnlistedAgents(rollout).slice(0, MAX_UNLISTED_REASONS)
   return {
     ...(latest ? { latestVersion: `v${latest.version}` } : {}),
     updated: `${updated}/${serving.length}`,
@@ -215,6 +223,7 @@ function buildHubFields(
     ...(state.parameterCount > 0 ? { parameterCount: state.parameterCount } : {}),
     versions: state.versions.slice(0, 10).map(toVersionStatus),
     agents: [...behind, ...disconnected].slice(0, MAX_AGENTS),
+    ...(unlisted.length > 0 && { unlistedAgents: Object.fromEntries(unlisted) }),
     ...buildHistoryStatus(state.history),
     ...(staged && { rollout: buildRolloutStatus(staged, held) }),
   }
