@@ -263,7 +263,7 @@ describe('inference', () => {
 
   it('counts requests by status in the metrics', async () => {
     const counted =
-      /tributary_agent_inference_requests_total\{namespace="city",name="traffic",status="(\d+)"\} (\d+)/g
+      /tributary_agent_inference_requests_total\{namespace="city",name="traffic",version="2",status="(\d+)"\} (\d+)/g
     const before = new Map(
       [...(await metrics.text()).matchAll(counted)].map(([, status, count]) => [status, Number(count)]),
     )
