@@ -1,0 +1,65 @@
+// The metrics of a FederatedRound. Pure.
+import { getRounds } from '#crds/federated-round/spec-access.ts'
+import { isConditionTrue } from '../runtime/conditions.ts'
+import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
+import type { ObjectSample } from './gauges.ts'
+import { findCondition, findTopReasons, getReadyReason, toUnixSeconds } from './labels.ts'
+import type { Priority } from './select.ts'
+
+/** The longest time for which an alert reports a past event. */
+export const MAX_ALERT_WINDOW_SECONDS = 86_400
+
+export function listCampaignSamples(campaign: FederatedRoundResource): ObjectSample[] {
+  const { spec, status: { phase = 'Pending', round = 0, updates, participants = [] } = {} } = campaign
+  const reason = getReadyReason(campaign)
+  const problems = findTopReasons(participants.map((node) => [node.reason, 1]))
+  return [
+    ['tributary_campaign_info', 1, { phase, reason, model: spec.modelRef?.name ?? '' }],
+    ['tributary_campaign_round', round],
+    ['tributary_campaign_rounds', getRounds(spec)],
+    ['tributary_campaign_updates', updates?.received, { state: 'received' }],
+    ['tributary_campaign_updates', updates?.wanted, { state: 'wanted' }],
+    ['tributary_campaign_last_progress_timestamp_seconds', findLastProgress(campaign)],
+    ['tributary_campaign_deadline_seconds', spec.completion.deadlineSeconds],
+    ['tributary_campaign_failure_timestamp_seconds', findFailureTime(campaign), { reason }],
+    ...problems.map(([reason, count]): ObjectSample => [
+      'tributary_campaign_problem_nodes',
+      count,
+      { reason },
+    ]),
+  ]
+}
+
+export function listResultSamples({ status }: FederatedRoundResource): ObjectSample[] {
+  const { metrics, trainingLoss } = status?.history?.[0] ?? {}
+  const results = Object.entries({ trainingLoss, ...metrics })
+  return results.map(([metric, value]) => ['tributary_campaign_metric', value, { metric }])
+}
+
+export function getCampaignPriority(campaign: FederatedRoundResource, nowSeconds: number): Priority {
+  const failedAt = findFailureTime(campaign)
+  if (failedAt !== undefined) return nowSeconds - failedAt < MAX_ALERT_WINDOW_SECONDS ? 'problem' : 'idle'
+  const progressAt = findLastProgress(campaign)
+  if (progressAt === undefined) return 'idle'
+  return nowSeconds - progressAt > campaign.spec.completion.deadlineSeconds ? 'problem' : 'active'
+}
+
+export function findFailureTime(campaign: FederatedRoundResource): number | undefined {
+  const failed = findCondition(campaign, 'Failed')
+  return failed?.status === 'True' ? toUnixSeconds(failed.lastTransitionTime) : undefined
+}
+
+/**
+ * Undefined if no progress is expected. A suspension or an outage of the hub must not count once it has ended. One of
+ * Progressing and Reconciling then becomes True, depending on whether the campaign runs or waits.
+ */
+function findLastProgress(campaign: FederatedRoundResource): number | undefined {
+  const { metadata, spec, status: { conditions = [], history = [] } = {} } = campaign
+  const hasEnded = isConditionTrue(conditions, 'Complete') || isConditionTrue(conditions, 'Failed')
+  const isSuspended = spec.suspend || getReadyReason(campaign) === 'Suspended'
+  if (hasEnded || isSuspended || metadata.deletionTimestamp !== undefined) return undefined
+  const changes = conditions
+    .filter(({ type, status }) => status === 'True' && ['Progressing', 'Reconciling'].includes(type))
+    .map(({ lastTransitionTime }) => lastTransitionTime)
+  return Math.max(...[metadata.creationTimestamp, history[0]?.completedAt, ...changes].map(toUnixSeconds))
+}
