@@ -40,7 +40,7 @@ const fields = [...walk(valuesSchema())].filter(({ isField }) => isField)
 
 /** Excludes `global`, which is reserved by Helm and documented as unused. */
 const leaves = fields
-  .filter(({ node, path }) => isLeaf(node) && !path.includes('[]') && path !== '.global')
+  .filter(({ node, path }) => isLeaf(node) && !/\[\]|\{\}\./.test(path) && path !== '.global')
   .map(({ path }) => path.slice(1))
 
 describe('the committed chart', () => {
@@ -54,7 +54,7 @@ describe('the committed chart', () => {
 
   it('has only the expected template actions in the CRDs', () => {
     const definitions = templates.filter(([path]) => path.startsWith('templates/crds/'))
-    expect(definitions).toHaveLength(3)
+    expect(definitions).toHaveLength(4)
     const actions = definitions.flatMap(([, content]) => content.match(/\{\{.*?\}\}/g) ?? [])
     expect([...new Set(actions)].sort()).toEqual([
       '{{ .Release.Name | quote }}',
@@ -153,11 +153,12 @@ describe('chart RBAC', () => {
     ])
   })
 
-  it("limits the operator's writes on custom resources to finalizers, status and retraining campaigns", () => {
-    const kinds = /federatedrounds|edgemodels|deviceprofiles/
+  it("limits the operator's writes on custom resources to finalizers, status, records and retraining campaigns", () => {
+    const kinds = /federatedrounds|edgemodels|deviceprofiles|campaignrecords/
     const ofOperator = granted.filter((grant) => grant.includes('tributary-operator'))
     expect(ofOperator.filter((grant) => kinds.test(grant)).sort()).toEqual([
-      'ClusterRole tributary-operator deviceprofiles list watch',
+      'ClusterRole tributary-operator campaignrecords get list watch create update delete',
+      'ClusterRole tributary-operator deviceprofiles get list watch',
       'ClusterRole tributary-operator deviceprofiles/status patch',
       'ClusterRole tributary-operator edgemodels get list watch patch',
       'ClusterRole tributary-operator edgemodels/status patch',

@@ -7,6 +7,7 @@ import { ApiChart, IS_API_ENABLED } from './api.ts'
 import { definitionTemplates } from './crds.ts'
 import { HubChart } from './hub.ts'
 import { laterDefaultsTemplate } from './later-defaults.ts'
+import { dashboardFiles, monitoringTemplate } from './monitoring/templates.ts'
 import { NetworkPolicyChart } from './network-policies.ts'
 import { OperatorChart } from './operator.ts'
 import { RbacChart } from './rbac.ts'
@@ -44,6 +45,7 @@ function workloadTemplates(): Record<string, string> {
     'api.yaml': `{{- if ${IS_API_ENABLED} }}\n${new ApiChart(app, 'api').templates()}{{- end }}\n`,
     'hub.yaml': new HubChart(app, 'hub').templates(),
     'network-policies.yaml': `{{- if .Values.networkPolicy.enabled }}\n${new NetworkPolicyChart(app, 'policies').templates()}{{- end }}\n`,
+    'monitoring.yaml': monitoringTemplate(),
     'agent.yaml': `{{- if .Values.agent.enabled }}\n${new AgentChart(app, 'agent').templates()}{{- end }}\n`,
   }
 }
@@ -55,6 +57,8 @@ export function chartFiles(): Record<string, string> {
     'README.md': readmeFile(),
     'values.yaml': valuesFile(),
     'values.schema.json': valuesSchemaFile(),
+    ...dashboardFiles(),
+    'templates/_monitoring.tpl': read('text/_monitoring.tpl'),
     'templates/_helpers.tpl': read('text/_helpers.tpl'),
     'templates/_defaults.tpl': GENERATED_TEMPLATE + laterDefaultsTemplate(),
     'templates/_trainers.tpl': GENERATED_TEMPLATE + imagePatternTemplate(),

@@ -27,6 +27,9 @@ export const block = (path: ValuePath): string => encode({ blockOf: `.Values.${p
 /** Splices the items of a list-typed chart value into the enclosing list. */
 export const items = (path: ValuePath): string => encode({ itemsOf: `.Values.${path}` })
 
+/** Spread this into a map to splice in the fields of the map that the expression returns. The key is not printed. */
+export const fields = (expression: string): object => ({ [expression]: encode({ itemsOf: expression }) })
+
 /** The YAML map rendered by a helper in text/_helpers.tpl; the field is omitted when it is empty. */
 export const blockFrom = (helper: string): string => encode({ blockOf: `(include "${helper}" . | fromYaml)` })
 

@@ -43,6 +43,7 @@ const container: k8s.Container = {
     variable('TRIBUTARY_SIGNING_FOLDER', SIGNING_DIR),
     variable('TRIBUTARY_DATA_FOLDER', DATA_DIR),
     variable('TRIBUTARY_PUBLISHING_FOLDER', PUBLISHING_DIR),
+    variable('TRIBUTARY_ROUND_EXPORT_URI', action('include "tributary.roundExportUri" . | quote')),
     variable('TRIBUTARY_ALLOWED_SOURCES', action('join " " .Values.hub.allowedSources | quote')),
     variable('TRIBUTARY_SOURCE_SECRETS', action('.Values.hub.sourceSecrets | quote')),
     // Without `int`, Helm renders the value 1000000 from a values file as 1e+06.
@@ -163,6 +164,7 @@ export class HubChart extends TemplateChart {
       ...authorities,
       ...credentials('registries', 'hub.publish.registrySecret', 1),
       ...credentials('s3', 'hub.publish.s3Secret', 3),
+      ...credentials('rounds', 'hub.roundExport.s3Secret', 4),
       '/spec/persistentVolumeClaimRetentionPolicy': onlyIf(isPersistence('PersistentVolumeClaim'), {
         whenDeleted: action('ternary "Retain" "Delete" .Values.hub.persistence.keep'),
         whenScaled: 'Retain',

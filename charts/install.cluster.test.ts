@@ -2,6 +2,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { parseAllDocuments } from 'yaml'
+import { installOperatorCrds } from '#e2e/prometheus/operator-crds.ts'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { createKubectl, captureRejection, type Kubectl } from '#crds/testing/cluster.ts'
@@ -57,6 +59,34 @@ describe('rendered chart', () => {
       )
       expect(output).toContain('serverside-applied')
     }
+  })
+
+  it("enables monitoring only with the Prometheus Operator's CRDs, which accept its objects", async () => {
+    const podMonitors = { agents: true, agentTlsConfig: { serverName: 'agent' } }
+    const values = {
+      ...VALUES,
+      agent: { tls: { secretName: 'tls' } },
+      monitoring: { enabled: true, podMonitors },
+    }
+    const render = () =>
+      helm(
+        [
+          'template',
+          'tributary',
+          CHART,
+          '--dry-run=server',
+          '--show-only=templates/monitoring.yaml',
+          ...onCluster(),
+        ],
+        values,
+      )
+    expect(await captureRejection(render())).toContain("the cluster lacks the Prometheus Operator's CRDs")
+    await installOperatorCrds(kubectl)
+    const items = parseAllDocuments(await render()).map((document) => document.toJS() as unknown)
+    const apply = ['apply', '--dry-run=server', '--validate=strict', '--output=name', '--filename=-']
+    expect((await kubectl(apply, { apiVersion: 'v1', kind: 'List', items })).trim().split('\n')).toHaveLength(
+      6,
+    )
   })
 
   it('contains valid NetworkPolicies', async () => {
@@ -337,6 +367,7 @@ describe('uninstalling', () => {
     await install()
     await uninstall()
     expect(await left()).toEqual([
+      'customresourcedefinition.apiextensions.k8s.io/campaignrecords.tributary.dev',
       'customresourcedefinition.apiextensions.k8s.io/deviceprofiles.tributary.dev',
       'customresourcedefinition.apiextensions.k8s.io/edgemodels.tributary.dev',
       'customresourcedefinition.apiextensions.k8s.io/federatedrounds.tributary.dev',

@@ -1,6 +1,7 @@
 // Chart values for external connections: proxies, CAs, allowed model sources, export credentials, NetworkPolicies.
 import { z } from 'zod'
 import { ALL_SOURCES, SOURCE_PATTERN } from '#federation/storage/http/source-policy.ts'
+import { ROUND_EXPORT_URI } from '#hub/export/rounds/layout.ts'
 
 const httpProxy = (what: string) =>
   z
@@ -67,6 +68,23 @@ export const Publish = z
   .describe(
     'Credentials for spec.publishTo of EdgeModels, as Secrets in the release namespace. The hub exports only to servers listed in them. Changes apply within minutes, without a restart.',
   )
+
+export const RoundExport = z
+  .strictObject({
+    storageUri: z
+      .string()
+      .max(200)
+      .regex(new RegExp(`^$|${ROUND_EXPORT_URI.source}`))
+      .default('')
+      .describe(
+        'Bucket to which the hub writes the rounds of every campaign as JSON lines, such as s3://warehouse/tributary. Empty: none.',
+      ),
+    s3Secret: secret(
+      'Secret for storageUri, with the keys of hub.publish.s3Secret. EdgeModels cannot use it.',
+    ),
+  })
+  .prefault({})
+  .describe('Export of rounds for a data warehouse. Set both values or neither.')
 
 /** A list of Kubernetes structures, which the API server validates. */
 const KubernetesList = z.array(z.record(z.string(), z.unknown()))

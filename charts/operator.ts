@@ -3,7 +3,7 @@ import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { operatorProtection } from './agent-protection.ts'
 import { apiVariable, operatorApiPort } from './api.ts'
-import { action, plain, text } from './helm.ts'
+import { action, onlyIf, plain, text } from './helm.ts'
 import {
   fromPod,
   HEALTH_PORT,
@@ -45,10 +45,16 @@ const environment: k8s.EnvVar[] = [
   TOKEN_FILE,
   LOG_LEVEL,
   variable('TRIBUTARY_REQUEST_TIMEOUT_SECONDS', text('operator.requestTimeoutSeconds')),
+  variable('TRIBUTARY_CAMPAIGN_RECORD_LIMIT', text('operator.campaignRecordLimit')),
   variable('TRIBUTARY_LEASE_DURATION_SECONDS', text('operator.leaderElection.leaseDurationSeconds')),
   variable('TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS', action('include "tributary.renewDeadline" . | quote')),
   variable('TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS', text('operator.leaderElection.retryPeriodSeconds')),
 ]
+
+const objectMetricsVariable = onlyIf(
+  '.Values.monitoring.enabled',
+  variable('TRIBUTARY_OBJECT_METRICS', action('.Values.monitoring.objects | toJson | quote')),
+)
 
 const container: k8s.Container = {
   name: 'operator',
@@ -83,7 +89,7 @@ export class OperatorChart extends TemplateChart {
       },
     })
     this.fill(deployment, { '/spec/replicas': plain('operator.replicas'), ...podValues('operator') })
-    const variables = [...operatorProtection[ENVIRONMENT], apiVariable]
+    const variables = [...operatorProtection[ENVIRONMENT], apiVariable, objectMetricsVariable]
     this.append(deployment, { ...operatorProtection, ...operatorApiPort, [ENVIRONMENT]: variables })
   }
 }

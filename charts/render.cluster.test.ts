@@ -430,9 +430,17 @@ describe('container configuration', () => {
 
   it('mounts export credentials as optional Secrets', async () => {
     const publish = { registrySecret: 'our-registry', s3Secret: 'our-bucket' }
-    const { volumes, containers } = getPodSpec(await renderChart(withAddress({ hub: { publish } })), 'hub')
+    const roundExport = { storageUri: 's3://warehouse/tributary', s3Secret: 'our-warehouse' }
+    const { volumes, containers } = getPodSpec(
+      await renderChart(withAddress({ hub: { publish, roundExport } })),
+      'hub',
+    )
+    expect(containers[0]?.env).toContainEqual({
+      name: 'TRIBUTARY_ROUND_EXPORT_URI',
+      value: roundExport.storageUri,
+    })
     const folder = getEnvironment({ containers, volumes }, provided)['TRIBUTARY_PUBLISHING_FOLDER'] ?? ''
-    const mounts = { registries: publish.registrySecret, s3: publish.s3Secret }
+    const mounts = { registries: publish.registrySecret, s3: publish.s3Secret, rounds: roundExport.s3Secret }
     for (const [name, secretName] of Object.entries(mounts)) {
       expect(volumes).toContainEqual({ name, secret: { secretName, defaultMode: 0o440, optional: true } })
       const mount = { name, mountPath: `${folder}/${name}`, readOnly: true }
@@ -447,6 +455,11 @@ describe('helm template validation', () => {
       name: 'a missing hub.address',
       values: {},
       says: ['hub.address is required: host:port at which edge nodes reach the Service tributary-hub'],
+    },
+    {
+      name: 'a round export without a Secret',
+      values: withAddress({ hub: { roundExport: { storageUri: 's3://warehouse' } } }),
+      says: ['hub.roundExport.storageUri is set, but hub.roundExport.s3Secret is empty'],
     },
     {
       name: 'an address without a port',

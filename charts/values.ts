@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/common/kubernetes.ts'
 import { CollectorSettings } from '#operator/pods/collector-settings.ts'
 import { DEFAULT_ORPHAN_GRACE_SECONDS, MAX_ORPHAN_GRACE_SECONDS } from '#hub/settings.ts'
+import { Monitoring } from './monitoring/values.ts'
 import { protectionValues } from './protection-values.ts'
 import {
   AllowedSources,
@@ -12,6 +13,7 @@ import {
   NetworkPolicy,
   Proxy,
   Publish,
+  RoundExport,
 } from './network-values.ts'
 import { Trainers } from './trainer-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
@@ -63,6 +65,14 @@ const Operator = z
       .describe('Number of replicas. One is the leader; the others are on standby.'),
     leaderElection: LeaderElection,
     requestTimeoutSeconds: seconds(60).describe('Timeout of each API server request.'),
+    campaignRecordLimit: z
+      .int()
+      .min(1)
+      .max(10_000)
+      .default(50)
+      .describe(
+        'Ended CampaignRecords to keep per EdgeModel, and per namespace for campaigns without a model.',
+      ),
     ...pod({
       ...cloud,
       resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '512Mi' } },
@@ -134,6 +144,7 @@ const Hub = z
     allowedSources: AllowedSources,
     sourceSecrets: SourceSecrets,
     publish: Publish,
+    roundExport: RoundExport,
     orphanGraceSeconds: z
       .int()
       .min(0)
@@ -265,6 +276,7 @@ export const Values = z.strictObject({
   proxy: Proxy,
   authorities: Authorities,
   networkPolicy: NetworkPolicy,
+  monitoring: Monitoring,
   crds: z
     .strictObject({
       install: z.boolean().default(true).describe('If true, the chart installs and upgrades the CRDs.'),

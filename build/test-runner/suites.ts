@@ -18,6 +18,7 @@ const PYTHON = ['e2e/clients/main.ts']
 const BROKER = ['e2e/broker/main.ts']
 const GPU_DRIVER = ['e2e/gpu/main.ts']
 const API_SERVER = ['e2e/cluster/main.ts', 'tools', '--for', 'apiserver']
+const PROMETHEUS = ['e2e/prometheus/main.ts']
 const WHOLE_CLUSTER = ['e2e/cluster/main.ts', 'tools']
 const IMAGES = ['build/images/build.ts']
 const TRAINER_IMAGE = ['e2e/images/trainer/main.ts']
@@ -27,7 +28,7 @@ export const PREPARE_LIMIT_MINUTES = 45
 
 export const SUITES: readonly VitestSuite[] = [
   { name: 'unit', files: '**/*.test.ts', prepare: [PYTHON, BROKER, GPU_DRIVER], limitMinutes: 50 },
-  { name: 'cluster', files: '**/*.cluster.test.ts', prepare: [API_SERVER], limitMinutes: 30 },
+  { name: 'cluster', files: '**/*.cluster.test.ts', prepare: [API_SERVER, PROMETHEUS], limitMinutes: 30 },
   {
     name: 'e2e',
     files: '**/*.e2e.test.ts',

@@ -42,9 +42,22 @@ export async function helm(args: string[], values?: object): Promise<string> {
   return run(toolPath('helm'), [...args, '--values=-'], { input: JSON.stringify(values) })
 }
 
-export async function renderChart(values: object = { hub: { address: ADDRESS } }): Promise<Rendered[]> {
-  const output = await helm(['template', 'tributary', CHART, `--namespace=${NAMESPACE}`], values)
+export async function renderChart(
+  values: object = { hub: { address: ADDRESS } },
+  flags: string[] = [],
+): Promise<Rendered[]> {
+  const output = await helm(['template', 'tributary', CHART, `--namespace=${NAMESPACE}`, ...flags], values)
   return parseAllDocuments(output).map((document) => document.toJS() as Rendered)
+}
+
+/** Renders the chart, without its CRDs, with monitoring enabled and for a cluster that has the Prometheus Operator. */
+export async function renderMonitoring(monitoring: object = {}, others: object = {}): Promise<Rendered[]> {
+  const values = {
+    hub: { address: ADDRESS },
+    crds: { install: false },
+    monitoring: { enabled: true, ...monitoring },
+  }
+  return renderChart({ ...values, ...others }, ['--api-versions=monitoring.coreos.com/v1'])
 }
 
 export function find(objects: Rendered[], kind: string, name: string): Rendered {

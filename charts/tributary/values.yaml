@@ -47,6 +47,8 @@ operator:
     retryPeriodSeconds: 2
   # Timeout of each API server request.
   requestTimeoutSeconds: 60
+  # Ended CampaignRecords to keep per EdgeModel, and per namespace for campaigns without a model.
+  campaignRecordLimit: 50
   # Compute resources of the container.
   resources:
     # Guaranteed resources, such as cpu: 500m, memory: 256Mi.
@@ -127,6 +129,13 @@ hub:
     # Secret for all s3:// storageUris, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally
     # AWS_SESSION_TOKEN, AWS_REGION or AWS_DEFAULT_REGION (us-east-1), AWS_ENDPOINT_URL_S3 or
     # AWS_ENDPOINT_URL (for S3-compatible servers) and AWS_S3_ADDRESSING_STYLE. Empty: none.
+    s3Secret: ""
+  # Export of rounds for a data warehouse. Set both values or neither.
+  roundExport:
+    # Bucket to which the hub writes the rounds of every campaign as JSON lines, such as
+    # s3://warehouse/tributary. Empty: none.
+    storageUri: ""
+    # Secret for storageUri, with the keys of hub.publish.s3Secret. EdgeModels cannot use it. Empty: none.
     s3Secret: ""
   # How long nodes keep serving a model whose EdgeModel disappeared without the hub seeing a deletion, such
   # as after a restore. Its versions stay on the hub.
@@ -324,6 +333,60 @@ networkPolicy:
             cidr: ::/0
             except:
               - fe80::/10
+
+# Prometheus metrics, alerts and Grafana dashboards.
+monitoring:
+  # If true, the operator exports metrics of campaigns, models and profiles, and the other monitoring values
+  # apply.
+  enabled: false
+  # Labels of the PodMonitors and the PrometheusRule, for the selectors of your Prometheus, such as release:
+  # kube-prometheus-stack.
+  labels: {}
+  # Interval of scrapes and rule evaluations.
+  intervalSeconds: 30
+  # Metrics of campaigns, models and profiles.
+  objects:
+    # Number of campaigns, of models and of profiles that have metrics. Objects with a problem come first,
+    # and may exceed this limit tenfold.
+    maxObjects: 200
+    # If false, accuracy, loss and the other results of campaigns are omitted. Whoever may query Prometheus
+    # sees those of all namespaces.
+    campaignMetrics: true
+  # PodMonitors. They need the Prometheus Operator's CRDs.
+  podMonitors:
+    # If true, PodMonitors scrape the operator and the hub.
+    enabled: true
+    # If true, agents are scraped too. Prometheus must reach agent.port of the edge nodes, and stores over
+    # 100 series for each. No alert needs them.
+    agents: false
+    # The PodMonitor's tlsConfig for the agents. Required to scrape agents that have agent.tls.
+    agentTlsConfig: {}
+  # Alerts. They need the Prometheus Operator's CRDs.
+  alerts:
+    # If true, a PrometheusRule holds the alerts.
+    enabled: true
+    # Labels added to every alert, for routing.
+    labels: {}
+    # URL of your copy of docs/guides/runbook.md, for the annotation runbook_url. Empty: the annotation
+    # runbook names the file.
+    runbookUrl: ""
+    # How long the alert for a failed campaign, a rollback or data loss fires, and the period in which
+    # attempts are counted.
+    windowSeconds: 3600
+    # By alert name: enabled, forSeconds and severity.
+    overrides: {}
+  # Grafana dashboards.
+  dashboards:
+    # If true, two ConfigMaps hold dashboards for Grafana's sidecar.
+    enabled: true
+    # Namespace of the ConfigMaps. Empty: the release namespace.
+    namespace: ""
+    # Label that the sidecar selects.
+    label: grafana_dashboard
+    # Value of that label.
+    labelValue: "1"
+    # Annotations of the ConfigMaps, for example for a folder.
+    annotations: {}
 
 # The CustomResourceDefinitions.
 crds:

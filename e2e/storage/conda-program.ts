@@ -9,6 +9,8 @@ import { run, tryRun } from '#build/common/run.ts'
 const PROGRAMS = {
   weed: { name: 'seaweedfs', version: '4.18', plugins: [], probe: 'version' },
   oras: { name: 'oras', version: '1.2.3', plugins: [], probe: 'version' },
+  // Debian's build cannot discover Kubernetes pods.
+  prometheus: { name: 'prometheus', version: '2.34.0', plugins: [], probe: '--version' },
   duckdb: { name: 'duckdb-cli', version: '1.5.1', plugins: ['duckdb-extension-httpfs'], probe: '-version' },
 }
 const CLIENTS = ['micromamba', 'mamba', 'conda']

@@ -6,6 +6,7 @@ operator:
     renewDeadlineSeconds: 30
     retryPeriodSeconds: 2
   requestTimeoutSeconds: 60
+  campaignRecordLimit: 50
   priorityClassName: ""
 api:
   enabled: true
@@ -15,6 +16,9 @@ hub:
   sourceSecrets: true
   publish:
     registrySecret: ""
+    s3Secret: ""
+  roundExport:
+    storageUri: ""
     s3Secret: ""
   orphanGraceSeconds: 3600
   priorityClassName: ""
@@ -78,4 +82,27 @@ networkPolicy:
             cidr: ::/0
             except:
               - fe80::/10
+monitoring:
+  enabled: false
+  labels: {}
+  intervalSeconds: 30
+  objects:
+    maxObjects: 200
+    campaignMetrics: true
+  podMonitors:
+    enabled: true
+    agents: false
+    agentTlsConfig: {}
+  alerts:
+    enabled: true
+    labels: {}
+    runbookUrl: ""
+    windowSeconds: 3600
+    overrides: {}
+  dashboards:
+    enabled: true
+    namespace: ""
+    label: grafana_dashboard
+    labelValue: "1"
+    annotations: {}
 {{- end -}}

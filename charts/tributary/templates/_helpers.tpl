@@ -72,6 +72,16 @@ so a missing one was removed with null. */}}
 {{- $deadline -}}
 {{- end -}}
 
+{{- define "tributary.roundExportUri" -}}
+{{- if and .Values.hub.roundExport.storageUri (not .Values.hub.roundExport.s3Secret) -}}
+{{- fail "hub.roundExport.storageUri is set, but hub.roundExport.s3Secret is empty: name the Secret with the bucket's keys" -}}
+{{- end -}}
+{{- if and .Values.hub.roundExport.s3Secret (not .Values.hub.roundExport.storageUri) -}}
+{{- fail "hub.roundExport.s3Secret is set, but hub.roundExport.storageUri is empty: set it, such as to s3://warehouse/tributary" -}}
+{{- end -}}
+{{- .Values.hub.roundExport.storageUri -}}
+{{- end -}}
+
 {{/* Update strategy of the agent DaemonSets. */}}
 {{- define "tributary.agentUpdateStrategy" -}}
 type: {{ .Values.agent.updateStrategy }}

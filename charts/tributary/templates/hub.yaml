@@ -82,6 +82,8 @@ spec:
               value: /var/lib/tributary
             - name: TRIBUTARY_PUBLISHING_FOLDER
               value: /etc/tributary/publishing
+            - name: TRIBUTARY_ROUND_EXPORT_URI
+              value: {{ include "tributary.roundExportUri" . | quote }}
             - name: TRIBUTARY_ALLOWED_SOURCES
               value: {{ join " " .Values.hub.allowedSources | quote }}
             - name: TRIBUTARY_SOURCE_SECRETS
@@ -141,6 +143,11 @@ spec:
               mountPath: /etc/tributary/publishing/s3
               readOnly: true
             {{- end }}
+            {{- if .Values.hub.roundExport.s3Secret }}
+            - name: rounds
+              mountPath: /etc/tributary/publishing/rounds
+              readOnly: true
+            {{- end }}
             - mountPath: /etc/tributary/signing
               name: signing
               readOnly: true
@@ -184,6 +191,13 @@ spec:
         - name: s3
           secret:
             secretName: {{ .Values.hub.publish.s3Secret | quote }}
+            defaultMode: 288
+            optional: true
+        {{- end }}
+        {{- if .Values.hub.roundExport.s3Secret }}
+        - name: rounds
+          secret:
+            secretName: {{ .Values.hub.roundExport.s3Secret | quote }}
             defaultMode: 288
             optional: true
         {{- end }}

@@ -70,6 +70,8 @@ spec:
               value: {{ .Values.logLevel | quote }}
             - name: TRIBUTARY_REQUEST_TIMEOUT_SECONDS
               value: {{ .Values.operator.requestTimeoutSeconds | quote }}
+            - name: TRIBUTARY_CAMPAIGN_RECORD_LIMIT
+              value: {{ .Values.operator.campaignRecordLimit | quote }}
             - name: TRIBUTARY_LEASE_DURATION_SECONDS
               value: {{ .Values.operator.leaderElection.leaseDurationSeconds | quote }}
             - name: TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS
@@ -87,6 +89,10 @@ spec:
             {{- if .Values.api.enabled }}
             - name: TRIBUTARY_API_PORT
               value: "10250"
+            {{- end }}
+            {{- if .Values.monitoring.enabled }}
+            - name: TRIBUTARY_OBJECT_METRICS
+              value: {{ .Values.monitoring.objects | toJson | quote }}
             {{- end }}
           image: {{ include "tributary.image" (list .Values.image.operator .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.operator.pullPolicy }}
