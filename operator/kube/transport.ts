@@ -147,8 +147,13 @@ function sendRequest(
   })
 }
 
+/** Server-side apply parses JSON as YAML, which rejects these characters or folds them as line breaks. */
+const UNSAFE_IN_YAML = /[\u007f-\u009f\u2028\u2029\ufffe\uffff]/g
+
 function encodeBody(value: unknown): Uint8Array {
-  return value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value))
+  if (value instanceof Uint8Array) return value
+  const escape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  return Buffer.from(JSON.stringify(value).replaceAll(UNSAFE_IN_YAML, escape))
 }
 
 async function readBody(response: http.IncomingMessage, maxBytes: number): Promise<Buffer> {
