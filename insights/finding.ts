@@ -51,7 +51,7 @@ export interface Finding {
   command?: string | undefined
   /** RFC 3339. */
   since?: string | undefined
-  /** The largest group first. */
+  /** The most telling group first. */
   nodes: NodeGroup[]
   /** Other objects that suffer from this cause. */
   affected: Effect[]

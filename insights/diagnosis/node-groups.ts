@@ -11,27 +11,32 @@ export interface NodeProblem extends Problem {
   nodes: [NodeGroup]
 }
 
+type NodeIssues = readonly { node: string; reason: string; message: string }[]
+
 /** The most likely cause comes first. */
+export function groupNodes(issues: NodeIssues = []): NodeGroup[] {
+  const isWeak = ({ reason }: NodeGroup): number => Number(WEAK_REASONS.includes(reason))
+  return [...Map.groupBy(issues, ({ reason }) => reason)]
+    .map(([reason, members]) => ({
+      reason,
+      nodes: [...new Set(members.map(({ node }) => node))],
+      message: members[0]?.message ?? '',
+    }))
+    .sort((a, b) => isWeak(a) - isWeak(b) || b.nodes.length - a.nodes.length)
+}
+
 export function listNodeProblems(
-  issues: readonly { node: string; reason: string; message: string }[] | undefined = [],
+  issues: NodeIssues | undefined = [],
   table: Readonly<Record<string, Advice>>,
   fallbackCommand: string,
 ): NodeProblem[] {
-  const groups = [...Map.groupBy(issues, ({ reason }) => reason)].map(([reason, members]) => ({
-    reason,
-    nodes: members.map(({ node }) => node),
-    message: members[0]?.message ?? '',
-  }))
-  const isWeak = ({ reason }: NodeGroup): number => Number(WEAK_REASONS.includes(reason))
-  return groups
-    .sort((a, b) => isWeak(a) - isWeak(b) || b.nodes.length - a.nodes.length)
-    .map((group) => {
-      const { reason, nodes } = group
-      const advice =
-        findAdvice(table, reason) ??
-        warning('The pod reports a problem.', 'Follow the message.', fallbackCommand)
-      const count = `${issues.length >= MAX_LISTED ? 'at least ' : ''}${countOf(nodes.length, 'node')}`
-      const cause = `On ${count}, ${advice.cause.charAt(0).toLowerCase()}${advice.cause.slice(1)}`
-      return { reason, advice: { ...advice, cause }, nodes: [group] }
-    })
+  return groupNodes(issues).map((group) => {
+    const { reason, nodes } = group
+    const advice =
+      findAdvice(table, reason) ??
+      warning('The pod reports a problem.', 'Follow the message.', fallbackCommand)
+    const count = `${issues.length >= MAX_LISTED ? 'at least ' : ''}${countOf(nodes.length, 'node')}`
+    const cause = `On ${count}, ${advice.cause.charAt(0).toLowerCase()}${advice.cause.slice(1)}`
+    return { reason, advice: { ...advice, cause }, nodes: [group] }
+  })
 }

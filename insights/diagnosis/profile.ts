@@ -1,11 +1,12 @@
 // Diagnoses a DeviceProfile.
-import type { Finding } from '../finding.ts'
+import type { Finding, NodeGroup } from '../finding.ts'
 import type { Profile } from '../snapshot.ts'
 import { critical, info } from './advice/advice.ts'
 import { COLLECTOR_LOGS, DESCRIBE_PROFILE, PROFILE_ADVICE } from './advice/profiles.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
 import { type Context, createScope, escalate, findRoot, toHubOrOwnSymptom, toNeighborKey } from './context.ts'
 import { MODEL_BLOCKERS } from './model.ts'
+import { groupNodes } from './node-groups.ts'
 import { countOf, type Problem, type Scope, type Symptom, toFinding, toSymptom } from './symptom.ts'
 
 /** A large fleet always has some nodes offline. */
@@ -15,7 +16,10 @@ export function diagnoseProfile(profile: Profile, context: Context): Symptom[] {
   const { metadata, spec, status } = profile
   const models = [...(spec.actuators ?? []).map(({ model }) => model), ...listOfferedModels(profile)]
   const scope = createScope('DeviceProfile', metadata, context, { model: models[0] })
-  const problems = listProblems(status?.conditions, PROFILE_ADVICE, DESCRIBE_PROFILE)
+  const problems = listProblems(status?.conditions, PROFILE_ADVICE, DESCRIBE_PROFILE).map((problem) => ({
+    ...problem,
+    nodes: listNodes(profile, [problem.reason]),
+  }))
   const symptoms = problems.map((problem) => followToModel(scope, problem, models, context))
   const collecting = symptoms[problems.findIndex(({ type }) => type === 'Collecting')]
   const offline = checkOfflineNodes(profile)
@@ -24,6 +28,13 @@ export function diagnoseProfile(profile: Profile, context: Context): Symptom[] {
   if (!failSafe) return symptoms
   // The fail-safe finding already gives this profile's own cause.
   return [failSafe, ...symptoms.filter((each) => each !== collecting || each.root.object !== scope.object)]
+}
+
+function listNodes({ status }: Profile, reasons: string[]): NodeGroup[] {
+  const issues = status?.problemNodes?.filter(({ reason }) => reasons.includes(reason))
+  return groupNodes(
+    issues?.map((each) => ({ ...each, message: [each.source ?? [], each.message].flat().join(': ') })),
+  )
 }
 
 const listOfferedModels = ({ spec }: Profile): string[] =>
@@ -39,8 +50,8 @@ function followToModel(scope: Scope, problem: ConditionProblem, models: string[]
   return toSymptom(scope, problem, root && escalate(root, problem.advice.severity))
 }
 
-function checkOfflineNodes({ status }: Profile): Problem | undefined {
-  const { matchedNodes = 0, readyNodes = matchedNodes } = status ?? {}
+function checkOfflineNodes(profile: Profile): Problem | undefined {
+  const { matchedNodes = 0, readyNodes = matchedNodes } = profile.status ?? {}
   const offline = matchedNodes - readyNodes
   if (offline <= 0) return undefined
   const advice = info(
@@ -49,19 +60,20 @@ function checkOfflineNodes({ status }: Profile): Problem | undefined {
     'kubectl get nodes',
   )
   const isMany = offline > matchedNodes * TOLERATED_OFFLINE_SHARE
-  return { reason: 'NodesNotReady', advice: isMany ? { ...advice, severity: 'Warning' } : advice }
+  const nodes = listNodes(profile, ['NodeUnreachable', 'NodeNotReady'])
+  return { reason: 'NodesNotReady', nodes, advice: isMany ? { ...advice, severity: 'Warning' } : advice }
 }
 
 /** Always a finding of its own, even if the cause is elsewhere: machines have stopped. */
-function checkFailSafe({ status }: Profile, scope: Scope, cause: Finding | undefined): Symptom | undefined {
-  const count = status?.failSafeDevices
+function checkFailSafe(profile: Profile, scope: Scope, cause: Finding | undefined): Symptom | undefined {
+  const count = profile.status?.failSafeDevices
   if (!count) return undefined
   const advice = critical(
     `Actuators have put ${countOf(count, 'device')} into fail-safe, because predictions stopped.`,
     'Check that the devices still send readings, and that their nodes serve EdgeModel {model}.',
     COLLECTOR_LOGS,
   )
-  const problem = { reason: 'ActuatorInFailSafe', advice }
+  const problem = { reason: 'ActuatorInFailSafe', advice, nodes: listNodes(profile, ['FailSafe']) }
   // Actuators do not depend on the hub.
   if (!cause || cause.object.kind === 'Hub') return toSymptom(scope, problem)
   const own = toFinding(scope, problem)
@@ -69,6 +81,7 @@ function checkFailSafe({ status }: Profile, scope: Scope, cause: Finding | undef
   return toSymptom(scope, problem, {
     ...own,
     cause: `${own.cause} ${cause.cause}`,
+    nodes: [...own.nodes, ...cause.nodes],
     detail,
     next,
     command,

@@ -158,3 +158,20 @@ function describePod({ metadata, status = {} }: SystemPod): string {
   const waiting = status.containerStatuses?.[0]?.state?.waiting?.reason
   return waiting ? `is not running: ${waiting}` : 'is not Ready'
 }
+
+export type Health = 'Up' | 'Down' | 'Unknown'
+
+/** Unknown if nothing points to an outage, but the user may not read the pods or the lease. */
+export function getSystemHealth(
+  { system = {} }: FleetSnapshot,
+  findings: readonly Finding[],
+): { hub: Health; operator: Health } {
+  const rate = (outage: string, isVisible: boolean): Health => {
+    if (findings.some(({ reason }) => reason === outage)) return 'Down'
+    return isVisible ? 'Up' : 'Unknown'
+  }
+  return {
+    hub: rate('HubUnreachable', listPods(system, 'hub').length > 0),
+    operator: rate('OperatorDown', system.lease !== undefined),
+  }
+}

@@ -1,0 +1,172 @@
+import { describe, expect, it } from 'vitest'
+import { containerRound, statisticsRound } from '#crds/testing/manifests.ts'
+import { type CampaignSource, pairCampaigns } from '../campaign-source.ts'
+import { buildCurve } from '../curve.ts'
+import { sanitize, toSafeJson } from '../sanitize.ts'
+import type { Campaign } from '../snapshot.ts'
+import { at, campaign, metadata, record, round, rounds } from '../testing/objects.ts'
+import { compareCampaigns } from './compare.ts'
+import { comparisonToCsv } from './csv.ts'
+
+const inStatus = (...numbers: number[]) => ({
+  history: numbers.map((number) => {
+    const { metrics, completedAt } = round(number)
+    return { round: number, updates: 3, wanted: 3, samples: 300, evaluations: 3, metrics, completedAt }
+  }),
+})
+const recorded = (of: Campaign, logged = rounds(3)): CampaignSource => ({
+  campaign: of,
+  record: record(of, logged),
+})
+const learning = (learningRate: number) => ({
+  training: { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD', learningRate } },
+})
+
+describe('a curve', () => {
+  it('continues the record with the rounds that only the status has', () => {
+    const curve = buildCurve({ campaign: campaign(inStatus(5, 4, 3)), record: record(campaign(), rounds(3)) })
+    expect(
+      curve.points.map(({ round: number, seconds, totalBytes }) => [number, seconds, totalBytes]),
+    ).toEqual([
+      [1, 10, 3000],
+      [2, 20, 6000],
+      [3, 30, 9000],
+      [4, 40, undefined],
+      [5, 50, undefined],
+    ])
+  })
+
+  it('counts the rounds that were thinned out, and keeps their bytes', () => {
+    const comparison = compareCampaigns([{ record: record(campaign(), rounds(1000)) }])
+    const [{ curve, bytes } = { curve: buildCurve({}), bytes: 0 }] = comparison.campaigns
+    expect([curve.rounds, curve.points.length + curve.omitted, bytes]).toEqual([1000, 1000, 3_000_000])
+    expect(comparison.notes).toEqual([
+      `digits shows ${curve.points.length} of 1000 rounds; the others were thinned out or lost.`,
+    ])
+  })
+})
+
+it('pairs a record only with the campaign that it belongs to', () => {
+  const old = { ...campaign(), metadata: metadata('digits', { uid: 'aaaaaaaa-1' }) }
+  const reused = { ...campaign(), metadata: metadata('digits', { uid: 'bbbbbbbb-2' }) }
+  const kept = record(old, rounds(1))
+  const restored = { ...reused, status: { record: kept.metadata.name } }
+  const elsewhere = { ...old, metadata: { ...old.metadata, namespace: 'plant' } }
+  expect(pairCampaigns([restored], [kept])).toEqual([{ campaign: restored, record: kept }])
+  const sources = pairCampaigns([reused, elsewhere], [kept])
+  expect(sources).toEqual([{ campaign: reused }, { campaign: elsewhere }, { record: kept }])
+  expect(compareCampaigns(sources).campaigns.map(({ label, deleted }) => [label, deleted])).toEqual([
+    ['city/digits@bbbbbbbb', false],
+    ['plant/digits', false],
+    ['city/digits@aaaaaaaa', true],
+  ])
+})
+
+describe('a comparison', () => {
+  it('lists only the settings that differ, also between a campaign and a record', () => {
+    const deleted = {
+      record: record(
+        campaign({}, { ...learning(0.5), until: { metric: 'loss', patience: 2 } }, 'b'),
+        rounds(3),
+      ),
+    }
+    const { settings, notes } = compareCampaigns([recorded(campaign({}, learning(0.1), 'a')), deleted])
+    expect(settings).toEqual([
+      { path: 'training.optimizer.learningRate', values: ['0.1', '0.5'] },
+      { path: 'until.metric', values: [null, 'loss'] },
+      { path: 'until.patience', values: [null, '2'] },
+    ])
+    expect(notes).toEqual([])
+  })
+
+  it("finds the best round in each metric's direction, also for a trainer's own", () => {
+    const metrics = [{ name: 'map', reportAs: 'mAP', better: 'Higher' }, { name: 'constructor' }]
+    const own = campaign({}, containerRound({}, { metrics }).spec)
+    const logged = [2, 3, 1].map((value, index) =>
+      round(index + 1, { metrics: { mAP: value, loss: value, constructor: value } }),
+    )
+    expect(compareCampaigns([recorded(own, logged), recorded(campaign({}, {}, 'b'))]).metrics).toEqual([
+      {
+        name: 'loss',
+        better: 'Lower',
+        values: [{ last: 1, best: { round: 3, value: 1 } }, expect.anything()],
+      },
+      { name: 'accuracy', better: 'Higher', values: [null, { last: 0.75, best: { round: 3, value: 0.75 } }] },
+      { name: 'constructor', values: [{ last: 1 }, null] },
+      { name: 'mAP', better: 'Higher', values: [{ last: 1, best: { round: 2, value: 3 } }, null] },
+    ])
+  })
+
+  it("never holds a trainer's secrets, and says which settings it left out", () => {
+    const withConfig = (config: object, name: string) =>
+      recorded(campaign({}, containerRound({}, { config }).spec, name))
+    const comparison = compareCampaigns([
+      withConfig({ apiKey: 'hunter2', lr: 'auto' }, 'a'),
+      withConfig({ apiKey: 'x', lr: '1' }, 'b'),
+    ])
+    expect(JSON.stringify(comparison)).not.toContain('hunter2')
+    expect(comparison.settings).toEqual([
+      { path: 'trainer.container.config.lr', values: ['(not recorded)', '1'] },
+    ])
+    expect(comparison.notes).toEqual([expect.stringContaining('trainer.container.config.apiKey')])
+  })
+
+  it('says what limits it', () => {
+    const statistics = campaign({}, statisticsRound().spec, 'counts')
+    const partial = recorded(campaign({}, {}, 'restarted'), [
+      round(1, { partialTotals: true, metrics: { loss: 1 } }),
+    ])
+    expect(
+      compareCampaigns([{ campaign: campaign(inStatus(12, 11)) }, { campaign: statistics }, partial]).notes,
+    ).toEqual([
+      'The tasks differ: Training, Statistics.',
+      'The data sets or losses differ, so equal metric names may not measure the same thing.',
+      'digits shows 2 of 12 rounds; no record has the earlier ones.',
+      'digits has no byte counts, which only a CampaignRecord holds.',
+      'counts has not finished a round.',
+      'restarted has no accuracy.',
+      'The bytes of restarted are a lower bound: the hub did not count all rounds.',
+    ])
+  })
+})
+
+describe('CSV', () => {
+  const comparison = compareCampaigns([recorded(campaign(), [round(1, { metrics: { r2: -0.25 } })])])
+  const withSetting = (value: string): string => {
+    const row =
+      comparisonToCsv({ ...comparison, settings: [{ path: 'x', values: [value] }] }).split('\r\n')[1] ?? ''
+    return row.slice(row.indexOf(',-0.25,') + 7)
+  }
+
+  it('has one row per round, in which a negative metric is a number', () => {
+    expect(comparisonToCsv(comparison).split('\r\n')).toEqual([
+      'namespace,campaign,uid,round,completedAt,seconds,bytes,totalBytes,updates,wanted,samples,trainingLoss,metrics.r2',
+      `city,digits,uid-digits,1,${at(10)},10,3000,3000,3,3,300,,-0.25`,
+      '',
+    ])
+  })
+
+  it.each([
+    ['=1+1', "'=1+1"],
+    ['+1', "'+1"],
+    ['-1+1', "'-1+1"],
+    ['@SUM(A1)', "'@SUM(A1)"],
+    ['\t=1', "' =1"],
+    ['\r\n=1', "' =1"],
+    ['＝1', "'＝1"],
+    ['a;=1', `"a;'=1"`],
+    ['a",=1', '"a"",=1"'],
+    ['-1.5e-7', '-1.5e-7'],
+    ['a-b', 'a-b'],
+    ['\u001b[2J', String.raw`\u001b[2J`],
+  ])('writes %j as %s', (value, cell) => {
+    expect(withSetting(value)).toBe(cell)
+  })
+})
+
+it('escapes what could control a terminal, and JSON keeps its value', () => {
+  const text = 'a\u001b]0;b\u0007\u009b2J\u007f\u202e\u2028\r\nç日本'
+  expect(sanitize(text)).toBe(String.raw`a\u001b]0;b\u0007\u009b2J\u007f\u202e\u2028 ` + 'ç日本')
+  expect(toSafeJson({ text })).toMatch(/^[\n -~ç日本]+$/)
+  expect(JSON.parse(toSafeJson({ text }))).toEqual({ text })
+})

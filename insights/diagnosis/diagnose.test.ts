@@ -1,0 +1,530 @@
+import { describe, expect, it } from 'vitest'
+import { REASONS } from '#crds/reasons.ts'
+import { profileWithSensor } from '#crds/testing/manifests.ts'
+import { type RoundState, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import type { Observation } from '#operator/federated-round/types.ts'
+import {
+  aCampaign,
+  aHubState,
+  aNode,
+  aParticipant,
+  aPod,
+  aRoundState,
+  T0,
+} from '#operator/testing/builders.ts'
+import type { Campaign, FleetSnapshot } from '../snapshot.ts'
+import {
+  at,
+  campaign,
+  condition,
+  fleet,
+  metadata,
+  model,
+  NOW,
+  profile,
+  reconciled,
+  system,
+  systemPod,
+} from '../testing/objects.ts'
+import { diagnose, findingsFor } from './diagnose.ts'
+
+const NODES = ['a', 'b', 'c']
+const DAY_MS = 86_400_000
+const HUB_AWAY = { hub: { kind: 'unreachable', message: 'connection refused' } } as const
+const HEALTHY = [condition('Ready', 'True', 'AllAgentsUpdated'), condition('Admitted', 'True', 'Admitted')]
+
+/** One line per finding: severity, reason, where the cause is, and what it affects. */
+function summarize(changes: Partial<FleetSnapshot>): string[] {
+  return diagnose(fleet(changes)).map(({ severity, reason, object, affected }) =>
+    [
+      severity,
+      reason,
+      object.kind,
+      ...affected.map((effect) => `> ${effect.object.name} ${effect.reason}`),
+    ].join(' '),
+  )
+}
+
+function inRound(failures: Record<string, string>, round: Partial<RoundState> = {}): Partial<Observation> {
+  const participants = NODES.map((node) =>
+    aParticipant(node, { failureReason: failures[node] ?? '', failureMessage: `report of ${node}` }),
+  )
+  return {
+    hub: aHubState({ current: aRoundState(round), participants }),
+    pods: NODES.map((node) => aPod(node)),
+  }
+}
+
+const all = (reason: string): Record<string, string> =>
+  Object.fromEntries(NODES.map((node) => [node, reason]))
+const short = (attempt: number, received = 0) => ({
+  phase: Phase.SHORT,
+  attempt,
+  received,
+  closedUnixMs: T0 + 9000,
+})
+const notAdmitted = (reason: string, message = '') =>
+  model([
+    condition('Ready', 'False', reason, message),
+    condition('Admitted', 'False', reason, message),
+    condition('RolledOut', 'False', 'Admitting'),
+    condition('Stalled', 'True', reason, message),
+  ])
+const waitsForModel = (admitted: 'NotYet' | 'Refused') =>
+  reconciled({ model: { uid: 'uid-model', admitted, message: 'no', agents: [] } })
+
+it('finds nothing in a healthy fleet, with or without access to the installation', () => {
+  const objects = { campaigns: [reconciled(inRound({})), reconciled({}, 'new')], models: [model(HEALTHY)] }
+  expect(summarize(objects)).toEqual([])
+  expect(summarize({ ...objects, system: system() })).toEqual([])
+})
+
+it('gives every problem reason of every kind exactly one finding', () => {
+  const build = {
+    FederatedRound: (conditions: typeof HEALTHY) => ({ campaigns: [campaign({ conditions })] }),
+    EdgeModel: (conditions: typeof HEALTHY) => ({ models: [model(conditions)] }),
+    DeviceProfile: (conditions: typeof HEALTHY) => ({ profiles: [profile({ conditions })] }),
+  }
+  for (const kind of ['FederatedRound', 'EdgeModel', 'DeviceProfile'] as const)
+    for (const [reason, row] of Object.entries<{ conditions: readonly string[] }>(REASONS[kind]))
+      for (const type of row.conditions) {
+        const own = condition(type, type === 'Failed' && 'meaning' in row ? 'True' : 'False', reason)
+        const findings = diagnose(fleet(build[kind]([{ ...own, type: 'Ready' }, own])))
+        expect(
+          findings.map((finding) => finding.reason),
+          `${kind} ${type}`,
+        ).toEqual('meaning' in row ? [reason] : [])
+      }
+})
+
+describe('a campaign and its model', () => {
+  it.each([
+    ['NotYet', 'SourceUnreachable', 'Critical SourceUnreachable EdgeModel > digits ModelNotReady'],
+    ['NotYet', 'AwaitingPush', 'Warning AwaitingPush EdgeModel > digits ModelNotReady'],
+    ['NotYet', 'Admitting', 'Info Admitting EdgeModel > digits ModelNotReady'],
+    ['Refused', 'ModelRefused', 'Critical ModelRefused EdgeModel > digits ModelRefused'],
+    ['NotYet', 'HubDataLost', 'Critical HubDataLost Hub > digits HubDataLost > digits ModelNotReady'],
+  ] as const)('that is admitted: %s, because of %s, have one cause', (admitted, reason, expected) => {
+    expect(summarize({ campaigns: [waitsForModel(admitted)], models: [notAdmitted(reason)] })).toEqual([
+      expected,
+    ])
+  })
+
+  it('says that a failed campaign must be recreated after the model is corrected', () => {
+    const [finding] = diagnose(
+      fleet({ campaigns: [waitsForModel('Refused')], models: [notAdmitted('ModelRefused')] }),
+    )
+    expect(finding?.command).toBe('kubectl edit em -n city digits')
+    expect(finding?.affected[0]?.next).toContain('apply it again')
+  })
+
+  it('does not blame a model of another namespace', () => {
+    const other = { ...notAdmitted('ModelRefused'), metadata: metadata('digits', { namespace: 'plant' }) }
+    expect(summarize({ campaigns: [waitsForModel('NotYet')], models: [other] })).toEqual([
+      'Critical ModelRefused EdgeModel',
+      'Info ModelNotReady FederatedRound',
+    ])
+  })
+})
+
+describe('a campaign without enough nodes', () => {
+  const empty = profile({
+    matchedNodes: 0,
+    readyNodes: 0,
+    conditions: [condition('Ready', 'False', 'NoNodesMatched')],
+  })
+
+  it('blames the profile that matches none, also after the campaign has timed out', () => {
+    const late = aCampaign({ startDeadlineSeconds: 1 }, { status: { waitingSince: at(0) } })
+    const campaigns = [reconciled({ nodes: [] }), reconciled({ nodes: [], campaign: late }, 'late')]
+    expect(summarize({ campaigns, profiles: [empty] })).toEqual([
+      'Critical NoNodesMatched DeviceProfile > digits NotEnoughNodes > late StartDeadlineExceeded',
+    ])
+    expect(summarize({ profiles: [empty] })).toEqual(['Warning NoNodesMatched DeviceProfile'])
+  })
+
+  it("blames the campaign's own selector if the profile has nodes", () => {
+    const participants = { profiles: ['gateway'], nodeSelector: { matchLabels: { site: 'south' } } }
+    const [finding] = diagnose(fleet({ campaigns: [reconciled({ campaign: aCampaign({ participants }) })] }))
+    expect(finding?.cause).toContain('spec.participants.nodeSelector excludes every node')
+  })
+
+  it('names the unreachable nodes once for all campaigns of the profile', () => {
+    const nodes = [aNode('a'), aNode('b', { ready: 'Unknown' }), aNode('c', { ready: 'Unknown' })]
+    const campaigns = ['one', 'two'].map((name) => reconciled({ nodes }, name))
+    const changes = { campaigns, profiles: [profile({ readyNodes: 1 })] }
+    expect(summarize(changes)).toEqual([
+      'Critical NodesNotReady DeviceProfile > one NotEnoughNodes > two NotEnoughNodes',
+    ])
+    expect(diagnose(fleet(changes))[0]?.nodes).toMatchObject([
+      { reason: 'NodeUnreachable', nodes: ['b', 'c'] },
+    ])
+  })
+
+  it('blames cordoned nodes, which the profile counts as Ready', () => {
+    const nodes = NODES.map((name) => aNode(name, { unschedulable: true }))
+    expect(summarize({ campaigns: [reconciled({ nodes })] })).toEqual([
+      'Critical NodeNotReady FederatedRound',
+    ])
+  })
+
+  it('treats a few offline nodes of a large fleet as normal', () => {
+    expect(summarize({ profiles: [profile({ matchedNodes: 1000, readyNodes: 990 })] })).toEqual([
+      'Info NodesNotReady DeviceProfile',
+    ])
+  })
+})
+
+describe('failing nodes', () => {
+  const unreadable = all('DatasetUnreadable')
+
+  it.each([
+    ['one node fails', inRound({ a: 'DatasetUnreadable' }), 'Warning', 'DatasetUnreadable'],
+    ['the quorum is out of reach', inRound(unreadable), 'Critical', 'DatasetUnreadable'],
+    ['the round waits to be repeated', inRound(unreadable, short(1)), 'Critical', 'RetryingRound'],
+    ['the round is repeated', inRound(unreadable, { attempt: 2 }), 'Critical', 'RetryingRound'],
+    ['the campaign has failed', inRound(unreadable, short(3)), 'Critical', 'QuorumNotReached'],
+  ])('names an unreadable data set and its path when %s', (_, observed, severity, effect) => {
+    const campaigns = [reconciled(observed)]
+    expect(summarize({ campaigns })).toEqual([
+      `${severity} DatasetUnreadable DeviceProfile > digits ${effect}`,
+    ])
+    expect(diagnose(fleet({ campaigns }))[0]?.next).toContain('/srv/digits.csv')
+  })
+
+  it('prefers one failure to many nodes that were only late', () => {
+    const [finding] = diagnose(
+      fleet({ campaigns: [reconciled(inRound({ c: 'TrainingDiverged' }, short(3)))] }),
+    )
+    expect(finding).toMatchObject({
+      reason: 'TrainingDiverged',
+      nodes: [{ nodes: ['c'] }, { reason: 'Late' }],
+    })
+    expect(finding?.cause).toMatch(/^The campaign has failed\. On 1 node, the loss/)
+  })
+
+  it('blames the strategy if the failed round had its quorum', () => {
+    const [finding] = diagnose(fleet({ campaigns: [reconciled(inRound({}, short(4, 2)))] }))
+    expect(finding?.cause).toContain('strategy cannot merge')
+  })
+
+  it('gives pods two minutes to start', () => {
+    const hub = aHubState({ current: aRoundState({ deadlineUnixMs: T0 + 600_000 }) })
+    const campaigns = [reconciled({ hub })]
+    expect(summarize({ campaigns })).toEqual(['Info PodPending FederatedRound'])
+    expect(summarize({ campaigns, now: NOW + 180_000 })).toEqual(['Warning PodPending FederatedRound'])
+  })
+})
+
+describe('the hub', () => {
+  const away = model([condition('Admitted', 'Unknown', 'HubUnreachable')], {
+    agents: [{ node: 'a', version: 1, reason: 'ModelUnusable', message: 'stale' }],
+  })
+
+  it('is one finding for 200 campaigns, and each of them leads to it', () => {
+    const one = reconciled(HUB_AWAY)
+    const campaigns = Array.from({ length: 200 }, (_, index) => ({
+      ...one,
+      metadata: metadata(`run-${index}`),
+    }))
+    const findings = diagnose(fleet({ campaigns, models: [away] }))
+    expect(findings).toMatchObject([
+      { reason: 'HubUnreachable', object: { kind: 'Hub' }, affected: { length: 201 } },
+    ])
+    expect(findingsFor(findings, { kind: 'FederatedRound', namespace: 'city', name: 'run-7' })).toEqual(
+      findings,
+    )
+  })
+
+  const crashed = (reason: string) =>
+    systemPod('hub', {
+      containerStatuses: [
+        {
+          state: { waiting: { reason: 'CrashLoopBackOff' } },
+          lastState: { terminated: { reason, exitCode: 137 } },
+        },
+      ],
+    })
+  const pending = systemPod('hub', {
+    conditions: [{ type: 'PodScheduled', status: 'False', message: 'unbound claim' }],
+  })
+
+  it.each([
+    ['crashes', [crashed('Error')], /CrashLoopBackOff.*exit code 137.*-n fl .*--previous/],
+    ['runs out of memory', [crashed('OOMKilled')], /hub\.resources\.limits\.memory/],
+    ['cannot be scheduled', [pending], /cannot be scheduled: unbound claim/],
+    ['is missing', [], /has no pod.*describe statefulset -n fl/],
+    ['is Ready', [systemPod('hub')], /network policies/],
+  ])('is explained by its pod, which %s', (_, hubs, expected) => {
+    const findings = diagnose(
+      fleet({ models: [away], system: system({ pods: [...hubs, systemPod('operator')] }) }),
+    )
+    expect(findings.map(({ detail, next, command }) => [detail, next, command].join(' '))).toEqual([
+      expect.stringMatching(expected),
+    ])
+  })
+
+  it('is known to be down before any status says so', () => {
+    const pods = [crashed('Error'), systemPod('operator')]
+    expect(summarize({ models: [model(HEALTHY)], system: system({ pods }) })).toEqual([
+      'Critical HubUnreachable Hub > digits StatusStale',
+    ])
+  })
+
+  it("has one finding for a full disk, apart from an edge controller's", () => {
+    const full = reconciled(inRound({}, { reason: 'DiskFull', message: '0 MiB free' }))
+    const zoned = campaign(
+      { conditions: [condition('ControllersAvailable', 'False', 'DiskFull')] },
+      {},
+      'zoned',
+    )
+    const models = [model([...HEALTHY, condition('StorageAvailable', 'False', 'VolumeAlmostFull')])]
+    expect(summarize({ models })).toEqual(['Warning VolumeAlmostFull Hub > digits VolumeAlmostFull'])
+    expect(summarize({ campaigns: [full, zoned], models })).toEqual([
+      'Critical DiskFull Hub > digits VolumeAlmostFull > digits DiskFull',
+      'Critical DiskFull FederatedRound',
+    ])
+  })
+})
+
+describe('the operator', () => {
+  const running = reconciled(inRound({}))
+  const unseen: Campaign = { ...campaign(), status: { observedGeneration: -1 } }
+  const later = NOW + 300_000
+
+  it.each([
+    ['its lease has expired', system({}, -60), true],
+    ['it has no pod, before the lease expires', system({ pods: [systemPod('hub')] }, 0), true],
+    [
+      'it never started',
+      system({ lease: undefined, pods: [systemPod('hub'), systemPod('operator', {})] }),
+      true,
+    ],
+    ['a renewal is late', system({}, 0), false],
+    ['it runs outside the cluster', system({ pods: [] }), false],
+    ['the lease was read a while ago', system({ readAt: T0 - 59_000 }, -60), false],
+  ])('when %s', (_, state, isDown) => {
+    const expected = isDown ? ['Critical OperatorDown Operator > digits StatusStale'] : []
+    expect(summarize({ campaigns: [running], profiles: [], system: state })).toEqual(expected)
+  })
+
+  it('is suspected from an ignored object if the lease cannot be read', () => {
+    expect(summarize({ campaigns: [unseen] })).toEqual(['Info NotReconciled FederatedRound'])
+    expect(summarize({ campaigns: [unseen], now: later })).toEqual([
+      'Critical OperatorDown Operator > digits NotReconciled',
+    ])
+    expect(summarize({ campaigns: [unseen], now: later, system: system({}, 320) })).toEqual([
+      'Warning NotReconciled FederatedRound',
+    ])
+  })
+
+  it("dates an ignored edit by the object's managed fields", () => {
+    const edited = (seconds: number) => ({
+      ...model(HEALTHY),
+      metadata: metadata('digits', {
+        generation: 2,
+        managedFields: [{ time: at(seconds) }, { time: at(319), subresource: 'status' }],
+      }),
+    })
+    expect(summarize({ models: [edited(310)], now: later })).toEqual(['Info NotReconciled EdgeModel'])
+    expect(summarize({ models: [edited(100)], now: later })[0]).toContain('OperatorDown')
+  })
+
+  it('is the cause of a stuck campaign if it is down', () => {
+    const changes = { campaigns: [running], profiles: [], now: later }
+    expect(summarize(changes)).toEqual(['Critical CampaignStuck FederatedRound'])
+    expect(summarize({ ...changes, system: system() })).toEqual([
+      'Critical OperatorDown Operator > digits CampaignStuck',
+    ])
+  })
+
+  it('leaves a round without a deadline twice its time', () => {
+    const campaigns = [reconciled(inRound({}, { phase: Phase.MERGING }))]
+    expect(summarize({ campaigns, now: T0 + 180_000 })).not.toContain('Critical CampaignStuck FederatedRound')
+    expect(summarize({ campaigns, now: T0 + 200_000 })).toContain('Critical CampaignStuck FederatedRound')
+  })
+})
+
+describe('old failures', () => {
+  const failed = reconciled(inRound(all('TrainingDiverged'), short(3)))
+  const another = (seconds: number, spec: object = {}): Campaign => ({
+    ...campaign({}, spec),
+    metadata: metadata('next', { creationTimestamp: at(seconds) }),
+  })
+
+  it.each([
+    ['a campaign of the same model started afterwards', [another(15)], NOW, 'Info'],
+    ['it ran beside another campaign', [another(5)], NOW, 'Critical'],
+    [
+      'the later campaign trains another model',
+      [another(15, { modelRef: { name: 'other' } })],
+      NOW,
+      'Critical',
+    ],
+    ['the later campaign is suspended', [another(15, { suspend: true })], NOW, 'Critical'],
+    ['it is two days old', [], NOW + 2 * DAY_MS, 'Warning'],
+  ])('are rated by whether %s', (_, others, now, severity) => {
+    expect(summarize({ campaigns: [failed, ...others], now })).toEqual([
+      `${severity} TrainingDiverged FederatedRound`,
+    ])
+  })
+
+  it('do not keep a finding open on the hub', () => {
+    const campaigns = [campaign({ conditions: [condition('Failed', 'True', 'HubDataLost')] })]
+    expect(summarize({ campaigns })).toEqual(['Critical HubDataLost Hub > digits HubDataLost'])
+    expect(summarize({ campaigns: [...campaigns, another(15)] })).toEqual(['Info HubDataLost FederatedRound'])
+  })
+
+  it('include the warnings of a completed campaign', () => {
+    const conditions = [
+      condition('Complete', 'True', 'RoundsDone'),
+      condition('BetterThanBaseline', 'False', 'NoBetterThanBaseline'),
+    ]
+    const campaigns = [
+      campaign({
+        conditions: [...conditions, condition('ParticipantsAvailable', 'False', 'NotEnoughNodes')],
+      }),
+    ]
+    expect(summarize({ campaigns })).toEqual(['Warning NoBetterThanBaseline FederatedRound'])
+    expect(summarize({ campaigns, now: NOW + 2 * DAY_MS })).toEqual([
+      'Info NoBetterThanBaseline FederatedRound',
+    ])
+  })
+})
+
+describe('a rollout', () => {
+  const rollout = { stableVersion: 1, heldNodes: 0 }
+  const gateFailed = condition('GatesPassed', 'False', 'GateFailed')
+
+  it.each([
+    [
+      'version 2 failed errorRate on a: measured 40 %',
+      'Warning',
+      'Version 2 failed the gate errorRate. Its nodes have rolled back to version 1.',
+    ],
+    [
+      'version 2 failed on 1 node (a ModelUnusable); maxFailedNodes is 0',
+      'Warning',
+      'more nodes than maxFailedNodes',
+    ],
+    ['version 2 was aborted by spec.rollout.abort', 'Info', 'Version 2 was aborted on request.'],
+    ['in the words of a newer hub', 'Warning', 'The version failed and was rolled back.'],
+  ])('explains the rollback "%s"', (message, severity, cause) => {
+    const conditions = [
+      condition('Ready', 'True', 'RolledBack', message),
+      condition('RolledOut', 'False', 'RolledBack', message),
+      gateFailed,
+    ]
+    expect(diagnose(fleet({ models: [model(conditions, { rollout })] }))).toMatchObject([
+      { reason: 'RolledBack', severity, detail: message, cause: expect.stringContaining(cause) as string },
+    ])
+  })
+
+  it('says what a stuck step waits for', () => {
+    const conditions = [
+      condition('RolledOut', 'False', 'ProgressDeadlineExceeded'),
+      condition('GatesPassed', 'Unknown', 'NoMeasurements'),
+    ]
+    expect(diagnose(fleet({ models: [model(conditions)] })).map(({ cause }) => cause)).toEqual([
+      expect.stringMatching(/stuck.*no measurements/),
+    ])
+  })
+
+  it("names the agents' failure, not the more frequent wait", () => {
+    const agents = ['NotLoadedYet', 'NotLoadedYet', 'ModelUnusable'].map((reason, index) => ({
+      node: `n${index}`,
+      version: 1,
+      reason,
+      message: '',
+    }))
+    expect(
+      summarize({ models: [model([condition('RolledOut', 'False', 'AgentsFailing')], { agents })] }),
+    ).toEqual(['Critical ModelUnusable EdgeModel'])
+  })
+})
+
+describe('actuators in fail-safe', () => {
+  const { spec } = profileWithSensor()
+  const problemNodes = [{ node: 'a', source: 'signals', reason: 'FailSafe', message: '2 devices' }]
+  const stopped = (reason: string) =>
+    profile(
+      {
+        failSafeDevices: 2,
+        problemNodes,
+        conditions: [condition('Collecting', 'False', reason, 'evidence')],
+      },
+      spec,
+    )
+
+  it("are one finding with the collector's problem", () => {
+    expect(diagnose(fleet({ profiles: [stopped('SourceUnreachable')] }))).toMatchObject([
+      {
+        ...{ severity: 'Critical', reason: 'ActuatorInFailSafe', detail: 'evidence' },
+        cause: expect.stringMatching(/2 devices into fail-safe.*broker/) as string,
+        nodes: [{ nodes: ['a'], message: 'signals: 2 devices' }],
+      },
+    ])
+  })
+
+  it('lead to the model that is not served', () => {
+    const models = [{ ...notAdmitted('AwaitingPush'), metadata: metadata('traffic') }]
+    const changes = { profiles: [stopped('AgentUnreachable')], models }
+    expect(summarize(changes)).toEqual([
+      'Critical AwaitingPush EdgeModel > gateway AgentUnreachable',
+      'Critical ActuatorInFailSafe DeviceProfile',
+    ])
+    expect(diagnose(fleet(changes))[1]?.command).toContain('push -n city traffic')
+  })
+})
+
+describe('reasons of a newer operator', () => {
+  it.each([
+    [[condition('Failed', 'True', 'Novel', 'do this')], 'Critical'],
+    [
+      [condition('Progressing', 'False', 'Novel', 'do this'), condition('Stalled', 'True', 'Novel')],
+      'Critical',
+    ],
+    [[condition('NewCheck', 'False', 'constructor', 'do this')], 'Warning'],
+  ])('quote the message: %j', (conditions, severity) => {
+    expect(diagnose(fleet({ campaigns: [campaign({ conditions })] }))).toMatchObject([
+      { severity, detail: 'do this', command: 'kubectl describe fr -n city digits' },
+    ])
+  })
+
+  it('are no problem in a healthy condition', () => {
+    const conditions = [
+      condition('NewCheck', 'True', 'Fine'),
+      condition('Failed', 'False', 'Fine'),
+      condition('Complete', 'False', 'Soon'),
+    ]
+    expect(summarize({ campaigns: [campaign({ conditions })] })).toEqual([])
+  })
+
+  it('are shown for nodes too', () => {
+    expect(summarize({ campaigns: [reconciled(inRound({ a: 'Novel' }))] })).toEqual([
+      'Warning Novel FederatedRound',
+    ])
+  })
+})
+
+it('reads each object a bounded number of times, however large the fleet is', () => {
+  const countReads = (size: number): number => {
+    let reads = 0
+    const bases = [
+      reconciled(HUB_AWAY),
+      reconciled(inRound(all('DatasetUnreadable'), short(3))),
+      waitsForModel('NotYet'),
+    ]
+    const count = <T extends object>(object: T): T =>
+      new Proxy(object, { get: (target, key) => (reads++, Reflect.get(target, key)) })
+    const names = Array.from({ length: size }, (_, index) => `run-${index}`)
+    const campaigns = names.flatMap((name) =>
+      bases.map((base, index) => count({ ...base, metadata: metadata(`${name}-${index}`) })),
+    )
+    const models = names.map((name) => count(model(HEALTHY, {}, name)))
+    const profiles = names.map((name) => count({ ...profile(), metadata: metadata(name) }))
+    diagnose(fleet({ campaigns, models, profiles }))
+    return reads
+  }
+  expect(countReads(200)).toBeLessThan(10.5 * countReads(20))
+})

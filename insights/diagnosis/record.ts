@@ -1,0 +1,20 @@
+// Explains the failure of a campaign that was deleted. Its record has the reason, but no message and no nodes.
+import type { CampaignRecord } from '../campaign-source.ts'
+import type { Finding } from '../finding.ts'
+import { findAdvice, info } from './advice/advice.ts'
+import { CAMPAIGN_ADVICE } from './advice/campaigns.ts'
+import { toFinding } from './symptom.ts'
+
+export function diagnoseRecord({ metadata, spec }: CampaignRecord): Finding[] {
+  const { namespace = '' } = metadata
+  const { campaign, outcome, reason = 'Failed', endedAt } = spec
+  if (outcome !== 'Failed') return []
+  const advice = info(
+    findAdvice(CAMPAIGN_ADVICE, reason)?.cause ?? 'The campaign has failed.',
+    'No action is needed: the campaign was deleted. Its record keeps the rounds that it finished.',
+    'kubectl tributary compare -n {namespace} {name}',
+  )
+  const values = { namespace, name: metadata.name, model: campaign.model, dataset: campaign.spec.dataset }
+  const object = { kind: 'FederatedRound', namespace, name: campaign.name } as const
+  return [toFinding({ object, values }, { reason, advice, since: endedAt })]
+}
