@@ -111,7 +111,7 @@ build: deps ## Bundle the operator, the edge agent and the tributary CLI into di
 package: deps ## Build the self-contained npm package of the tributary CLI into dist/
 	node build/release/main.ts package
 
-release: deps ## Build the release into dist/release: chart, images, CLI, device archives and SBOM
+release: deps ## Build the release into dist/release: chart, images, CLI, device archives, krew manifest and SBOM [RELEASE_URL=https://host/path]
 	node build/release/main.ts
 
 publish: deps ## Build the release and push its images and chart: REGISTRY=host/path [CA_FILE=ca.pem] [PLAIN_HTTP=1] [FROM=dist/release]

@@ -15,6 +15,6 @@ if (process.argv[2] === 'package') {
   process.stdout.write(`${await buildNpmPackage(dist, progress)}\n`)
 } else {
   const dir = path.join(dist, 'release')
-  await buildRelease(dir, progress)
+  await buildRelease(dir, progress, process.env['RELEASE_URL'])
   process.stdout.write(`${dir}\n`)
 }

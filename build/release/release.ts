@@ -13,6 +13,7 @@ import { images, type ImageName } from '../images/bundle.ts'
 import type { Architecture } from '../images/platform.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 import { buildArchive } from './archive/archive.ts'
+import { validateReleaseUrl, writeKrewManifest } from './krew.ts'
 import { generateSbom, type Commit } from './sbom.ts'
 import { buildNpmPackage } from './npm-package.ts'
 
@@ -29,19 +30,22 @@ export const releaseFiles = {
   sums: 'SHA256SUMS',
 } as const
 
-/** Replaces the contents of `folder`. */
-export async function buildRelease(folder: string, progress: Progress): Promise<void> {
+/** Replaces the contents of `folder`. `url` is where its files will be downloaded from. */
+export async function buildRelease(folder: string, progress: Progress, url = ''): Promise<void> {
+  validateReleaseUrl(url)
   const commit = await readCleanCommit()
   await rm(folder, { recursive: true, force: true })
   await mkdir(folder, { recursive: true })
   const into = (name: string): string => path.join(folder, name)
+  const archives = new Map<Architecture, string>()
   for (const architecture of architectures) {
     await buildImages(architecture, progress)
-    await buildArchive(folder, architecture, progress)
+    archives.set(architecture, await buildArchive(folder, architecture, progress))
     for (const image of images) {
       await copyFile(imageArchive(image, architecture), into(releaseFiles.image(image, architecture)))
     }
   }
+  await writeKrewManifest(folder, archives, url)
   await writeFile(into(releaseFiles.images), images.map((image) => `${imageReference(image)}\n`).join(''))
   await rename(await buildNpmPackage(folder, progress), into(releaseFiles.tool))
   await packChart(into(releaseFiles.chart))
