@@ -2,6 +2,8 @@
 import { Command, Option } from 'commander'
 import packageDescription from '../package.json' with { type: 'json' }
 import { createCheckCommand } from './check/command.ts'
+import { createCompareCommand } from './compare/command.ts'
+import { createCompleteCommand, createCompletionCommand } from './completion/command.ts'
 import { createDashboardCommand } from './dashboard/command.ts'
 import { createDataCommand } from './data/command.ts'
 import { createExportCommand } from './export/command.ts'
@@ -13,9 +15,11 @@ import { createRolloutCommand } from './rollout/command.ts'
 import { createRunCommand } from './run/command.ts'
 import { createServeCommand } from './serve/command.ts'
 import { createSimulateCommand } from './simulate/command.ts'
+import { createStatusCommand } from './status/command.ts'
 import type { Dependencies } from './dependencies.ts'
 import { createVersionsCommand } from './versions/command.ts'
 import { createWatchCommand } from './watch/command.ts'
+import { createWhyCommand } from './why/command.ts'
 
 export function createProgram(dependencies: Dependencies): Command {
   const program = new Command('tributary')
@@ -26,6 +30,9 @@ export function createProgram(dependencies: Dependencies): Command {
   program.addCommand(createNewCommand())
   program.addCommand(createRunCommand(dependencies))
   program.addCommand(createSimulateCommand(dependencies))
+  program.addCommand(createStatusCommand(dependencies))
+  program.addCommand(createWhyCommand(dependencies))
+  program.addCommand(createCompareCommand())
   program.addCommand(createWatchCommand(dependencies))
   program.addCommand(createDashboardCommand(dependencies))
   program.addCommand(createRolloutCommand())
@@ -37,6 +44,8 @@ export function createProgram(dependencies: Dependencies): Command {
   program.addCommand(createCheckCommand())
   program.addCommand(createModelCommand())
   program.addCommand(createDataCommand())
+  program.addCommand(createCompletionCommand())
+  program.addCommand(createCompleteCommand(program, dependencies), { hidden: true })
   for (const command of program.commands) inheritVersionFlag(program, command)
   return program
 }

@@ -36,6 +36,11 @@ it('creates an example, validates its manifest and inspects its model', async ()
   expect(await tributary('model', 'inspect', 'looked-into/model.onnx')).toContain('learns')
 })
 
+it('installs the program that completes `kubectl tributary`', async () => {
+  const searchPath = `${home}/installed/bin:${home}/bin:${SYSTEM_PATH}`
+  expect(await runAsUser(searchPath, ['kubectl_complete-tributary', 'why', '-o', ''])).toBe('json\n:4\n')
+})
+
 it('ships tributary-fl, and copies it into an example with a trainer', async () => {
   await tributary('new', 'flower')
   expect(await tributary('check', 'flower')).toMatch(/^On a cluster, the chart must allow the trainer/)

@@ -50,7 +50,7 @@ async function stagePackage(staged: string, progress: Progress): Promise<void> {
   }
   // The native builds for both architectures would add 18 MB.
   await copySharp(program, 'wasm')
-  for (const file of ['bin/tributary.mjs', 'LICENSE', 'README.md']) {
+  for (const file of ['bin/tributary.mjs', 'bin/kubectl-complete.mjs', 'LICENSE', 'README.md']) {
     await cp(path.join(checkoutFolder, file), path.join(staged, file))
   }
   const { name, version, description, license, type, engines, bin } = packageDescription

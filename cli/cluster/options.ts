@@ -26,10 +26,15 @@ export function addReaderOptions(command: Command): Command {
 }
 
 /** Accepts `-o=json`, as kubectl does. */
-export function addOutputOption(command: Command, formats: readonly string[]): Command {
-  const option = new Option('-o, --output <format>', 'output format').choices(formats)
+export function addOutputOption(command: Command, formats: readonly string[], description: string): Command {
+  const option = new Option('-o, --output <format>', description).choices(formats)
   const validate = option.parseArg?.bind(option)
   return command.addOption(option.argParser((text) => validate?.(stripLeadingEquals(text), text)))
+}
+
+export function addFailOnOption(command: Command): Command {
+  const description = 'exit with status 3 if there is a finding of this severity or worse'
+  return command.addOption(new Option('--fail-on <severity>', description).choices(['critical', 'warning']))
 }
 
 /** kubectl accepts `-n=plant` for `-n plant`. */

@@ -1,4 +1,5 @@
 // Formats objects as `kubectl get` prints them.
+import { sanitize } from '#insights/sanitize.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { getCells } from './columns.ts'
 
@@ -10,7 +11,9 @@ export function formatTable(objects: readonly KubeObject[], now: number): string
   return alignColumns([header, ...rows.map((row) => row.map(({ text }) => text))])
 }
 
-export function alignColumns(lines: readonly (readonly string[])[]): string {
+/** Cells may hold any text from the cluster. */
+export function alignColumns(rows: readonly (readonly string[])[]): string {
+  const lines = rows.map((cells) => cells.map(sanitize))
   const widths = (lines[0] ?? []).map((_, column) =>
     Math.max(...lines.map((cells) => cells[column]?.length ?? 0)),
   )

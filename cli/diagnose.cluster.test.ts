@@ -1,0 +1,328 @@
+// Runs status, why, compare and completion against a real API server. Most run in this process, which is faster.
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { type AddressInfo, createServer } from 'node:net'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { run } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
+import { renderChart } from '#charts/testing/helm.ts'
+import { GROUP } from '#crds/common/names.ts'
+import { createKubectl, installCrds, type Kubectl } from '#crds/testing/cluster.ts'
+import { minimalModel, minimalRound } from '#crds/testing/manifests.ts'
+import { type ApiServer, startApiServer } from '#e2e/cluster/api-server.ts'
+import type { Comparison } from '#insights/comparison/comparison.ts'
+import { campaign, condition, metadata, record, rounds } from '#insights/testing/objects.ts'
+import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
+import { campaignRecords, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { events, leases, namespaces } from '#operator/kube/resources.ts'
+import { ClusterReader } from './cluster/reader.ts'
+import { complete } from './completion/complete.ts'
+import { listNames } from './completion/names.ts'
+import { SCRIPTS } from './completion/scripts.ts'
+import { createProgram } from './program.ts'
+import type { FleetSummary } from './status/summary.ts'
+import type { Explanation } from './why/explanation.ts'
+
+const LAUNCHER = fileURLToPath(new URL('../bin/tributary.mjs', import.meta.url))
+const HOSTILE = 'not ONNX \u001b]0;title\u0007\u009b2J\nCritical: forged'
+/** This machine's clock is a day ahead of the cluster's. */
+const DEPENDENCIES = {
+  entry: new URL(import.meta.url),
+  environment: {},
+  now: () => Date.now() + 86_400_000,
+  random: () => 0,
+}
+const VIEWER = ['--as', 'viewer', '-n', 'plant']
+
+let server: ApiServer
+let kubectl: Kubectl
+let reader: ClusterReader
+
+async function create(
+  type: ResourceType<KubeObject>,
+  namespace: string,
+  object: object,
+  status?: object,
+): Promise<string> {
+  const { apiVersion, kind } = type
+  const { name } = (object as KubeObject).metadata
+  const ref = { apiVersion, kind, metadata: { name, ...(namespace && { namespace }) } }
+  const created = await reader.client.create(type, { ...object, ...ref })
+  if (status)
+    await reader.client.applyStatus(type, { ...ref, ...{ status: { observedGeneration: 1, ...status } } })
+  return created.metadata.uid ?? ''
+}
+
+async function createRecord(namespace: string, name: string, uid: string, status = {}): Promise<void> {
+  const of = { ...campaign(status, { rounds: 5, completion: {} }), metadata: metadata(name, { uid }) }
+  await create(campaignRecords, namespace, record(of, rounds(3)))
+}
+
+async function renewLease(agoMs: number): Promise<void> {
+  const renewTime = new Date(Date.now() - agoMs).toISOString().replace('Z', '000Z')
+  const { apiVersion, kind } = leases
+  const lease = { apiVersion, kind, metadata: { name: 'tributary-operator', namespace: 'fl' } }
+  await reader.client.apply(leases, { ...lease, spec: { renewTime, leaseDurationSeconds: 600 } })
+}
+
+beforeAll(async () => {
+  server = await startApiServer()
+  kubectl = createKubectl(server)
+  reader = new ClusterReader({ kubeconfig: server.kubeconfig, requestTimeout: 60 })
+  await installCrds(kubectl)
+  for (const name of ['plant', 'city', 'fl']) await create(namespaces, '', { metadata: { name } })
+  // No controller aggregates roles here, so the viewer is bound to the parts of `view`.
+  const roles = (await renderChart()).filter(
+    ({ metadata: { labels } }) => labels?.['rbac.authorization.k8s.io/aggregate-to-view'],
+  )
+  await kubectl(['apply', '--filename=-'], { apiVersion: 'v1', kind: 'List', items: roles })
+  for (const role of ['system:aggregate-to-view', ...roles.map((each) => each.metadata.name)])
+    await kubectl(['create', 'rolebinding', role, `--clusterrole=${role}`, '--user=viewer', '-n', 'plant'])
+  await renewLease(0)
+
+  const unreachable = condition('Admitted', 'False', 'SourceUnreachable', HOSTILE)
+  const modelUid = await create(edgeModels, 'plant', minimalModel(), {
+    phase: 'Waiting',
+    conditions: [unreachable],
+  })
+  const waiting = { phase: 'Waiting', conditions: [condition('ModelReady', 'False', 'ModelNotReady')] }
+  await create(federatedRounds, 'plant', minimalRound(), waiting)
+  await create(federatedRounds, 'plant', minimalRound({}, 'second'), waiting)
+  await create(events, 'plant', {
+    ...{
+      metadata: { name: 'warning' },
+      type: 'Warning',
+      reason: 'ActionFailed',
+      note: 'the write failed',
+      action: 'Write',
+    },
+    ...{
+      reportingController: 'tributary.dev/test',
+      reportingInstance: 'test',
+      eventTime: '2026-01-01T00:00:00.000000Z',
+    },
+    regarding: { kind: 'EdgeModel', namespace: 'plant', name: 'digits', uid: modelUid },
+  })
+  await createRecord('plant', 'gone', 'cccccccc-3', {
+    conditions: [condition('Failed', 'True', 'MergeDiverged')],
+  })
+  const done = { phase: 'Completed', conditions: [condition('Complete', 'True', 'RoundsDone')] }
+  await createRecord(
+    'city',
+    'traffic',
+    await create(federatedRounds, 'city', minimalRound({}, 'traffic'), done),
+  )
+  await createRecord('city', 'traffic', 'aaaaaaaa-1')
+}, 300_000)
+
+afterAll(async () => {
+  reader.client.close()
+  await server.stop()
+})
+
+async function tributary(
+  command: string,
+  ...args: string[]
+): Promise<{ status: number; out: string; errors: string }> {
+  const result = { out: '', errors: '' }
+  const capture = (stream: NodeJS.WriteStream, into: keyof typeof result) =>
+    vi.spyOn(stream, 'write').mockImplementation((text, done?: unknown) => {
+      result[into] += String(text)
+      if (typeof done === 'function') (done as () => void)()
+      return true
+    })
+  const spies = [capture(process.stdout, 'out'), capture(process.stderr, 'errors')]
+  try {
+    await createProgram(DEPENDENCIES).parseAsync([command, `--kubeconfig=${server.kubeconfig}`, ...args], {
+      from: 'user',
+    })
+    return { ...result, status: Number(process.exitCode ?? 0) }
+  } finally {
+    process.exitCode = undefined
+    for (const spy of spies) spy.mockRestore()
+  }
+}
+
+describe('status', () => {
+  it("shows the root cause once, and judges the lease by the cluster's clock", async () => {
+    const { status, out } = await tributary('status', '-A')
+    expect(status).toBe(0)
+    expect(out).toContain('All namespaces: 1 critical, 0 warnings.\nHub: Unknown. Operator: Up.')
+    expect(out).toContain('Critical: SourceUnreachable in em/digits -n plant')
+    expect(out).toMatch(/^plant +second +Waiting .* SourceUnreachable$/m)
+    expect(out).toMatch(/^city +traffic +Completed/m)
+  })
+
+  it('exits with 3 only if asked, and only for findings in the namespace', async () => {
+    expect((await tributary('status', '-n', 'plant', '--fail-on', 'critical')).status).toBe(3)
+    expect((await tributary('status', '-n', 'city', '--fail-on', 'warning')).status).toBe(0)
+  })
+
+  it('works with view in one namespace, and shows no other', async () => {
+    const summary = JSON.parse((await tributary('status', ...VIEWER, '-o=json')).out) as FleetSummary
+    expect(summary).toMatchObject({ operator: 'Unknown', findings: [{ reason: 'SourceUnreachable' }] })
+    expect(summary.campaigns.map(({ name }) => name).sort()).toEqual(['digits', 'second'])
+    expect((await tributary('status', '--as', 'viewer', '-A')).errors).toMatch(
+      /forbidden.*use --namespace\n$/,
+    )
+    expect((await tributary('status', '--as', 'viewer', '-n', 'city')).errors).toContain(
+      'role view in namespace city',
+    )
+  })
+})
+
+describe('why', () => {
+  it('follows a campaign to its model, and prints no control character', async () => {
+    const { out } = await tributary('why', 'second', ...VIEWER)
+    expect(out).toMatch(/^Critical: SourceUnreachable in em\/digits/m)
+    expect(out).toContain('Effect:   fr/second has ModelNotReady')
+    expect(out).toContain('Run:      kubectl edit em -n plant digits')
+    expect(out).toContain(String.raw`not ONNX \u001b]0;title\u0007\u009b2J Critical: forged`)
+    expect(out).toMatch(/^[\n -~]+$/)
+  })
+
+  it.each([
+    ['digits', ['FederatedRound', 'EdgeModel']],
+    ['em/digits', ['EdgeModel']],
+    ['edgemodel.tributary.dev/digits', ['EdgeModel']],
+    ['campaign/digits', ['FederatedRound']],
+  ])('explains every object that %s names', async (name, kinds) => {
+    const { out } = await tributary('why', name, ...VIEWER, '-o', 'json')
+    const { objects, findings, events: warnings } = JSON.parse(out) as Explanation
+    expect(objects.map(({ kind }) => kind)).toEqual(kinds)
+    expect(findings.map(({ detail }) => detail)).toEqual([HOSTILE])
+    expect(warnings.map(({ reason }) => reason)).toEqual(kinds.includes('EdgeModel') ? ['ActionFailed'] : [])
+    expect(out).toMatch(/^[\n -~]+$/)
+  })
+
+  it('explains a campaign of which only the record is left', async () => {
+    const { out } = await tributary('why', 'gone', ...VIEWER)
+    expect(out).toMatch(/^fr\/gone: deleted\. .* Failed after 3 rounds/)
+    expect(out).toContain('infinite or NaN')
+  })
+
+  it.each([
+    [['digist', ...VIEWER], 'no campaign, model or profile digist in namespace plant; did you mean digits?'],
+    [['em/second', ...VIEWER], 'no EdgeModel second in namespace plant; did you mean fr/second?'],
+    [['traffic', '-n', 'plant'], 'no campaign, model or profile traffic in namespace plant; try -n city'],
+    [['traffic', ...VIEWER], 'no campaign, model or profile traffic in namespace plant'],
+    [
+      ['plant/digits'],
+      'unknown kind "plant"; expected one of fr, em, devprof, crec. For a namespace, use --namespace',
+    ],
+    [['a,b=c'], '"a,b=c" is not a name; expected NAME or KIND/NAME'],
+  ])('helps with %j', async (args, message) => {
+    expect(await tributary('why', ...args)).toEqual({ status: 1, out: '', errors: `tributary: ${message}\n` })
+  })
+
+  it('finds the expired lease in any namespace', async () => {
+    await renewLease(700_000)
+    const { out, status } = await tributary('why', 'operator', '--fail-on=critical')
+    await renewLease(0)
+    expect(status).toBe(3)
+    expect(out).toMatch(/^operator: Down\n\nCritical: OperatorDown .*kubectl describe deployment -n fl /s)
+  })
+})
+
+describe('compare', () => {
+  const NAMES = ['traffic', 'traffic@aaaa', 'plant/gone', '-n', 'city']
+
+  it('compares a campaign, an earlier one of that name, and a record in another namespace', async () => {
+    const { out, errors } = await tributary('compare', ...NAMES, '-o', 'json')
+    const { campaigns, settings } = JSON.parse(out) as Comparison
+    expect(campaigns.map(({ label, deleted, curve }) => [label, deleted, curve.rounds])).toEqual([
+      [expect.stringMatching(/^city\/traffic@\w{8}$/), false, 3],
+      ['city/traffic@aaaaaaaa', true, 3],
+      ['plant/gone', true, 3],
+    ])
+    expect(settings).toEqual([{ path: 'rounds', values: ['3', '5', '5'] }])
+    expect(errors).toContain('note: using the newest campaign named traffic; earlier ones: traffic@aaaaaaaa')
+  })
+
+  it.each([
+    ['table', /^rounds +3 +5 +5$/m],
+    ['csv', /^namespace,.*\r\n(\w+,.*\r\n){9}$/],
+    ['html', /^<!doctype html>.*plant\/gone/s],
+  ])('writes %s', async (format, expected) => {
+    expect((await tributary('compare', ...NAMES, '-o', format)).out).toMatch(expected)
+  })
+
+  it.each([
+    [['gone', 'secnod'], 'did you mean second?'],
+    [['gone', 'gone-ccccccc3'], 'gone-ccccccc3 names a campaign that is already in the list'],
+    [['gone@0'], 'choose from gone@cccccccc'],
+    [['gone', 'city/traffic'], 'role view in namespace city'],
+    [['a/b/c'], 'expected NAME, NAMESPACE/NAME or NAME@UID'],
+    [Array.from('abcdefghijk'), 'got 11 campaigns; compare at most 10'],
+    [['gone', '-o', 'csv', '--by', 'time'], 'apply only to the table'],
+  ])('rejects %j', async (args, message) => {
+    const { status, errors } = await tributary('compare', ...args, ...VIEWER)
+    expect([status, errors]).toEqual([1, expect.stringContaining(message)])
+  })
+})
+
+describe('completion', () => {
+  it.each([
+    ['why -n plant ', 'digits second'],
+    ['why -n plant em/', 'em/digits'],
+    ['compare -n plant digits ', 'gone second'],
+    ['compare city/', 'city/traffic'],
+    ['status -n pl', 'plant'],
+    ['status --as viewer -n ', ''],
+  ])('completes "%s" from the cluster', async (line, expected) => {
+    const [command = '', ...words] = line.split(' ')
+    const all = [command, '--kubeconfig', `'${server.kubeconfig}'`, ...words]
+    expect(
+      (await complete(createProgram(DEPENDENCIES), all, listNames)).split('\n').slice(0, -2).join(' '),
+    ).toBe(expected)
+  })
+
+  it('is called by kubectl', async () => {
+    const bin = join(server.folder, 'bin')
+    await mkdir(bin)
+    await writeFile(join(bin, 'kubectl-tributary'), `#!/bin/sh\nexec node '${LAUNCHER}' "$@"\n`, {
+      mode: 0o755,
+    })
+    await writeFile(join(bin, 'kubectl_complete-tributary'), SCRIPTS.kubectl, { mode: 0o755 })
+    const environment = {
+      PATH: `${bin}:${dirname(process.execPath)}:/usr/bin:/bin`,
+      KUBECONFIG: server.kubeconfig,
+    }
+    const words = ['__complete', 'tributary', 'why', '-n', 'plant', 's']
+    expect(await run(toolPath('kubectl'), words, { environment })).toBe('second\n:4\n')
+  })
+})
+
+describe('bad conditions', () => {
+  it('ends quietly when the reader of its output has gone', async () => {
+    const pipeline = `{ "$@" 2>&3; echo "status $?" >&3; } 3>&4 | true`
+    const command = [process.execPath, LAUNCHER, 'status', '-A', `--kubeconfig=${server.kubeconfig}`]
+    expect(await run('sh', ['-c', `{ ${pipeline}; } 4>&1`, 'sh', ...command])).toBe('status 0\n')
+  })
+
+  it('fails on an API server that is silent, and on one that is gone', async () => {
+    const silent = createServer((socket) => socket.resume())
+    await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve))
+    const url = `https://127.0.0.1:${(silent.address() as AddressInfo).port}`
+    const file = join(server.folder, 'silent.yaml')
+    await writeFile(file, (await readFile(server.kubeconfig, 'utf8')).replace(server.url, url))
+    const status = () => tributary('status', `--kubeconfig=${file}`, '--request-timeout=1s')
+    expect((await status()).errors).toContain(`the API server at ${url} did not respond within 1 s`)
+    await new Promise((resolve) => silent.close(resolve))
+    expect((await status()).errors).toMatch(/^tributary: cannot read from the API server at .*ECONNREFUSED/)
+  })
+
+  it('works on a cluster without CampaignRecords, and says what it lacks', async () => {
+    await kubectl(['delete', 'crd', `campaignrecords.${GROUP}`])
+    const { status, errors } = await tributary('compare', 'digits', 'second', '-n', 'plant')
+    expect([status, errors]).toEqual([
+      0,
+      expect.stringMatching(/^note: only the last ten rounds.*no kind CampaignRecord/),
+    ])
+    expect((await tributary('why', 'gone', '-n', 'plant')).errors).toContain(
+      'deleted campaigns were not searched',
+    )
+    expect((await tributary('status', '-A')).status).toBe(0)
+  })
+})

@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest'
+import { API_VERSION } from '#crds/common/names.ts'
+import { REASONS } from '#crds/reasons.ts'
+import { campaign, condition, metadata, model, NOW, profile } from '#insights/testing/objects.ts'
+import type { Fleet } from '../cluster/fleet.ts'
+import { formatStatus } from './format.ts'
+import { summarizeFleet } from './summary.ts'
+
+const FAILURES = Object.entries<{ conditions: readonly string[]; meaning?: string }>(REASONS.FederatedRound)
+  .filter(([, { conditions, meaning }]) => meaning && conditions.includes('Failed'))
+  .map(([reason]) => reason)
+
+function times<T extends object>(count: number, kind: string, build: (index: number) => T) {
+  return Array.from({ length: count }, (_, index) => ({
+    ...build(index),
+    ...{ apiVersion: API_VERSION, kind, metadata: metadata(`${kind.toLowerCase()}-${index}`) },
+  }))
+}
+
+const fleet: Fleet = {
+  now: NOW,
+  campaigns: times(200, 'FederatedRound', (index) => {
+    const failure = condition('Failed', 'True', FAILURES[index % FAILURES.length] ?? '')
+    return campaign(index < 100 ? { phase: 'Completed' } : { phase: 'Failed', conditions: [failure] })
+  }),
+  models: times(50, 'EdgeModel', () => model([], { phase: 'Ready' })),
+  profiles: times(50, 'DeviceProfile', () => profile()),
+}
+const format = (isWide: boolean): string =>
+  formatStatus(summarizeFleet(fleet, 'city'), { now: NOW, namespace: 'city', width: 120 }, isWide)
+
+it('fits 200 campaigns with 100 failures on one screen, and counts the rest', () => {
+  const text = format(false)
+  expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(50)
+  expect(text).toContain('Campaigns: 100 Failed, 100 Completed (6 of 200 shown; -o wide shows all)')
+  expect(text).toMatch(/-o wide shows \d+ more findings/)
+  expect(text).not.toMatch(/^federatedround-\d+ +Completed/m)
+})
+
+it('shows every object and finding with -o wide', () => {
+  const text = format(true)
+  expect(text.match(/^\w+-\d+ /gm)).toHaveLength(300)
+  expect(text.match(/^Critical: /gm)).toHaveLength(summarizeFleet(fleet, 'city').findings.length)
+})

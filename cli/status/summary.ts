@@ -1,0 +1,67 @@
+// The document that `status -o json` prints. The text is made from it too.
+import { diagnose, indexFindings } from '#insights/diagnosis/diagnose.ts'
+import { getSystemHealth, type Health } from '#insights/diagnosis/system.ts'
+import { type Finding, type ObjectKind, toSubjectKey } from '#insights/finding.ts'
+import type { KubeObject } from '#operator/kube/types.ts'
+import type { Fleet } from '../cluster/fleet.ts'
+import { getCells } from '../output/columns.ts'
+
+export interface ObjectRow {
+  namespace: string
+  name: string
+  /** The columns of `kubectl get`, by lower-case name. */
+  columns: Record<string, string>
+  /** Its most urgent finding. */
+  finding?: Pick<Finding, 'id' | 'severity' | 'reason'> | undefined
+}
+
+export interface FleetSummary {
+  formatVersion: 1
+  time: string
+  /** Null for all namespaces. */
+  namespace: string | null
+  hub: Health
+  operator: Health
+  findings: Finding[]
+  campaigns: ObjectRow[]
+  models: ObjectRow[]
+  profiles: ObjectRow[]
+}
+
+export function summarizeFleet(fleet: Fleet, namespace: string | undefined): FleetSummary {
+  const findings = diagnose(fleet)
+  const index = indexFindings(findings)
+  const toRows = (kind: ObjectKind, objects: readonly KubeObject[]): ObjectRow[] =>
+    objects
+      .toSorted((a, b) => getCreationMs(b) - getCreationMs(a))
+      .map((object) => {
+        const ref = { namespace: object.metadata.namespace ?? '', name: object.metadata.name }
+        const cells = getCells(object, fleet.now).slice(1)
+        const [worst] = index.get(toSubjectKey({ kind, ...ref })) ?? []
+        return {
+          ...ref,
+          columns: Object.fromEntries(cells.map(({ column, text }) => [column.toLowerCase(), text])),
+          finding: worst && { id: worst.id, severity: worst.severity, reason: worst.reason },
+        }
+      })
+      .sort((a, b) => rank(a) - rank(b))
+  return {
+    formatVersion: 1,
+    time: new Date(fleet.now).toISOString(),
+    namespace: namespace ?? null,
+    ...getSystemHealth(fleet, findings),
+    findings,
+    campaigns: toRows('FederatedRound', fleet.campaigns),
+    models: toRows('EdgeModel', fleet.models),
+    profiles: toRows('DeviceProfile', fleet.profiles),
+  }
+}
+
+const getCreationMs = ({ metadata }: KubeObject): number => Date.parse(metadata.creationTimestamp ?? '') || 0
+
+/** Problems come first, then what is running. */
+function rank({ finding, columns }: ObjectRow): number {
+  if (finding?.severity === 'Critical') return 0
+  if (finding?.severity === 'Warning') return 1
+  return ['Completed', 'Failed', 'Suspended', 'Ready'].includes(columns['phase'] ?? '') ? 3 : 2
+}

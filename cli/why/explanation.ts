@@ -1,0 +1,95 @@
+// The document that `why -o json` prints. The text is made from it too.
+import { type CampaignSource, identifyCampaign } from '#insights/campaign-source.ts'
+import { indexFindings } from '#insights/diagnosis/diagnose.ts'
+import { diagnoseRecord } from '#insights/diagnosis/record.ts'
+import { countOf, findCondition } from '#insights/diagnosis/symptom.ts'
+import { getSystemHealth } from '#insights/diagnosis/system.ts'
+import { type Finding, type ObjectKind, type Subject, toSubjectKey } from '#insights/finding.ts'
+import type { Fleet } from '../cluster/fleet.ts'
+import type { Target } from './target.ts'
+
+export interface ExplainedObject extends Subject {
+  uid?: string | undefined
+  /** One line on its state. */
+  state: string
+}
+
+export interface Warning {
+  object: Subject
+  reason: string
+  message: string
+  time: string
+}
+
+export interface Explanation {
+  formatVersion: 1
+  /** Several if objects of different kinds share the name. */
+  objects: ExplainedObject[]
+  findings: Finding[]
+  /** The newest Warning events of the objects. */
+  events: Warning[]
+}
+
+export function listObjects({ campaigns, models, profiles }: Fleet): ExplainedObject[] {
+  const describe = (
+    kind: ObjectKind,
+    object: Fleet['campaigns' | 'models' | 'profiles'][number],
+    state: string,
+  ) => {
+    const { namespace = '', name, uid } = object.metadata
+    return { kind, namespace, name, uid, state }
+  }
+  const describePhase = (object: Fleet['campaigns' | 'models'][number]): string => {
+    const ready = findCondition(object, 'Ready')
+    // The findings quote every other message.
+    return [object.status?.phase ?? 'Pending', ready?.status === 'True' ? ready.message : []]
+      .flat()
+      .join('; ')
+  }
+  return [
+    ...campaigns.map((campaign) => describe('FederatedRound', campaign, describePhase(campaign))),
+    ...models.map((model) => describe('EdgeModel', model, describePhase(model))),
+    ...profiles.map((profile) => {
+      const { matchedNodes, readyNodes = 0 } = profile.status ?? {}
+      const state =
+        matchedNodes === undefined ? 'Pending' : `${readyNodes} of ${countOf(matchedNodes, 'node')} Ready`
+      return describe('DeviceProfile', profile, state)
+    }),
+  ]
+}
+
+/** Returns no object if nothing has the name. */
+export function explainObjects(fleet: Fleet, findings: readonly Finding[], target: Target): Explanation {
+  const named = listObjects(fleet).filter(
+    ({ kind, name }) => name === target.name && kind === (target.kind ?? kind),
+  )
+  const objects =
+    named.length === 0 && target.kind === undefined ? findProgram(fleet, findings, target.name) : named
+  const index = indexFindings(findings)
+  const wanted = new Set(objects.flatMap((object) => index.get(toSubjectKey(object)) ?? []))
+  return {
+    formatVersion: 1,
+    objects,
+    findings: findings.filter((finding) => wanted.has(finding)),
+    events: [],
+  }
+}
+
+function findProgram(fleet: Fleet, findings: readonly Finding[], text: string): ExplainedObject[] {
+  const program = text.replace(/^tributary-/, '')
+  if (program !== 'hub' && program !== 'operator') return []
+  const health = getSystemHealth(fleet, findings)[program]
+  const state = health === 'Unknown' ? 'no sign of an outage, but its pod is not visible to you' : health
+  const namespace = fleet.system?.namespace ?? ''
+  return [{ kind: program === 'hub' ? 'Hub' : 'Operator', namespace, name: `tributary-${program}`, state }]
+}
+
+export function explainDeleted(source: CampaignSource): Explanation {
+  const { namespace, name, uid } = identifyCampaign(source)
+  const { record } = source
+  const { outcome = '', roundCounts, endedAt } = record?.spec ?? {}
+  const rounds = countOf(roundCounts?.finished ?? 0, 'round')
+  const state = `deleted. CampaignRecord ${record?.metadata.name ?? ''} says: ${outcome} after ${rounds}${endedAt ? `, at ${endedAt}` : ''}`
+  const objects = [{ kind: 'FederatedRound', namespace, name, uid, state } as const]
+  return { formatVersion: 1, objects, findings: record ? diagnoseRecord(record) : [], events: [] }
+}

@@ -1,0 +1,86 @@
+// Explains the problems of the objects with one name. A campaign and its model often share it, so all are explained.
+import { identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
+import { diagnose } from '#insights/diagnosis/diagnose.ts'
+import type { Finding } from '#insights/finding.ts'
+import { toSafeJson } from '#insights/sanitize.ts'
+import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
+import {
+  campaignRecords,
+  deviceProfiles,
+  edgeModels,
+  federatedRounds,
+} from '#operator/runtime/custom-resources.ts'
+import { listNamed, RECORD_PAGE_SIZE } from '../cluster/campaigns.ts'
+import { suggestNames } from '../cluster/close-matches.ts'
+import { type Fleet, readFleet } from '../cluster/fleet.ts'
+import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
+import type { Dependencies } from '../dependencies.ts'
+import { type FailOn, formatList, formatSubject, getOutputWidth, setExitStatus } from '../output/findings.ts'
+import { print } from '../output/print.ts'
+import { readWarnings } from './events.ts'
+import { explainDeleted, explainObjects, type Explanation, listObjects } from './explanation.ts'
+import { formatExplanation } from './format.ts'
+import { parseTarget, type Target } from './target.ts'
+
+export interface WhyFlags extends ReaderFlags {
+  output?: 'json'
+  failOn?: FailOn
+}
+
+export async function explain(text: string, flags: WhyFlags, { now }: Dependencies): Promise<void> {
+  const target = parseTarget(text)
+  using reader = new ClusterReader(flags)
+  const fleet = await readFleet(reader, reader.namespace, now)
+  const findings = diagnose(fleet)
+  const live = explainObjects(fleet, findings, target)
+  const found = live.objects.length > 0 ? live : await explainRecord(reader, fleet, findings, target)
+  const explanation = { ...found, events: await readWarnings(reader, found.objects) }
+  const view = { now: fleet.now, namespace: reader.namespace, width: getOutputWidth() }
+  setExitStatus(explanation.findings, flags.failOn)
+  await print(flags.output === 'json' ? toSafeJson(explanation) : formatExplanation(explanation, view))
+}
+
+/** Records are large, so they are read only if no other object has the name. */
+async function explainRecord(
+  reader: ClusterReader,
+  fleet: Fleet,
+  findings: readonly Finding[],
+  target: Target,
+): Promise<Explanation> {
+  const { namespace } = reader
+  const { kind, name } = target
+  const isCampaign = [undefined, 'FederatedRound', 'CampaignRecord'].includes(kind)
+  const { items, problem } = isCampaign
+    ? await reader.listIfAvailable(campaignRecords, { namespace, limit: RECORD_PAGE_SIZE })
+    : { items: [], problem: undefined }
+  const sources = isCampaign ? pairCampaigns(fleet.campaigns, items) : []
+  const [source] = listNamed(sources, name)
+  if (source?.campaign)
+    return explainObjects(fleet, findings, { kind: 'FederatedRound', name: source.campaign.metadata.name })
+  if (source) return explainDeleted(source)
+  const objects = listObjects(fleet)
+  const view = { now: fleet.now, namespace, width: Infinity }
+  const otherKinds = objects
+    .filter((object) => object.name === name)
+    .map((object) => formatSubject(object, view))
+  const names = [...objects, ...sources.map(identifyCampaign)].map((each) => each.name)
+  const hint =
+    otherKinds.length > 0
+      ? `; did you mean ${otherKinds.join(' or ')}?`
+      : (await findNamespaces(reader, name)) || suggestNames(name, names)
+  const unread = problem === undefined ? '' : ` (deleted campaigns were not searched: ${problem})`
+  throw new Error(
+    `no ${kind ?? 'campaign, model or profile'} ${name} in namespace ${namespace}${hint}${unread}`,
+  )
+}
+
+/** Returns a suffix for the error message; empty also if the user may read only this namespace. */
+async function findNamespaces(reader: ClusterReader, name: string): Promise<string> {
+  const types: ResourceType<KubeObject>[] = [federatedRounds, edgeModels, deviceProfiles]
+  const fieldSelector = `metadata.name=${name}`
+  const lists = await Promise.all(types.map((type) => reader.listIfAvailable(type, { fieldSelector })))
+  const namespaces = new Set(
+    lists.flatMap(({ items }) => items.map(({ metadata }) => `-n ${metadata.namespace ?? ''}`)),
+  )
+  return namespaces.size === 0 ? '' : `; try ${formatList([...namespaces], 3)}`
+}
