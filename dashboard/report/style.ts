@@ -14,7 +14,7 @@ export const STYLE = `
 }
 ${PALETTES.light.series.map((_, index) => `.series-${index} { color: var(--series-${index}); }`).join('\n')}
 body { margin: 0; background: var(--page); color: var(--text); overflow-wrap: anywhere;
-  font: 14px/1.5 system-ui, -apple-system, 'Segoe UI', Roboto, 'Liberation Sans', sans-serif; }
+  font: 14px/1.5 Inter, -apple-system, BlinkMacSystemFont, 'Segoe UI', Roboto, 'Liberation Sans', system-ui, sans-serif; }
 main { max-width: 1200px; margin: 0 auto; padding: 24px 12px; }
 h1 { margin: 0; font-size: 24px; }
 h2 { margin: 0; font-size: 16px; }

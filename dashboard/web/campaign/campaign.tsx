@@ -31,8 +31,8 @@ function Content({ page }: { page: CampaignPage }): ReactNode {
     <>
       <Header page={page} />
       <Circumstances page={page} />
-      <Findings findings={page.findings} about={{ ...row.ref, kind: 'FederatedRound' }} />
       <Totals page={page} />
+      <Findings findings={page.findings} about={{ ...row.ref, kind: 'FederatedRound' }} />
       {row.task === 'Training' && <Curves page={page} />}
       {row.task === 'Statistics' ? <Statistics page={page} /> : <EvaluationCards page={page} />}
       {row.task === 'Training' && <Traffic page={page} />}

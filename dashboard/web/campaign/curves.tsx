@@ -20,7 +20,9 @@ function describeOmitted({
   const shown = `Shows ${formatCount(points.length)} of ${formatCount(rounds)} rounds`
   if (!record)
     return `${shown}: ${isLoadingRecords ? 'the record is loading' : 'there is no record of the others'}.`
-  const { thinned, missing } = record.spec.roundCounts
+  // The status supplies some of the rounds that the record lacks.
+  const missing = Math.min(record.spec.roundCounts.missing, omitted)
+  const thinned = Math.min(record.spec.roundCounts.thinned, omitted - missing)
   const counts = {
     'thinned out evenly': thinned,
     lost: missing,
@@ -62,21 +64,17 @@ export function Traffic({ page }: { page: CampaignPage }): ReactNode {
   const { points } = page.curve
   if (points.length === 0) return null
   const counted = points.findLast(({ bytes }) => bytes !== undefined)
-  const isBehind = counted && counted !== points.at(-1)
+  // The record lags by up to 30 s. This text comes and goes, so it stands where it cannot move the page.
+  const lag =
+    counted && counted !== points.at(-1) ? `up to round ${formatCount(counted.round)} so far` : undefined
   return (
     <Columns>
       <Card title="Updates per round">
         <Chart size="small" spec={createUpdatesChart(page.curve)} empty={NO_ROUND} />
         <Notes notes={[describeOmitted(page)]} />
       </Card>
-      <Card title="Bytes per round">
+      <Card title="Bytes per round" controls={<span className="muted small">{lag}</span>}>
         <Chart size="small" spec={createBytesChart(page)} empty="No bytes have been recorded." />
-        <Notes
-          notes={[
-            isBehind &&
-              `Recorded up to round ${formatCount(counted.round)}; the record is written every 30 s.`,
-          ]}
-        />
       </Card>
     </Columns>
   )

@@ -43,7 +43,11 @@ function Metrics({
       title: `${toWords(side)} node`,
       cell: (name) => {
         const found = spread.find(({ metric }) => metric === name)?.[side]
-        return <Lines note={found?.node}>{formatNumber(found?.value)}</Lines>
+        return (
+          <Lines note={found?.node && <span className="node-name">{found.node}</span>}>
+            {formatNumber(found?.value)}
+          </Lines>
+        )
       },
     }
   const without = describeCounts(withheld)
@@ -107,10 +111,7 @@ function Classes({ evaluation: { confusion, classes = [] }, round }: Props): Rea
     )
   }
   return (
-    <Card
-      title="Confusion matrix"
-      description={`${round}Rows are labels and columns are predictions, shaded by their share of the row.`}
-    >
+    <Card title="Confusion matrix" description={`${round}Rows are labels, and columns are predictions.`}>
       <Matrix rows={confusion} />
       {classes.length > 0 && <Disclosure title="Precision and recall">{table}</Disclosure>}
     </Card>

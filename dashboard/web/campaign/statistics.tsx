@@ -102,7 +102,6 @@ function Histogram({ column }: { column: StatisticsColumn }): ReactNode {
       <h3>{name}</h3>
       <p className="muted small">{facts.filter(Boolean).join(' · ')}</p>
       <Chart
-        size="small"
         spec={createHistogram(column)}
         empty="No histogram: this column has neither binEdges nor categories."
       />

@@ -21,7 +21,7 @@ export function Totals({ page }: { page: CampaignPage }): ReactNode {
         <Fraction label="Round" value={row.round} total={row.rounds} tone={getTone(row.phase)} />
       )}
       <Fraction
-        label={isTraining ? 'Updates of the round' : 'Nodes that responded'}
+        label={isTraining ? 'Updates' : 'Nodes that responded'}
         value={updates?.received}
         total={updates?.wanted}
         tone={getTone(row.phase)}

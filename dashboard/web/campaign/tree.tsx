@@ -8,13 +8,13 @@ import { Paged } from '../components/data-table.tsx'
 import { Card, Meter, Notes } from '../components/layout.tsx'
 import { getStateLabel, getTone, ShareBar, State, toShares } from '../components/state.tsx'
 import { toRef } from '../data/paths.ts'
-import { setQuery } from '../data/use-query.ts'
+import { showNodes } from '../nodes/node-table.tsx'
 import { describeZone, useDetail } from '../nodes/use-nodes.ts'
 import { Loading } from '../shell/page.tsx'
 
 const MAX_NODES = 120
 const NODES_PER_ZONE = 12
-const ZONES_PER_PAGE = 6
+const ZONES_PER_PAGE = 5
 
 export function Tree({ campaign }: { campaign: Campaign }): ReactNode {
   const { data, unavailable } = useDetail<CampaignNodePage>(
@@ -98,12 +98,6 @@ function Controller({
 }
 
 function Leaves({ zone, total, nodes }: { zone: string; total: number; nodes: CampaignNode[] }): ReactNode {
-  const showAll = (): void => {
-    setQuery({ zone, state: '', node: '', nodes: '' })
-    const table = document.getElementById('nodes')
-    table?.focus({ preventScroll: true })
-    table?.scrollIntoView()
-  }
   return (
     <ul className="leaves" aria-label={`Nodes in ${describeZone(zone)}`}>
       {nodes.map(({ name, state }) => (
@@ -113,7 +107,7 @@ function Leaves({ zone, total, nodes }: { zone: string; total: number; nodes: Ca
       ))}
       {total > nodes.length && (
         <li>
-          <button type="button" className="link" onClick={showAll}>
+          <button type="button" className="link" onClick={() => showNodes({ zone })}>
             List all {pluralize(total, 'node')}
           </button>
         </li>

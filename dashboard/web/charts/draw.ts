@@ -158,10 +158,25 @@ function createXScale(spec: ChartSpec, scheme: Scheme) {
   }
   if (spec.categories) {
     const callback = (index: string | number): string => shorten(formatX(spec, Number(index)))
-    return { ...common, type: 'category', ticks: { color: ticks.color, maxRotation: 45, callback } } as const
+    return {
+      ...common,
+      type: 'category',
+      ticks: {
+        color: ticks.color,
+        ...(spec.x.unit === 'count' && { maxRotation: 0, autoSkipPadding: 8 }),
+        callback,
+      },
+    } as const
   }
   const step = spec.x.unit === 'seconds' && { stepSize: chooseTimeStep(spec) }
-  return { ...common, bounds: 'data', ticks: { ...ticks, padding: 2, maxTicksLimit: 11, ...step } } as const
+  // Ticks count from the first value, and would be 1, 101, 201 after round 1.
+  const beginAtZero = spec.series.some(({ points }) => points[0]?.x === 1)
+  return {
+    ...common,
+    beginAtZero,
+    bounds: 'data',
+    ticks: { ...ticks, padding: 2, maxTicksLimit: 11, ...step },
+  } as const
 }
 
 /** Chart.js would choose multiples of ten, which give ticks such as "16 min 40 s". */

@@ -171,7 +171,9 @@ function Matrix({
             {rows.map((row) => (
               <Table.Tr key={row.title}>
                 <Table.Th scope="row">
-                  <Lines note={row.hint}>{row.title}</Lines>
+                  <Lines note={row.hint}>
+                    {row.title.split(/(?<=\.)/).flatMap((part, index) => [part, <wbr key={index} />])}
+                  </Lines>
                 </Table.Th>
                 {row.cells.map(({ text, note, isBest }, index) => (
                   <Table.Td key={index}>

@@ -29,7 +29,7 @@ interface Props {
 export function Findings({ findings, about }: Props): ReactNode {
   if (findings.length === 0) return null
   return (
-    <Card title="Needs attention">
+    <Card title={findings.every(({ severity }) => severity === 'Info') ? 'Notices' : 'Needs attention'}>
       <Paged label="findings" items={findings} size={4} parameter="findings">
         {(items) => (
           <ul className="findings">
@@ -74,7 +74,7 @@ function FindingItem({ finding, about }: { finding: Finding; about: Subject | un
             {describeGroup(group)}
           </p>
         ))}
-        {here && <p className="small">{`Here: ${here.detail ?? toWords(here.reason)}`}</p>}
+        {here?.detail && <p className="muted small">{`Effect here: ${here.detail}`}</p>}
         {others.length > 0 && <Affected subjects={others} />}
       </div>
       <div className="next-step">

@@ -46,12 +46,19 @@ export interface Share {
   tone: Tone
 }
 
+/** The hub's order varies from zone to zone. */
+const SHARE_ORDER: Tone[] = ['good', 'busy', 'neutral', 'warn', 'bad']
+
 export function toShares(states: Record<string, number>, tones: Record<string, Tone> = {}): Share[] {
-  return Object.entries(states).map(([state, count]) => ({
-    label: getStateLabel(state).toLowerCase(),
-    count,
-    tone: tones[state] ?? getTone(state),
-  }))
+  return Object.entries(states)
+    .map(([state, count]) => ({
+      label: getStateLabel(state).toLowerCase(),
+      count,
+      tone: tones[state] ?? getTone(state),
+    }))
+    .sort(
+      (a, b) => SHARE_ORDER.indexOf(a.tone) - SHARE_ORDER.indexOf(b.tone) || a.label.localeCompare(b.label),
+    )
 }
 
 /** A bar divided among groups of nodes, with their counts. */

@@ -30,8 +30,8 @@ function Content({ target, page }: { target: Ref; page: ProfilePage }): ReactNod
   return (
     <>
       <PageHeader context={`Device profile in ${target.namespace}`} title={target.name} />
-      <Findings findings={page.findings} about={{ ...target, kind: 'DeviceProfile' }} />
       <Totals profiles={profiles} />
+      <Findings findings={page.findings} about={{ ...target, kind: 'DeviceProfile' }} />
       {Boolean(spec.actuators?.length) && <Actuators profiles={profiles} />}
       <Sensors profiles={profiles} />
       {hasCollectors && <Collectors target={target} profile={profile} />}

@@ -45,8 +45,8 @@ function Content({ target, page }: { target: Ref; page: ModelPage }): ReactNode 
         ]}
         actions={<Actions target={target} offers={page.actions} />}
       />
-      <Findings findings={page.findings} about={{ ...target, kind: 'EdgeModel' }} />
       <Totals model={model} drifted={nodes.data?.drifted} />
+      <Findings findings={page.findings} about={{ ...target, kind: 'EdgeModel' }} />
       <Rollout model={model} />
       <Versions target={target} model={model} />
       <Serving model={model} nodes={nodes} />

@@ -37,6 +37,14 @@ interface Props<Page extends NodePage> {
 
 const FILTERS = { zone: '', state: '', node: '', version: '', nodes: '' }
 
+/** Replaces the table's filters, and moves the focus there. */
+export function showNodes(filters: Partial<typeof FILTERS>): void {
+  setQuery({ ...FILTERS, ...filters })
+  const table = document.getElementById('nodes')
+  table?.focus({ preventScroll: true })
+  table?.scrollIntoView({ block: 'nearest' })
+}
+
 export function NodeTable<Page extends NodePage>(props: Props<Page>): ReactNode {
   const { title, detail, filter, children } = props
   const { data, unavailable } = detail
@@ -47,7 +55,7 @@ export function NodeTable<Page extends NodePage>(props: Props<Page>): ReactNode 
       {data && <Filters page={data} />}
       {data && filter}
       {isFiltered && (
-        <button type="button" className="link" onClick={() => setQuery(FILTERS)}>
+        <button type="button" className="link" onClick={() => showNodes({})}>
           Clear filters
         </button>
       )}

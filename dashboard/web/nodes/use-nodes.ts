@@ -6,7 +6,7 @@ import { usePageNumber, useQuery } from '../data/use-query.ts'
 
 /** Repeated here, because importing the value would bundle zod. */
 export const NO_ZONE: typeof Wire.NO_ZONE = '-'
-export const NODES_PER_PAGE = 15
+export const NODES_PER_PAGE = 10
 
 export type NodeKind = Parameters<typeof ROUTES.nodes>[0]
 

@@ -179,7 +179,11 @@ const MODEL_COLUMNS: Column<ModelRow>[] = [
       <Lines note={candidateVersion !== undefined && step && `step ${step}`}>{version ?? NONE}</Lines>
     ),
   },
-  { title: 'Updated', isNumeric: true, cell: ({ updated }) => updated ?? NONE },
+  {
+    title: 'Updated',
+    isNumeric: true,
+    cell: ({ updated }) => updated?.split('/').map(Number).map(formatCount).join(' of ') ?? NONE,
+  },
   { title: 'Metric', isNumeric: true, cell: ({ metric }) => metric ?? NONE },
 ]
 
