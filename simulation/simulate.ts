@@ -26,6 +26,8 @@ export interface SimulationOptions {
   readonly startCompiler: (folder: string) => ModelCompiler
   readonly log: Logger
   readonly onRound: (campaign: string, round: FinishedRound) => void
+  /** Receives each new state of the running campaign. */
+  readonly onObservation?: RunPlan['onObservation']
   /** Receives warnings about the devices' data and the test set. */
   readonly onWarning?: (warning: string) => void
   /** Whether the results include the models that the campaigns would publish. */
@@ -36,7 +38,7 @@ export interface SimulationOptions {
 /** Rejects with the signal's reason if aborted, or with a FleetError if the data does not fit the fleet. */
 export async function simulate(prepared: SimulationInput, options: SimulationOptions): Promise<RunResult[]> {
   const { fleet, campaign, models } = prepared
-  const { log, signal, startCompiler, onRound, onWarning, buildsModel } = options
+  const { log, signal, startCompiler, onRound, onObservation, onWarning, buildsModel } = options
   const largest = Math.max(0, ...[...models.values()].map(({ length }) => length))
   const copies = Math.max(
     ...campaign.rounds.map(({ spec }) => estimateModelCopies(spec, campaign.nodes.length)),
@@ -57,6 +59,7 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
         directory,
         buildsModel,
         onWarning,
+        onObservation,
         onRound: (finished) => onRound(name, finished),
       })
       outcomes.push(pools.dropKnownWarnings(outcome))

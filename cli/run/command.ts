@@ -2,11 +2,12 @@ import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
+import { addDashboardOptions } from '../dashboard/options.ts'
 import type { RunFlags } from './process.ts'
 import type { Dependencies } from '../dependencies.ts'
 
 export function createRunCommand(dependencies: Dependencies): Command {
-  return new Command('run')
+  const command = new Command('run')
     .description(
       "run a campaign folder locally without a cluster: start the hub, the operator, and each device's training and agent processes",
     )
@@ -24,11 +25,11 @@ export function createRunCommand(dependencies: Dependencies): Command {
       'save the merged model, its signed manifest, each final status and all objects to this directory',
     )
     .option('--plot <file>', "write an SVG plot of each FederatedRound's metric per round")
-    .action(async (folder: string, flags: RunFlags) => {
-      const root = await mkdtemp(join(tmpdir(), 'tributary-run-'))
-      const { warmCompileCache } = await import('./compile-cache.ts')
-      dependencies.environment['NODE_COMPILE_CACHE'] = await warmCompileCache(join(root, 'code'))
-      const { runAndExit } = await import('./process.ts')
-      await runAndExit(folder, flags, root, dependencies)
-    })
+  return addDashboardOptions(command).action(async (folder: string, flags: RunFlags) => {
+    const root = await mkdtemp(join(tmpdir(), 'tributary-run-'))
+    const { warmCompileCache } = await import('./compile-cache.ts')
+    dependencies.environment['NODE_COMPILE_CACHE'] = await warmCompileCache(join(root, 'code'))
+    const { runAndExit } = await import('./process.ts')
+    await runAndExit(folder, flags, root, dependencies)
+  })
 }

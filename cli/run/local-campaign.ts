@@ -34,7 +34,7 @@ export interface LocalRuntime {
   readonly userEnvironment: LocalTrainersOptions['environment']
 }
 
-export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches'> {
+export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches' | 'details'> {
   /** Base URL of each serving node's agent, by node name. */
   readonly agents: ReadonlyMap<string, string>
   /** For each device, the data set paths that match no file. */
@@ -64,7 +64,7 @@ export async function startLocalCampaign(
     downloads: folder.downloads,
     allowedTrainers: trainerOptions && 'All',
   })
-  const { client, issuer, metrics, caches } = plane
+  const { client, issuer, metrics, caches, details } = plane
   const trainers = trainerOptions && new LocalTrainers(trainerOptions)
   const local = new LocalNodes({
     ...shared,
@@ -87,7 +87,7 @@ export async function startLocalCampaign(
     const agents = await createObjects(folder, plane, clock.now())
     const { signingPublicKey } = plane.agents
     const listTrainers = () => trainers?.records ?? []
-    return { client, caches, agents, missing, signingPublicKey, listTrainers, stop }
+    return { client, caches, details, agents, missing, signingPublicKey, listTrainers, stop }
   } catch (error) {
     await stop()
     throw error

@@ -8,11 +8,12 @@ import { LOG_FORMAT } from '#lib/log.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { createFetch } from '#federation/storage/http/client.ts'
 import { createClock } from '#lib/clock.ts'
+import type { DashboardFlags } from '../dashboard/options.ts'
 import type { Dependencies } from '../dependencies.ts'
 import type { LocalRuntime } from './local-campaign.ts'
 import { runFolder } from './run.ts'
 
-export interface RunFlags {
+export interface RunFlags extends DashboardFlags {
   serve?: true
   allowTrainer?: true
   out?: string

@@ -1,6 +1,7 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Dashboard } from '#dashboard/server/http/server.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
 import { raceAbort } from '#lib/sleep.ts'
@@ -12,6 +13,8 @@ import { InvalidFolderError } from '#local/folder/errors.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { events } from '#operator/kube/resources.ts'
 import { validateCandidates } from '#simulation/candidates.ts'
+import { keepOpen, openDashboard } from '../dashboard/open.ts'
+import type { DashboardFlags } from '../dashboard/options.ts'
 import { formatFailure } from '../output/failure.ts'
 import { validateOutDir } from '../output/files.ts'
 import { ProgressPrinter } from '../output/progress.ts'
@@ -34,7 +37,7 @@ import { TrainerIncidents } from './trainer-incidents.ts'
 import { formatLocalResults } from './trainer-results.ts'
 import { findMissingTrainers, prepareTrainers, validateTrainers } from './trainers.ts'
 
-export interface RunOptions {
+export interface RunOptions extends DashboardFlags {
   readonly folder: string
   /** Empty directory for the campaign's state. */
   readonly root: string
@@ -69,13 +72,29 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
   print(formatIntro(folder))
   for (const line of new Set([...tests.values()].flatMap(({ warnings }) => warnings)))
     print(`warning: ${line}`)
+  await using dashboard = await openDashboard(options, print)
   const trainers = await prepareTrainers(folder, { out, print, environment: machine.userEnvironment })
   const campaign = await startLocalCampaign(folder, options.root, machine, trainers)
   try {
-    return await monitorCampaign(campaign, { ...options, folder, tests, incidents: new TrainerIncidents() })
+    await using _shown = dashboard && (await showRun(dashboard, campaign, options))
+    const context = { ...options, folder, tests, incidents: new TrainerIncidents() }
+    const isCompleted = await monitorCampaign(campaign, context)
+    if (dashboard) await keepOpen(dashboard, options.signal, print)
+    return isCompleted
   } finally {
     await campaign.stop()
   }
+}
+
+async function showRun(
+  dashboard: Dashboard,
+  { client, details }: LocalCampaign,
+  { folder: title, runtime: { clock, random } }: RunOptions,
+): Promise<AsyncDisposable> {
+  const { startLocalSource } = await import('#dashboard/server/sources/local.ts')
+  const source = startLocalSource({ title, client, details, clock, random })
+  dashboard.show(source)
+  return source
 }
 
 interface RunContext extends Omit<RunOptions, 'folder'> {

@@ -1,9 +1,10 @@
 import { Command } from 'commander'
+import { addDashboardOptions } from '../dashboard/options.ts'
 import type { SimulateFlags } from './simulate.ts'
 import type { Dependencies } from '../dependencies.ts'
 
 export function createSimulateCommand({ entry, environment, now }: Omit<Dependencies, 'random'>): Command {
-  return new Command('simulate')
+  const command = new Command('simulate')
     .description(
       'simulate each FederatedRound of a campaign folder on virtual devices and compare the results',
     )
@@ -14,8 +15,8 @@ export function createSimulateCommand({ entry, environment, now }: Omit<Dependen
       '--out <folder>',
       "save each FederatedRound's final model, status and test set metrics to this directory",
     )
-    .action(async (folder: string, flags: SimulateFlags) => {
-      const { simulateFolder } = await import('./simulate.ts')
-      process.exitCode = await simulateFolder(folder, { ...flags, entry, environment, now })
-    })
+  return addDashboardOptions(command).action(async (folder: string, flags: SimulateFlags) => {
+    const { simulateFolder } = await import('./simulate.ts')
+    process.exitCode = await simulateFolder(folder, { ...flags, entry, environment, now })
+  })
 }

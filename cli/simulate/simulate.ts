@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
+import type { Dashboard } from '#dashboard/server/http/server.ts'
 import { extractTflite } from '#federation/artifact/tflite-form.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { raceAbort } from '#lib/sleep.ts'
@@ -16,12 +17,14 @@ import { prepareSimulation } from '#simulation/prepare.ts'
 import type { SimulationInput } from '#simulation/input.ts'
 import { formatResultsCsv } from '#simulation/report/report.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
-import { simulate } from '#simulation/simulate.ts'
+import { simulate, type SimulationOptions } from '#simulation/simulate.ts'
+import { keepOpen, openDashboard } from '../dashboard/open.ts'
+import type { DashboardFlags } from '../dashboard/options.ts'
 import { formatFailure } from '../output/failure.ts'
 import { toJson, validateOutDir } from '../output/files.ts'
 import { formatSummary } from './summary.ts'
 
-export interface SimulateFlags {
+export interface SimulateFlags extends DashboardFlags {
   readonly csv?: string
   readonly plot?: string
   readonly out?: string
@@ -45,12 +48,16 @@ export async function simulateFolder(folder: string, options: Options): Promise<
     const prepared = await prepare(folder, options, stop.signal)
     if (options.out !== undefined) await validateOutDir(options.out)
     print(formatIntro(prepared))
-    const runs = await simulateWithProgress(prepared, options, stop.signal)
+    await using dashboard = await openDashboard(options, print)
+    const onObservation = dashboard && (await showSimulation(dashboard, prepared))
+    const runs = await simulateWithProgress(prepared, { ...options, onObservation }, stop.signal)
     for (const line of formatSummary(runs)) print(line)
     await writeFiles(runs, options)
     const failed = runs.filter(({ round }) => round.status?.phase !== 'Completed')
     for (const { round, events, endedMs } of failed) print(formatFailure(round, events, endedMs))
-    return failed.length === 0 ? 0 : 1
+    if (!dashboard) return failed.length === 0 ? 0 : 1
+    await keepOpen(dashboard, stop.signal, print)
+    return 130
   } catch (error) {
     // Exit explicitly: a file read may still be in progress and would keep the process alive.
     if (stop.signal.aborted) process.exit(130)
@@ -75,6 +82,16 @@ async function prepare(
   }
 }
 
+async function showSimulation(
+  dashboard: Dashboard,
+  { folder, campaign: { rounds, models, profiles } }: SimulationInput,
+): Promise<SimulationOptions['onObservation']> {
+  const { SimulationSource } = await import('#dashboard/server/sources/simulation.ts')
+  const source = new SimulationSource({ title: folder, rounds, models, profiles })
+  dashboard.show(source)
+  return (observation) => source.update(observation)
+}
+
 async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: SimulateFlags): Promise<void> {
   if (csv !== undefined) await withFileErrors(csv, 'write', () => writeFile(csv, formatResultsCsv(runs)))
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, renderPlot(runs)))
@@ -97,7 +114,7 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
 
 async function simulateWithProgress(
   prepared: SimulationInput,
-  { entry, out }: Options,
+  { entry, out, onObservation }: Options & Pick<SimulationOptions, 'onObservation'>,
   signal: AbortSignal,
 ): Promise<RunResult[]> {
   const { isTTY } = process.stderr
@@ -114,6 +131,7 @@ async function simulateWithProgress(
       startCompiler: (compilerDir) => startModelCompiler({ entry, folder: compilerDir }),
       log,
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
+      onObservation,
       onWarning: warn,
       buildsModel: out !== undefined,
       signal,

@@ -30,6 +30,7 @@ import { Device, type DeviceParts, type DeviceContext } from './device.ts'
 import { EventList } from './kube-events.ts'
 import { openHub, type SimulatedHub } from './hub.ts'
 import { getNodesAt } from './nodes.ts'
+import { createObserver, type Observation } from './observer.ts'
 import { SimulatedOperator } from './operator.ts'
 import { deriveUid } from './uid.ts'
 
@@ -50,6 +51,7 @@ export interface RunPlan {
   readonly directory: string
   readonly log: Logger
   readonly onRound: (round: FinishedRound) => void
+  readonly onObservation?: ((observation: Observation) => void) | undefined
   readonly onWarning?: ((warning: string) => void) | undefined
   /** Whether the result includes the model that the campaign would publish. */
   readonly buildsModel?: boolean | undefined
@@ -124,9 +126,10 @@ async function runToCompletion(
   plan: RunPlan,
   { eventQueue, store, hub, uid, evaluate }: World,
 ): Promise<RunResult> {
-  const { round, campaign, pool, signal } = plan
+  const { round, campaign, pool, signal, onObservation } = plan
   const { name, namespace = '' } = round.metadata
-  const events = new EventList(uid, () => eventQueue.now())
+  const now = (): number => eventQueue.now()
+  const events = new EventList(uid, now)
   const absences = new Map(plan.devices.map((device) => [device.name, device.absences]))
   const operator = new SimulatedOperator({
     store,
@@ -155,11 +158,13 @@ async function runToCompletion(
   const test = async (digest: string) => (await evaluate(digest))?.metrics
   const lookahead = LOOKAHEAD_PER_THREAD * pool.threads
   const world = { eventQueue, store, hub, operator, devices, absences, traffic }
+  const classNames = plan.model && getClassNames(plan.model.spec)
   const run: SimulationRun = new SimulationRun({
     ...world,
     lookahead,
     evaluateOnTestSet: test,
     onRound,
+    onStatus: onObservation && createObserver({ ...world, events, rounds, classNames, now }, onObservation),
     signal,
   })
   const ended = await run.run()

@@ -1,4 +1,6 @@
 // Runs the FederatedRound reconciler against in-memory objects. Pods are treated as running once created.
+import type { NodeRoster } from '#federation/wire/node-roster.ts'
+import { buildCampaignRoster } from '#operator/api/roster/campaign-roster.ts'
 import { toPodView } from '#operator/runtime/views.ts'
 import { DeletedCampaigns } from '#operator/runtime/deleted-campaigns.ts'
 import { federatedRoundReconciler } from '#operator/federated-round/reconciler.ts'
@@ -39,6 +41,7 @@ const POD_SETTINGS: PodSettings = {
 export class SimulatedOperator {
   readonly #parts: OperatorParts
   readonly #client: KubeClient
+  readonly #caches: Parameters<typeof buildCampaignRoster>[0]['caches']
   readonly #reconcile: () => Promise<number | undefined>
 
   constructor(parts: OperatorParts) {
@@ -56,6 +59,7 @@ export class SimulatedOperator {
       now: () => clock.now(),
       listPods: (selection: object) => client.listAll(pods, selection),
     }
+    this.#caches = sources
     const deleted = new DeletedCampaigns(client, { namespace: round.namespace, ownerReferences: [] })
     const reconciler = federatedRoundReconciler(sources, { client, hub, pods: POD_SETTINGS, deleted })
     const events = {
@@ -75,6 +79,11 @@ export class SimulatedOperator {
     const found = await this.#client.get(federatedRounds, this.#parts.round)
     if (!found) throw new Error(`FederatedRound ${this.#parts.round.name} no longer exists`)
     return found
+  }
+
+  /** Returns what the operator would tell the hub about the campaign's nodes. */
+  roster(campaign: FederatedRoundResource): NodeRoster {
+    return buildCampaignRoster({ caches: this.#caches, nowMs: this.#parts.clock.now() }, campaign)
   }
 
   /** Returns the training pods, each marked as running on its node. */

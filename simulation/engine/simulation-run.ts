@@ -41,6 +41,8 @@ export interface SimulationRunParts {
   readonly lookahead: number
   readonly evaluateOnTestSet: (parameters: string) => Promise<FinishedRound['test']>
   readonly onRound: (round: FinishedRound) => void
+  /** Called whenever the operator has nothing left to do. */
+  readonly onStatus?: ((campaign: FederatedRoundResource) => Promise<void>) | undefined
   readonly signal: AbortSignal
 }
 
@@ -105,6 +107,7 @@ export class SimulationRun {
       await this.#reportRounds()
     } while (before !== this.#snapshotState())
     this.#round = await operator.round()
+    await this.#parts.onStatus?.(this.#round)
     this.#cancelRequeue()
     this.#isReconcileDue = false
     if (requeueAfterMs === undefined) return
