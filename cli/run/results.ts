@@ -2,6 +2,7 @@
 import { createReadStream, existsSync } from 'node:fs'
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { stringify } from 'yaml'
 import { extractTflite } from '#federation/artifact/tflite-form.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
@@ -11,19 +12,22 @@ import { getDiskDir } from '#local/pods/nodes.ts'
 import { events, nodes, pods } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import {
+  campaignRecords,
   deviceProfiles,
   edgeModels,
   federatedRounds,
   type EdgeModelResource,
 } from '#operator/runtime/custom-resources.ts'
+import { hasEnded } from '#operator/runtime/views.ts'
 import { toJson } from '../output/files.ts'
 import type { LocalCampaign } from './local-campaign.ts'
 import { listPublished, parseVersion } from './outcome.ts'
 
 const KEY_FILE = 'signing-key.pem'
 const MANIFEST_SUFFIX = '.manifest.json'
+const RECORD_WAIT_MS = 10_000
 const TYPES: readonly ResourceType<KubeObject>[] = [
-  ...[federatedRounds, edgeModels, deviceProfiles],
+  ...[federatedRounds, edgeModels, deviceProfiles, campaignRecords],
   ...[nodes, pods, events],
 ]
 
@@ -40,6 +44,7 @@ export async function saveResults(
   { root, out, isCompleted }: SaveOptions,
 ): Promise<string[]> {
   const saved = ['objects.yaml', KEY_FILE]
+  const unrecorded = await waitForRecords(campaign)
   return await withFileErrors(out, 'write', async () => {
     await mkdir(out, { recursive: true })
     const listed = await Promise.all(TYPES.map((type) => campaign.client.listAll(type)))
@@ -69,8 +74,18 @@ export async function saveResults(
         ({ metadata }) =>
           `No model was saved for EdgeModel ${metadata.name}: no trained version was published.`,
       )
-    return [`\nSaved to ${out}: ${saved.join(', ')}`, ...unsaved, ...earlier]
+    return [`\nSaved to ${out}: ${saved.join(', ')}`, ...unsaved, ...unrecorded, ...earlier]
   })
+}
+
+/** The operator finishes a record just after its campaign. Returns a line for each that it did not finish in time. */
+async function waitForRecords({ caches }: LocalCampaign): Promise<string[]> {
+  const listPending = () => caches.campaigns.list((round) => hasEnded(round) && !round.status?.record)
+  const deadline = AbortSignal.timeout(RECORD_WAIT_MS)
+  while (listPending().length > 0 && !deadline.aborted) await sleep(50)
+  return listPending().map(
+    ({ metadata }) => `The CampaignRecord of ${metadata.name} is missing or incomplete.`,
+  )
 }
 
 /** Writes NAME.tflite beside each saved NAME.onnx that has this form. */

@@ -53,6 +53,7 @@ describe('tributary run', () => {
     expect(run?.output).toMatch(/same test rows:\n {2}a: meanAbsoluteError \d/)
     const objects = readFileSync(join(folder, 'kept/objects.yaml'), 'utf8')
     expect(objects).toContain('kind: FederatedRound\n')
+    expect(objects).toContain('\n  outcome: Completed\n')
     expect(objects).toMatch(/ data:\s+nodes: 2\s+rows: 82\s+samples: 82\s+skipped:\s+missingLabel: 1\n/)
     expect(run?.output).toContain('\nwarning: test.csv: 30 samples; skipped: brokenLine 1\n')
     expect(run?.output).toContain('\nwarning: a: 2.4 % of the data is dropped: missingLabel 1\n')

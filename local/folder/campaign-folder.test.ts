@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { buildRecord } from '#crds/campaign-record/build.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { readCampaignFolder, type CampaignFolder } from './campaign-folder.ts'
 import { InvalidFolderError } from './errors.ts'
@@ -76,6 +77,15 @@ describe('readCampaignFolder', () => {
     ])
     expect(campaign.configMaps.map(({ binaryData }) => binaryData)).toEqual([{}])
     expect(campaign.ignored).toEqual(['Deployment "mine"'])
+  })
+
+  it('warns of a CampaignRecord among the manifests', async () => {
+    const [round] = (await readCampaignFolder(folder)).rounds
+    const spec = buildRecord(round!, { nowMs: 0, rounds: [] })
+    write('manifests/record.json', JSON.stringify({ ...round, kind: 'CampaignRecord', spec }))
+    expect((await readCampaignFolder(folder)).warnings).toEqual([
+      expect.stringContaining('CampaignRecord "digits": warning: skipped'),
+    ])
   })
 
   it('uses a model that is too large for its ConfigMap, and names the source that a cluster needs', async () => {

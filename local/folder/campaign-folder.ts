@@ -111,7 +111,12 @@ export async function readFolderManifests(folder: string): Promise<FolderManifes
     rounds: ofKind<FederatedRoundSpec>('FederatedRound'),
   }
   const duplicates = findDuplicates([...valid, ...others.map(withDefaultNamespace)])
-  return { place, found, others, duplicates, warnings: results.flatMap(({ warnings }) => warnings) }
+  const skipped = ofKind('CampaignRecord').map(
+    ({ metadata }) =>
+      `${place}: CampaignRecord "${metadata.name}": warning: skipped, because a run writes its own record`,
+  )
+  const warnings = [...results.flatMap((file) => file.warnings), ...skipped]
+  return { place, found, others, duplicates, warnings }
 }
 
 function resolveNodes(
