@@ -1,4 +1,4 @@
-// Runs push, pull and versions through a real API server, operator, hub and compiler. The tests build on each other.
+// Runs all subresources through a real API server, operator, hub and compiler. The tests build on each other.
 import { generateKeyPairSync, createPublicKey } from 'node:crypto'
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -24,6 +24,7 @@ import {
   runTributary,
   SOURCE_FILE,
 } from './installation.ts'
+import { describeNodes } from './nodes.case.ts'
 
 const POLL = { timeout: 90_000 }
 
@@ -315,6 +316,8 @@ describe("the operator's port", () => {
     },
   )
 })
+
+describeNodes(() => site, users)
 
 describe('with the hub down', () => {
   it('discovery works, and the commands fail at once', async () => {

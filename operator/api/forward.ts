@@ -1,9 +1,11 @@
 // Forwards an authorized request to the hub. The hub gets the UID that the API server has for the name at this moment,
 // so a request never reaches an object of another namespace, or a deleted one of the same name.
 import type { SubresourceResponse } from '#federation/wire/generated/tributary.ts'
+import { ListingCache } from '#federation/wire/listing-cache.ts'
 import { MAX_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
 import type { Resource, Subresource } from '#federation/wire/subresources.ts'
 import type { WallClock } from '#lib/clock.ts'
+import { memoize } from '#lib/memoize.ts'
 import type { SubresourceClient } from '../hub-client/subresource-client.ts'
 import type { KubeClient } from '../kube/api.ts'
 import type { KubeObject, ResourceType } from '../kube/types.ts'
@@ -58,13 +60,21 @@ export async function forward(
   })
 }
 
+const getRosters = memoize((_: ForwardContext) => new ListingCache<{ nodes: number; json: string }>())
+
 function serializeRoster(context: ForwardContext, resource: Resource, object: KubeObject): string {
   const caches = context.getCaches()
   if (!caches || Object.values(caches).some(({ synced }) => !synced))
     throw failure(503, 'OperatorStarting', 'the operator is starting and has not listed the nodes yet')
   const sources = { caches, collector: context.collector, nowMs: context.clock.now() }
-  const roster = JSON.stringify(buildRoster(sources, resource, object))
-  if (Buffer.byteLength(roster) <= MAX_ROSTER_BYTES) return roster
+  const { json } = getRosters(context).get(object.metadata.uid ?? '', () => {
+    const roster = buildRoster(sources, resource, object)
+    return {
+      nodes: roster.groups.reduce((sum, { nodes }) => sum + nodes.length, 0),
+      json: JSON.stringify(roster),
+    }
+  })
+  if (Buffer.byteLength(json) <= MAX_ROSTER_BYTES) return json
   const message = `the object selects too many nodes to list: their names exceed ${MAX_ROSTER_BYTES} bytes`
   throw failure(413, 'TooManyNodes', message)
 }

@@ -4,6 +4,7 @@ import { RequestError } from '#federation/coordinator/errors.ts'
 import { type CallContext, unary } from '#federation/coordinator/server/grpc.ts'
 import { requireUser } from '#federation/coordinator/server/identity.ts'
 import type { SubresourceRequest, SubresourcesServer } from '#federation/wire/generated/tributary.ts'
+import { ListingCache } from '#federation/wire/listing-cache.ts'
 import { NodeRoster } from '#federation/wire/node-roster.ts'
 import { findSubresource, type Resource, type Subresource } from '#federation/wire/subresources.ts'
 import type { WallClock } from '#lib/clock.ts'
@@ -12,6 +13,7 @@ import type { Collectors } from '../../fleet/collectors.ts'
 import type { Models } from '../../models/models.ts'
 import type { Model } from '../../models/stored-model.ts'
 import { listCampaignNodes } from './nodes/campaign-nodes.ts'
+import type { Listing } from './nodes/connection.ts'
 import { listModelNodes } from './nodes/model-nodes.ts'
 import { listProfileNodes } from './nodes/profile-nodes.ts'
 import { pull, type PullContext } from './pull.ts'
@@ -31,6 +33,7 @@ interface SubresourcesContext extends CallContext, PullContext {
 type Handler = (request: SubresourceRequest, resource: Resource) => Promise<object> | object
 
 export function createSubresourcesService(context: SubresourcesContext): SubresourcesServer {
+  const listings = new ListingCache<Listing<object>>()
   const handlers: Record<Subresource, Handler> = {
     push: (request) => context.pushes.receive(getModel(context, request), request),
     pull: (request) => pull(context, getModel(context, request), request.parameters),
@@ -40,7 +43,8 @@ export function createSubresourcesService(context: SubresourcesContext): Subreso
         request.parameters,
         (uid) => context.campaigns.get(uid)?.plan.name,
       ),
-    nodes: (request, resource) => listNodes(context, request, resource),
+    nodes: (request, resource) =>
+      listings.get(request.modelUid, () => listNodes(context, request, resource)).getPage(request.parameters),
   }
   return {
     call: unary(context, async (request: SubresourceRequest, identity) => {
@@ -64,10 +68,14 @@ function getModel({ models }: SubresourcesContext, { modelUid }: SubresourceRequ
   throw new RequestError('unavailable', 'ModelUnknown', detail)
 }
 
-function listNodes(context: SubresourcesContext, request: SubresourceRequest, resource: Resource): object {
-  const { modelUid: uid, namespace = '', parameters } = request
+function listNodes(
+  context: SubresourcesContext,
+  request: SubresourceRequest,
+  resource: Resource,
+): Listing<object> {
+  const { modelUid: uid, namespace = '' } = request
   const roster = NodeRoster.parse(JSON.parse(request.roster ?? ''))
-  const listing = { uid, namespace, roster, parameters, nowMs: context.clock.now() }
+  const listing = { uid, namespace, roster, nowMs: context.clock.now() }
   switch (resource) {
     case 'federatedrounds':
       return listCampaignNodes(context.campaigns.get(uid), listing)

@@ -32,7 +32,8 @@ export function groupNodes(nodes: readonly RosterNode[], zoneLabel: string, nowM
   for (const { node, ...facts } of nodes) {
     const zone = getZone(node, zoneLabel)
     const cause = limitMessage(diagnoseNode(node) ?? facts.cause)
-    const startedMs = !cause && nowMs - facts.startedMs < START_MS ? facts.startedMs : undefined
+    // The time may come from a node's clock, which can be far ahead.
+    const startedMs = !cause && Math.abs(nowMs - facts.startedMs) < START_MS ? facts.startedMs : undefined
     const key = (cause ?? startedMs) ? JSON.stringify([zone, cause, startedMs]) : zone
     const group = groups.get(key) ?? { zone, cause, startedMs, nodes: [] }
     groups.set(key, group)

@@ -8,22 +8,24 @@ import { describeLoss } from '#federation/wire/reports/data-report.ts'
 import { listOutliers } from '../../../campaigns/results/round-outliers.ts'
 import type { NodeResults } from './campaign-results.ts'
 import { type Connection, diagnoseConnection } from './connection.ts'
-import type { NodeEntry } from './page.ts'
+import type { Verdict } from './page.ts'
 
-export type Verdict = Pick<NodeEntry, 'state' | 'reason' | 'message'>
-type Warning = Pick<NodeEntry, 'reason' | 'message'>
+type Warning = Pick<Verdict, 'reason' | 'message'>
 
 export const TRAINING_POD = 'the training pod'
 const MAX_MESSAGE_LENGTH = 512
 
 export class CampaignActivity {
   readonly #campaign: Campaign
+  /** `Campaign.current` searches all rounds. */
+  readonly #current: Round | undefined
   readonly #results: NodeResults
   readonly #otherColumns: ReadonlySet<string>
   readonly #outliers: ReadonlyMap<string, string>
 
   constructor(campaign: Campaign, results: NodeResults) {
     this.#campaign = campaign
+    this.#current = campaign.current
     this.#results = results
     this.#otherColumns = findColumnMismatches(campaign.rounds.values())
     this.#outliers = new Map(listOutliers(campaign)?.nodes.map(({ node, message }) => [node, message]))
@@ -40,7 +42,8 @@ export class CampaignActivity {
 
   /** Whether the hub or the node's edge controller has its update or its response for the current round. */
   hasUploaded(node: string): boolean {
-    const { current, counted, plan } = this.#campaign
+    const current = this.#current
+    const { counted, plan } = this.#campaign
     if (!current) return false
     if (plan.task) return current.evaluations.has(node)
     return counted.get(current.number).has(node) || this.#isWithController(node, current.number)
@@ -55,13 +58,14 @@ export class CampaignActivity {
     // A failure is history once the node is cut off.
     if (cause?.state === 'Unreachable') return this.#explainUnreachable(node, cause)
     const failure = this.#findFailure(node)
-    if (failure) return failure
+    // The pod's status tells more than its report, for example that a crashed trainer ran out of memory.
+    if (failure && cause?.state !== 'Failed') return failure
     if (!cause) return { state: this.#getActivity(node), ...this.#findWarning(node) }
     return cause.state === 'Idle' && !cause.reason ? this.#diagnoseWithoutPod(node) : cause
   }
 
   #diagnoseWithoutPod(node: string): Verdict {
-    const { current } = this.#campaign
+    const current = this.#current
     if (this.hasUploaded(node)) return { state: 'Uploaded' }
     if (!current?.isChosen(node) || !current.isCollecting()) return { state: 'Idle' }
     return { state: 'Pending', reason: 'PodPending', message: `${TRAINING_POD} has not been created yet` }
@@ -77,7 +81,7 @@ export class CampaignActivity {
   }
 
   #findFailure(node: string): Verdict | undefined {
-    const failure = this.#campaign.current?.getFailure(node)
+    const failure = this.#current?.getFailure(node)
     return (
       failure && {
         state: 'Failed',
@@ -88,7 +92,7 @@ export class CampaignActivity {
   }
 
   #getActivity(node: string): string {
-    const { current } = this.#campaign
+    const current = this.#current
     if (!current) return 'Idle'
     if (this.#isEvaluating(node, current)) return 'Evaluating'
     const training = findTrainingRound(this.#campaign, node)

@@ -14,20 +14,22 @@ import { buildZoneStates } from '../../../campaigns/zone-states.ts'
 import { parseParameters } from '../parameters.ts'
 import { CampaignActivity, TRAINING_POD } from './campaign-activity.ts'
 import { NodeResults } from './campaign-results.ts'
-import { diagnoseConnection, indexRoster, type NodesRequest } from './connection.ts'
-import { buildPage, buildQuerySchema, formatTime, type NodeEntry, pickProblem } from './page.ts'
+import { diagnoseConnection, indexRoster, type Listing, type NodesRequest } from './connection.ts'
+import { buildPage, CommonQuery, formatTime, type NodeEntry, pickProblem, stateFilter } from './page.ts'
 
-const Parameters = buildQuerySchema(CAMPAIGN_STATES)
+const Parameters = CommonQuery.extend({ state: stateFilter(CAMPAIGN_STATES) })
 
 const GONE: NodeFacts = {
   zone: NO_ZONE,
   cause: { state: 'Unreachable', reason: 'NodeGone', message: 'the node was deleted or no longer matches' },
 }
 
-export function listCampaignNodes(campaign: Campaign | undefined, request: NodesRequest): CampaignNodePage {
+export function listCampaignNodes(
+  campaign: Campaign | undefined,
+  request: NodesRequest,
+): Listing<CampaignNodePage> {
   if (!campaign) return listBeforeStart(request)
-  const { uid, roster, parameters, nowMs } = request
-  const query = parseParameters(Parameters, parameters)
+  const { uid, roster, nowMs } = request
   const results = new NodeResults(campaign)
   const activity = new CampaignActivity(campaign, results)
   // Pods exit as soon as the hub knows of the end, which may be before the status has it.
@@ -49,15 +51,22 @@ export function listCampaignNodes(campaign: Campaign | undefined, request: Nodes
       ...results.describe(entry.name),
     }
   }
-  const page = buildPage(entries, query, { states: CAMPAIGN_STATES, describe })
   const controllers = hasEnded ? undefined : indexControllers(campaign, nowMs)
+  const notes = [
+    ...(hasEnded ? [describeEnd(results)] : roster.notes),
+    ...(results.isSuppressed ? [SUPPRESSED] : []),
+  ]
+  const header = { uid, time: new Date(nowMs).toISOString(), round: campaign.current?.number ?? 0, notes }
   return {
-    ...{ ...page, uid, time: new Date(nowMs).toISOString(), round: campaign.current?.number ?? 0 },
-    zones: page.zones.map((zone) => ({ ...zone, controller: controllers?.get(zone.name) })),
-    notes: [
-      ...(hasEnded ? [describeEnd(results)] : roster.notes),
-      ...(results.isSuppressed ? [SUPPRESSED] : []),
-    ],
+    nodes: entries.length,
+    getPage: (parameters) => {
+      const page = buildPage(entries, parseParameters(Parameters, parameters), {
+        states: CAMPAIGN_STATES,
+        describe,
+      })
+      const zones = page.zones.map((zone) => ({ ...zone, controller: controllers?.get(zone.name) }))
+      return { ...header, ...page, zones }
+    },
   }
 }
 
@@ -69,8 +78,7 @@ function describeEnd({ rounds: { length } }: NodeResults): string {
 }
 
 /** The hub learns of a campaign with its first plan. Until then, only the roster tells why nodes cannot take part. */
-function listBeforeStart({ uid, roster, parameters, nowMs }: NodesRequest): CampaignNodePage {
-  const query = parseParameters(Parameters, parameters)
+function listBeforeStart({ uid, roster, nowMs }: NodesRequest): Listing<CampaignNodePage> {
   if (roster.hasEnded) {
     const detail =
       'the campaign has ended, and the hub has no data of its nodes: it never started, or was restored'
@@ -83,9 +91,12 @@ function listBeforeStart({ uid, roster, parameters, nowMs }: NodesRequest): Camp
   })
   const describe = (entry: NodeEntry) => ({ ...entry, connected: false, selected: false, uploaded: false })
   return {
-    ...buildPage(entries, query, { states: CAMPAIGN_STATES, describe }),
-    ...{ uid, time: new Date(nowMs).toISOString(), round: 0 },
-    notes: [...roster.notes, 'the hub has not started this campaign; its conditions tell why'],
+    nodes: entries.length,
+    getPage: (parameters) => ({
+      ...buildPage(entries, parseParameters(Parameters, parameters), { states: CAMPAIGN_STATES, describe }),
+      ...{ uid, time: new Date(nowMs).toISOString(), round: 0 },
+      notes: [...roster.notes, 'the hub has not started this campaign; its conditions tell why'],
+    }),
   }
 }
 

@@ -9,8 +9,13 @@ export interface NodesRequest {
   readonly uid: string
   readonly namespace: string
   readonly roster: NodeRoster
-  readonly parameters: Readonly<Record<string, string>>
   readonly nowMs: number
+}
+
+/** The result of one scan of an object's nodes. */
+export interface Listing<Page> {
+  readonly nodes: number
+  getPage(parameters: Readonly<Record<string, string>>): Page
 }
 
 export interface Connection {

@@ -5,23 +5,24 @@ import { type AgentView, hasDrifted } from '../../../fleet/agent-states.ts'
 import type { Model } from '../../../models/stored-model.ts'
 import type { NodeTarget } from '../../../rollout/target.ts'
 import { integer, parseParameters } from '../parameters.ts'
-import { type Connection, diagnoseConnection, indexRoster, type NodesRequest } from './connection.ts'
-import { buildPage, buildQuerySchema, formatTime, type NodeEntry } from './page.ts'
+import {
+  type Connection,
+  diagnoseConnection,
+  indexRoster,
+  type Listing,
+  type NodesRequest,
+} from './connection.ts'
+import { buildPage, CommonQuery, formatTime, type NodeEntry, type Verdict, stateFilter } from './page.ts'
 
 const MAX_VERSIONS = 50
-const Parameters = buildQuerySchema(MODEL_STATES).extend({ version: integer.optional() })
+const Parameters = CommonQuery.extend({ state: stateFilter(MODEL_STATES), version: integer.optional() })
 
 interface Entry extends NodeEntry {
   readonly agent: AgentView
   readonly target: NodeTarget | undefined
 }
-type Verdict = Pick<NodeEntry, 'state' | 'reason' | 'message'>
 
-export function listModelNodes(
-  model: Model,
-  { uid, roster, parameters, nowMs }: NodesRequest,
-): ModelNodePage {
-  const query = parseParameters(Parameters, parameters)
+export function listModelNodes(model: Model, { uid, roster, nowMs }: NodesRequest): Listing<ModelNodePage> {
   const held = new Set(model.plan.rollout?.heldNodes)
   const toEntry = ([name, facts]: [string, NodeFacts]): Entry => {
     const agent = model.agents.of(name)
@@ -34,16 +35,23 @@ export function listModelNodes(
   const entries = [...indexRoster(roster)].map(toEntry)
   const versions = [...Map.groupBy(entries, getVersion)].sort(([one], [other]) => other - one)
   const omitted = versions.length - MAX_VERSIONS
-  return {
+  const header = {
     ...{ uid, time: new Date(nowMs).toISOString() },
     notes: [...roster.notes, ...(omitted > 0 ? [`the totals omit the ${omitted} oldest versions`] : [])],
     versions: versions.slice(0, MAX_VERSIONS).map(([version, { length }]) => ({ version, nodes: length })),
     drifted: entries.filter(({ agent }) => hasDrifted(agent.details?.drift)).length,
-    ...buildPage(entries, query, {
-      states: MODEL_STATES,
-      matches: (entry) => query.version === undefined || getVersion(entry) === query.version,
-      describe: (entry) => describe(entry, nowMs),
-    }),
+  }
+  return {
+    nodes: entries.length,
+    getPage: (parameters) => {
+      const query = parseParameters(Parameters, parameters)
+      const page = buildPage(entries, query, {
+        states: MODEL_STATES,
+        matches: (entry) => query.version === undefined || getVersion(entry) === query.version,
+        describe: (entry) => describe(entry, nowMs),
+      })
+      return { ...header, ...page }
+    },
   }
 }
 
@@ -56,20 +64,21 @@ function getConnection({ isConnected, isUnseen, silentSinceMs = 0, record }: Age
 
 function diagnoseVersion(agent: AgentView, target: NodeTarget | undefined, hasHoldLabel: boolean): Verdict {
   const { record, details } = agent
-  if (record?.failureReason)
-    return { state: 'Failed', reason: record.failureReason, message: record.failureMessage }
+  const isServing =
+    record !== undefined &&
+    record.digest === target?.version.digest &&
+    record.version === target.version.version
+  if (!isServing && record?.failureReason) return { state: 'Failed', ...findWarning(agent) }
   if (details?.heldSinceUnixMs) return { state: 'Held', reason: 'Held', message: 'held by a local override' }
   if (hasHoldLabel) return { state: 'Held', reason: 'Held', message: "held by the node's hold label" }
-  return diagnoseTarget(agent, target)
+  return isServing ? { state: 'Serving', ...findWarning(agent) } : explainPending(agent, target)
 }
 
-function diagnoseTarget(agent: AgentView, target: NodeTarget | undefined): Verdict {
+function explainPending({ details }: AgentView, target: NodeTarget | undefined): Verdict {
   if (!target)
     return { state: 'Pending', reason: 'NoVersion', message: 'the hub has no version for the node' }
-  const { version, digest } = target.version
-  if (agent.record?.version === version && agent.record.digest === digest)
-    return { state: 'Serving', ...findWarning(agent) }
-  const isPrepared = agent.details?.preparedVersion === version
+  const { version } = target.version
+  const isPrepared = details?.preparedVersion === version
   const message = isPrepared
     ? `version ${version} is ready, and not active yet`
     : `waiting for version ${version}`
@@ -77,6 +86,7 @@ function diagnoseTarget(agent: AgentView, target: NodeTarget | undefined): Verdi
 }
 
 function findWarning({ record, details }: AgentView): Pick<Verdict, 'reason' | 'message'> {
+  if (record?.failureReason) return { reason: record.failureReason, message: record.failureMessage }
   if (record?.personal?.reason) return { reason: record.personal.reason, message: record.personal.message }
   if (!hasDrifted(details?.drift)) return {}
   return { reason: 'Drifted', message: "the predictions differ from those of the version's first day" }

@@ -12,33 +12,37 @@ const MAX_ZONES = 500
 /** One collector's report can have 200 KB. */
 const MAX_ITEM_BYTES = 2 ** 20
 
-export interface NodeEntry {
-  readonly name: string
-  readonly zone: string
+export interface Verdict {
   readonly state: string
   readonly reason?: string | undefined
   readonly message?: string | undefined
 }
 
-/** The schema of the query parameters for a kind with these states. */
-export function buildQuerySchema(states: readonly string[]) {
+export interface NodeEntry extends Verdict {
+  readonly name: string
+  readonly zone: string
+}
+
+/** The query parameters of all kinds, except `state`. */
+export const CommonQuery = z.strictObject({
+  zone: z.string().max(63).optional(),
+  name: z.string().max(253).toLowerCase().optional(),
+  offset: integer.default(0),
+  limit: integer.pipe(z.int().max(MAX_PAGE_NODES)).default(DEFAULT_PAGE_NODES),
+})
+type Query = z.output<typeof CommonQuery> & { readonly state?: ReadonlySet<string> | undefined }
+
+export function stateFilter(states: readonly string[]): z.ZodOptional<z.ZodType<ReadonlySet<string>>> {
   const state = z.string().refine((text) => states.includes(text), {
     error: ({ input }) => `"${String(input).slice(0, 64)}" is not one of ${states.join(', ')}`,
   })
-  return z.strictObject({
-    zone: z.string().max(63).optional(),
-    state: z
-      .string()
-      .transform((text) => text.split(','))
-      .pipe(z.array(state))
-      .transform((list) => new Set(list))
-      .optional(),
-    name: z.string().max(253).toLowerCase().optional(),
-    offset: integer.default(0),
-    limit: integer.pipe(z.int().max(MAX_PAGE_NODES)).default(DEFAULT_PAGE_NODES),
-  })
+  return z
+    .string()
+    .transform((text) => text.split(','))
+    .pipe(z.array(state))
+    .transform((list) => new Set(list))
+    .optional()
 }
-type Query = z.output<ReturnType<typeof buildQuerySchema>>
 
 export interface PageRules<Entry, Item> {
   /** In the order of the page. */

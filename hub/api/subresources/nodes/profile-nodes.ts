@@ -9,19 +9,25 @@ import type { NodeFacts } from '#federation/wire/node-roster.ts'
 import { countDropped, describeFailSafe, sumBy } from '../../../fleet/collector-totals.ts'
 import type { Collectors, CollectorView } from '../../../fleet/collectors.ts'
 import { parseParameters } from '../parameters.ts'
-import { diagnoseConnection, indexRoster, type NodesRequest } from './connection.ts'
-import { buildPage, buildQuerySchema, formatTime, type NodeEntry, pickProblem } from './page.ts'
+import { diagnoseConnection, indexRoster, type Listing, type NodesRequest } from './connection.ts'
+import {
+  buildPage,
+  CommonQuery,
+  formatTime,
+  type NodeEntry,
+  pickProblem,
+  type Verdict,
+  stateFilter,
+} from './page.ts'
 
-const Parameters = buildQuerySchema(PROFILE_STATES)
+const Parameters = CommonQuery.extend({ state: stateFilter(PROFILE_STATES) })
 
 interface Entry extends NodeEntry {
   readonly collector: CollectorView | undefined
 }
-type Verdict = Pick<NodeEntry, 'state' | 'reason' | 'message'>
 
-export function listProfileNodes(collectors: Collectors, request: NodesRequest): ProfileNodePage {
-  const { uid, namespace, roster, parameters, nowMs } = request
-  const query = parseParameters(Parameters, parameters)
+export function listProfileNodes(collectors: Collectors, request: NodesRequest): Listing<ProfileNodePage> {
+  const { uid, namespace, roster, nowMs } = request
   const connected = collectors.listConnected({ namespace, uid })
   const nodes = indexRoster(roster)
   // A collector runs for a moment after its node stops matching, and the status counts it.
@@ -33,7 +39,7 @@ export function listProfileNodes(collectors: Collectors, request: NodesRequest):
   })
   const reports = [...connected.values()].map(({ report }) => report)
   const sensors = reports.flatMap((report) => report.sensors)
-  return {
+  const header = {
     ...{ uid, time: new Date(nowMs).toISOString(), notes: roster.notes },
     totals: {
       collectors: connected.size,
@@ -42,7 +48,14 @@ export function listProfileNodes(collectors: Collectors, request: NodesRequest):
       dropped: sumBy(sensors, countDropped),
       failSafeDevices: sumBy(reports, ({ actuators }) => sumBy(actuators, ({ failSafe }) => failSafe)),
     },
-    ...buildPage(entries, query, { states: PROFILE_STATES, describe: (entry) => describe(entry, nowMs) }),
+  }
+  const rules = { states: PROFILE_STATES, describe: (entry: Entry) => describe(entry, nowMs) }
+  return {
+    nodes: entries.length,
+    getPage: (parameters) => ({
+      ...header,
+      ...buildPage(entries, parseParameters(Parameters, parameters), rules),
+    }),
   }
 }
 
