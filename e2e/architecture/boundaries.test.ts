@@ -20,6 +20,7 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['hub', 'esbuild'],
     ['lib', 'esbuild'],
     ['datasets', 'esbuild'],
+    ['dashboard/server', 'react'],
   ],
   'no-import-of-main': [
     ['operator/runtime', '#operator/main.ts'],
@@ -49,7 +50,15 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['operator', '#cli/model/inspect.ts'],
     ['datasets', '#simulation/fleet/fleet.ts'],
   ],
-  'no-import-of-cli': [['simulation', '#cli/model/inspect.ts']],
+  'no-import-of-cli': [
+    ['simulation', '#cli/model/inspect.ts'],
+    ['dashboard/server', '#cli/model/inspect.ts'],
+  ],
+  'insights-are-pure': [
+    ['insights', 'node:fs'],
+    ['insights', '#operator/kube/apply.ts'],
+  ],
+  'no-node-in-pages': [['dashboard/web', 'node:fs']],
   'no-simulation-in-local': [['local', '#simulation/fleet/fleet.ts']],
   'lib-is-independent': [
     ['lib', '#federation/wire/protocol.ts'],
@@ -183,6 +192,8 @@ const ALLOWED: readonly Import[] = [
   ['cli', '../examples/digits/samples.ts'],
   ['simulation', '#edge-agent/trainer/trainer.ts'],
   ['simulation', '#local/kube/client.ts'],
+  ['insights', '#crds/common/names.ts'],
+  ['dashboard/web', 'react'],
   ['local', '#operator/kube/apply.ts'],
   ['crds', '#federation/codecs/configuration.ts'],
   ['crds', 'zod'],

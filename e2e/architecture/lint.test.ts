@@ -137,6 +137,13 @@ const REJECTED: readonly (Case & { rule: string })[] = [
     rule: 'no-restricted-syntax',
   },
   {
+    name: 'markup from a string in a page',
+    file: 'dashboard/web/markup.ts',
+    source:
+      'export const show = (node: { innerHTML: string }, text: string): string => (node.innerHTML = text)\n',
+    rule: 'no-restricted-syntax',
+  },
+  {
     name: 'Date.now() outside main.ts',
     file: 'operator/clock.ts',
     source: 'export const a = (): number => Date.now()\n',

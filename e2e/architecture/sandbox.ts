@@ -1,7 +1,7 @@
 // Temporary checkout for testing lint rules. Files written to it are checked with this repository's configuration, as
 // if they had the same paths in the repository.
 import { execFile } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
@@ -34,8 +34,8 @@ export class Sandbox {
     const parent = join(CHECKOUT, '.tributary')
     mkdirSync(parent, { recursive: true })
     this.#folder = mkdtempSync(join(parent, 'architecture-'))
-    for (const file of ['package.json', 'tsconfig.json'])
-      copyFileSync(join(CHECKOUT, file), join(this.#folder, file))
+    for (const file of ['package.json', 'tsconfig.json', 'dashboard/web/tsconfig.json'])
+      this.write(file, readFileSync(join(CHECKOUT, file), 'utf8'))
   }
 
   write(path: string, source: string): void {
