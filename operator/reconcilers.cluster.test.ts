@@ -151,8 +151,15 @@ describe('reconcilers against a real API server', () => {
     },
   )
 
-  it('trains and deletes campaigns without the CRD of records, warns, and catches up once it exists', async () => {
+  it('trains and deletes campaigns with outdated CRDs, warns, and catches up after their upgrade', async () => {
     await kubectl(['delete', 'customresourcedefinition', 'campaignrecords.tributary.dev'])
+    const status = '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties'
+    const removals = ['record', 'observedUid', 'history/items/properties/trainingLoss'].map((field) => ({
+      op: 'remove',
+      path: `${status}/${field}`,
+    }))
+    const crd = 'customresourcedefinition/federatedrounds.tributary.dev'
+    await kubectl(['patch', crd, '--type=json', `--patch=${JSON.stringify(removals)}`])
     await withRecording(world, { rounds: 20 }, async (running) => {
       const { client, namespace } = running
       finishRounds(running, 1, 5)
@@ -161,6 +168,7 @@ describe('reconcilers against a real API server', () => {
         ({ reason }) => reason === 'RecordNotWritten',
       )
       expect(warning?.note).toContain('lacks the CustomResourceDefinition campaignrecords.tributary.dev')
+      await waitForEvent(running, 'CrdOutdated')
       await client.delete(federatedRounds, ref(namespace))
       await waitForDeletion(running)
       await running.start({ rounds: 20 })

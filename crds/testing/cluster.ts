@@ -31,6 +31,7 @@ export async function installCrds(kubectl: Kubectl): Promise<void> {
   await kubectl([
     'apply',
     '--server-side',
+    '--force-conflicts',
     `--filename=${fileURLToPath(new URL('../yaml', import.meta.url))}`,
   ])
   const names = KINDS.map(({ plural }) => `customresourcedefinition/${plural}.${GROUP}`)

@@ -3,13 +3,14 @@
 import { getRecordName } from '#crds/campaign-record/identity.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { hasForeignStatus } from '../federated-round/restore/restore.ts'
-import { ensureStatus } from '../kube/apply.ts'
+import { HubError } from '../hub-client/rpc.ts'
 import type { ReadonlyCache } from '../kube/cache.ts'
 import type { ReconcileResult } from '../kube/controller.ts'
 import { ApiError, isConflict } from '../kube/errors.ts'
 import type { EventRecorder } from '../kube/events.ts'
 import type { Logger, ObjectRef } from '../kube/types.ts'
 import { federatedRounds, type FederatedRoundResource } from '../runtime/custom-resources.ts'
+import { ensureDeclaredStatus } from '../runtime/declared-status.ts'
 import { toObserved } from '../runtime/views.ts'
 import type { RecordSummary } from './summary.ts'
 import { getRecordRef, getWait, hasEnded, isFinal, WRITE_INTERVAL_MS } from './writer.ts'
@@ -34,7 +35,7 @@ interface Memory {
   /** The state of the campaign that the last successful write covers. */
   written?: string
   failingSinceMs?: number
-  /** Set once a deletion has written the record, or has given up. */
+  /** Set after the last write, or once a deletion has given up. */
   isFinished?: boolean
 }
 
@@ -53,7 +54,7 @@ export class Recorder {
     try {
       return await (hasEnded(campaign) ? this.#recordEnd(campaign) : this.#recordProgress(campaign))
     } catch (error) {
-      if (error instanceof ApiError && !isConflict(error)) this.#warn(campaign, error)
+      if (!isConflict(error) && !isHubDown(error)) this.#warn(campaign, error)
       if (isPermanent(error)) return { requeueAfterMs: SLOW_RETRY_MS }
       throw error
     }
@@ -112,18 +113,19 @@ export class Recorder {
   }
 
   async #recordEnd(campaign: FederatedRoundResource): Promise<ReconcileResult> {
-    const { client, records, writer } = this.#context
+    const { records, writer } = this.#context
     if (campaign.status?.record !== undefined) {
       // A restore may have brought back an earlier state of the record.
       const record = records.get(getRecordRef(campaign))
       if (record && !isFinal(record)) await writer.write(campaign)
       return {}
     }
-    await writer.write(campaign)
-    await ensureStatus(client, federatedRounds, campaign, {
-      ...campaign.status,
-      record: getRecordName(campaign),
-    })
+    // Without this, a status that cannot be written would make each retry recreate a pruned record.
+    const memory = this.#remember(campaign.metadata.uid ?? '')
+    if (!memory.isFinished) await writer.write(campaign)
+    memory.isFinished = true
+    const status = { ...campaign.status, record: getRecordName(campaign) }
+    await ensureDeclaredStatus(this.#context, federatedRounds, campaign, status)
     return {}
   }
 
@@ -155,6 +157,9 @@ export class Recorder {
 /** The status shows the rounds of the original, which this campaign will not continue. */
 const isRestoredMidway = (campaign: FederatedRoundResource): boolean =>
   !hasEnded(campaign) && hasForeignStatus(toObserved(campaign))
+
+/** The campaign's conditions already report this. */
+const isHubDown = (error: unknown): boolean => error instanceof HubError && error.isUnreachable
 
 /** A missing CRD, missing permission, an exhausted quota, a namespace being deleted, or a rejected record. */
 const isPermanent = (error: unknown): boolean =>

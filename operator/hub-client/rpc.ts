@@ -147,6 +147,7 @@ const GRPC_TIMESTAMP = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
 export class HubError extends Error {
   override readonly name = 'HubError'
   readonly code: Code
+  readonly isUnreachable: boolean
 
   constructor(error: ServiceError, diagnose: () => string | undefined = () => undefined) {
     const isUnreachable = error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED
@@ -158,5 +159,6 @@ export class HubError extends Error {
         : error.details.replaceAll(GRPC_TIMESTAMP, '').replace(/ Resolution note: $/, '')
     super(`${Code[error.code]}: ${details}${diagnosis === undefined ? '' : `; ${diagnosis}`}`)
     this.code = error.code
+    this.isUnreachable = isUnreachable
   }
 }

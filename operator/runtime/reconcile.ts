@@ -1,8 +1,8 @@
 // The reconcile loop shared by the three kinds: observe, decide, write the status, record events, act. The status is
 // written before the actions run, because it describes the observation and does not depend on their success.
+import { ensureDeclaredStatus } from './declared-status.ts'
 import type { StatusEvent } from './status-events.ts'
 import type { KubeClient } from '../kube/api.ts'
-import { ensureStatus } from '../kube/apply.ts'
 import type { ReconcileResult } from '../kube/controller.ts'
 import { ApiError, isConflict } from '../kube/errors.ts'
 import type { EventRecorder } from '../kube/events.ts'
@@ -128,7 +128,7 @@ async function writeStatus<Observation, Status extends object, Action>(
   status: Status,
 ): Promise<void> {
   const observed = { ...toObjectStub(type, subject), status: subject.status }
-  const written = await ensureStatus(client, type as ResourceType<typeof observed>, observed, status)
-  if (written === observed) return
-  for (const event of transitions(subject.status, status)) events.record(observed, event)
+  const written = await ensureDeclaredStatus({ client, events }, type, observed, status)
+  if (!written) return
+  for (const event of transitions(subject.status, written)) events.record(observed, event)
 }

@@ -1,5 +1,6 @@
 // Reconciler scenarios for CampaignRecords.
 import { expect } from 'vitest'
+import { CAMPAIGN_LABEL, COPY_OF_LABEL } from '#crds/common/names.ts'
 import { loggedRound, range } from '#crds/testing/records.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import { createHarness, until } from '#operator/kube/testing/harness.ts'
@@ -345,6 +346,26 @@ export const RECORD_POLICY_SCENARIOS: readonly Scenario[] = [
           ...{ modelVersion: 'v2', best: { round: 16 } },
           roundCounts: { finished: 25, kept: 10, thinned: 0, missing: 15 },
         })
+      }),
+  },
+  {
+    name: 'record a retraining campaign, and leave no record behind when it is deleted with its model',
+    run: (cluster) =>
+      withRecording(cluster, { rounds: 9 }, async (running) => {
+        const { client, namespace } = running
+        const labels = { [COPY_OF_LABEL]: 'original' }
+        await client.mergePatch(federatedRounds, ref(namespace), { metadata: { labels } })
+        finishRounds(running, 1, 2)
+        const { metadata, spec } = await waitForRecord(running, 'Running')
+        // A backup skips objects with the label of a copy.
+        expect([spec.campaign.copyOf, metadata.labels]).toEqual(['original', { [CAMPAIGN_LABEL]: 'digits' }])
+        await running.restart(async () => {
+          await client.delete(edgeModels, ref(namespace))
+          await client.delete(campaignRecords, { namespace, name: metadata.name })
+          await client.delete(federatedRounds, ref(namespace))
+        })
+        await waitForDeletion(running)
+        expect(await listRecords(running)).toEqual([])
       }),
   },
 ]
