@@ -14,7 +14,7 @@ import { Loading } from '../shell/page.tsx'
 
 const MAX_NODES = 120
 const NODES_PER_ZONE = 12
-const ZONES_PER_PAGE = 5
+const ZONES_PER_PAGE = 4
 
 export function Tree({ campaign }: { campaign: Campaign }): ReactNode {
   const { data, unavailable } = useDetail<CampaignNodePage>(

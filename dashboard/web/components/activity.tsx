@@ -9,12 +9,15 @@ import { Age } from './time.tsx'
 
 export function Events({ events, omittedEvents }: { events: EventRow[]; omittedEvents: number }): ReactNode {
   return (
-    <Card title="Events">
+    <Card
+      title="Events"
+      description={events.length === 0 && 'None recently. Kubernetes usually keeps them for an hour.'}
+    >
       <DataTable
         label="Events"
         rows={events}
         rowKey={(_, index) => String(index)}
-        empty="No recent events. Kubernetes usually keeps them for an hour."
+        size={6}
         columns={[
           { title: 'Last seen', cell: ({ time }) => <Age time={time} /> },
           { title: 'Type', cell: ({ type }) => <State state={type} /> },

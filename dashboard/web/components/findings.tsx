@@ -23,14 +23,32 @@ const MAX_NAMED = 5
 interface Props {
   findings: readonly Finding[]
   /** The object of the page, if it has one. */
-  about?: Subject
+  about?: Subject | undefined
 }
 
 export function Findings({ findings, about }: Props): ReactNode {
+  const { problems = [], notices = [] } = Object.groupBy(findings, ({ severity }) =>
+    severity === 'Info' ? 'notices' : 'problems',
+  )
+  return (
+    <>
+      <List title="Needs attention" parameter="findings" size={4} findings={problems} about={about} />
+      <List title="Notices" parameter="notices" size={2} findings={notices} about={about} />
+    </>
+  )
+}
+
+function List({
+  title,
+  parameter,
+  size,
+  findings,
+  about,
+}: Props & { title: string; parameter: string; size: number }): ReactNode {
   if (findings.length === 0) return null
   return (
-    <Card title={findings.every(({ severity }) => severity === 'Info') ? 'Notices' : 'Needs attention'}>
-      <Paged label="findings" items={findings} size={4} parameter="findings">
+    <Card title={title}>
+      <Paged label={parameter} items={findings} size={size} parameter={parameter}>
         {(items) => (
           <ul className="findings">
             {items.map((finding) => (

@@ -106,7 +106,7 @@ function Totals({
         label="Drifted nodes"
         value={formatCount(drift)}
         tone={drift ? 'warn' : undefined}
-        note="Against a version’s first day"
+        note="Of those with enough predictions"
       />
     </Stats>
   )
