@@ -177,7 +177,7 @@ describe('exportRecords', () => {
     const note = (line: string): void => void lines.push(line)
     const { results } = await exportRecords([{ metadata: { name: 'record', namespace: 'city' }, spec }], {
       ...{ call, experiment, note, random: () => 0, sleep: async () => Promise.resolve() },
-      print: async (line) => Promise.resolve(note(line)),
+      print: async (line) => Promise.resolve(void lines.push(line)),
     })
     return { result: results[0], text: lines.join('\n'), writes, points }
   }
@@ -260,7 +260,10 @@ describe('exportRecords', () => {
     const config = Object.fromEntries(
       range(1, 110).map((n) => [`${'k'.repeat(n > 1 ? 1 : 300)}${n}`, '€'.repeat(n > 60 ? 1 : 6001)]),
     )
-    const spec = { ...record.campaign.spec, trainer: { config } } as typeof record.campaign.spec
+    const spec = {
+      ...record.campaign.spec,
+      trainer: { type: 'Container', config },
+    } as typeof record.campaign.spec
     const rounds = [loggedRound(1, { metrics })]
     const { text } = await run('limits', { ...record, rounds, campaign: { ...record.campaign, spec } })
     expect(text).toMatch(/renamed for MLflow \(8\): .*"recall@5" to recall_5_\w{6}.* and 3 more/)

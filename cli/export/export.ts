@@ -45,7 +45,10 @@ export async function runExport(
     printNote(`skipping ${message}`)
   }
   const records = sources.flatMap(({ record }) => record ?? [])
-  if (records.length === 0) return printNote('nothing to export; check --namespace, or use --all-namespaces')
+  if (records.length === 0) {
+    printNote(`nothing to export${flags.allNamespaces ? '' : '; check --namespace, or use --all-namespaces'}`)
+    return
+  }
   const call = createCall(connection, createSend(environment, connection.tls), flags.timeout)
   const output = { note: printNote, print: printLine }
   await finish(

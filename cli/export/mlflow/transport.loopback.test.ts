@@ -69,6 +69,7 @@ it.each([
     /with 404: this is not MLflow's API; check --mlflow, including any path prefix$/,
   ],
   [respond(401, 'no secret-token'), /with 401: check MLFLOW_TRACKING_TOKEN/],
+  [respond(403, 'Permission denied'), /with 403: ask for permission to edit the experiment/],
   [respond(403, 'Invalid Host header - possible DNS rebinding attack detected'), /--allowed-hosts$/],
   [
     respond(403, '{"error_code":"PERMISSION_DENIED","message":"secret-token"}'),

@@ -14,6 +14,7 @@ const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504]
 const TRANSIENT_CODES = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN']
 const UNTRUSTED = /^(UNABLE_TO_(VERIFY_LEAF|GET_ISSUER)|(DEPTH_ZERO_)?SELF_SIGNED_CERT)/
 const CREDENTIALS = 'MLFLOW_TRACKING_TOKEN, or MLFLOW_TRACKING_USERNAME and MLFLOW_TRACKING_PASSWORD'
+const PERMISSION_REMEDY = 'ask for permission to edit the experiment, or choose another --experiment'
 const URL_REMEDY = 'check --mlflow, including any path prefix'
 
 const ErrorBody = z.object({ error_code: z.string(), message: z.string().default('') })
@@ -120,6 +121,9 @@ function explainResponse(
   }
   if (error && status !== 401 && code !== 'ENDPOINT_NOT_FOUND')
     return new MlflowError('Rejected', summary, { code })
+  // MLflow's authentication responds in plain text, also to a path that it does not know.
+  if (status === 403 && response.body.includes('Permission denied'))
+    return new MlflowError('Rejected', `${summary}: ${PERMISSION_REMEDY}; otherwise ${URL_REMEDY}`)
   return new MlflowError('Fatal', `${summary}: ${findRemedy(connection, response)}`)
 }
 
