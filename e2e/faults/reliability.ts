@@ -54,6 +54,13 @@ export const RELIABILITY: Page = {
         'throughout. A response is wrong if the node’s version went backward or the same version changed its ' +
         'prediction.',
     },
+    alerts: {
+      text:
+        'Nine faults hit a cluster with the chart’s [monitoring](../guides/monitoring.md), one of them while another ' +
+        'lasts. A real Prometheus loads the installed rules, and discovers pods as the Prometheus Operator would ' +
+        'for the installed PodMonitors. Alerts wait 10 s instead of minutes, and report events for 90 s. The ' +
+        'dashboards’ queries run against Prometheus, without Grafana.',
+    },
     trainers: {
       text:
         'A Python [trainer](../guides/trainers.md) runs in containers on four nodes, in zones, with `Int8`. ' +
@@ -112,6 +119,11 @@ export const RELIABILITY: Page = {
       text:
         '`make publish` pushes a release to a real registry, twice. Helm installs the chart from there, the nodes ' +
         'pull the images, and a campaign runs.',
+    },
+    exports: {
+      text:
+        'A campaign runs and is deleted while the [bucket for its rounds](../guides/warehouse.md) is down. The hub ' +
+        'is killed, the bucket returns, and a second campaign reuses the name. Both are then exported to MLflow twice.',
     },
     arm64: {
       text:
