@@ -69,6 +69,7 @@ function describeCampaign(
   previous: CampaignRecordSpec | undefined,
 ): CampaignRecordSpec['campaign'] {
   const { uid = '', creationTimestamp: createdAt = toTime(nowMs) } = metadata
+  const copyOf = metadata.labels?.[COPY_OF_LABEL]
   const original = previous?.campaign ?? { uid, createdAt }
   return {
     name: metadata.name,
@@ -77,7 +78,7 @@ function describeCampaign(
     task: getTaskType(spec),
     ...withoutUndefined({
       model: spec.modelRef?.name,
-      copyOf: metadata.labels?.[COPY_OF_LABEL] || undefined,
+      copyOf: copyOf === '' ? undefined : copyOf,
     }),
     ...toRecordedSpec(spec),
   }

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { Metrics } from '../federated-round/results.ts'
 
-export const count = (description: string) => z.int().min(0).describe(description)
+export const count = (description: string): z.ZodInt => z.int().min(0).describe(description)
 
 export const Baseline = z.object({
   type: z.string().max(63).describe('MostFrequentClass, NoChange or Mean.'),

@@ -10,6 +10,8 @@ import {
   type Piece,
   type PlanTaken,
   type PublishRequest,
+  type RoundsPage,
+  type RoundsRequest,
   type WatchRequest,
 } from '#federation/wire/generated/tributary.ts'
 import { splitIntoPieces } from '#federation/wire/pieces.ts'
@@ -105,10 +107,7 @@ export function createControlService(context: ControlContext): ControlServer {
       return getState(campaign)
     }),
     getCampaign: forOperator(async ({ uid }) => Promise.resolve(findState(uid))),
-    readRounds: forOperator(async ({ uid, afterRound }) => {
-      const rounds = await campaigns.readRounds(uid, afterRound, ROUNDS_PER_PAGE)
-      return { rounds: rounds.map((round) => JSON.stringify(round)) }
-    }),
+    readRounds: forOperator((request) => readRounds(campaigns, request)),
     deleteCampaign: forOperator(async ({ uid, orphaned }) => {
       if (!orphaned) await campaigns.completions.forget(uid)
       await campaigns.delete(uid)
@@ -117,6 +116,11 @@ export function createControlService(context: ControlContext): ControlServer {
     publishVersion: forOperator(async (request) => toModelVersion(await publishRound(context, request))),
     watch: serverStream(context, (call) => watch(context, call)),
   }
+}
+
+async function readRounds(campaigns: Campaigns, { uid, afterRound }: RoundsRequest): Promise<RoundsPage> {
+  const rounds = await campaigns.readRounds(uid, afterRound, ROUNDS_PER_PAGE)
+  return { rounds: rounds.map((round) => JSON.stringify(round)) }
 }
 
 function serverStream<Request, Message>(

@@ -74,7 +74,8 @@ function subscribe(
   for (const record of records.values()) onRecord(record)
   return [
     campaigns.subscribe(({ type, object }) => {
-      if (type !== 'deleted') return wake('campaign', object.metadata)
+      wake('campaign', object.metadata)
+      if (type !== 'deleted') return
       recorder.forget(object.metadata.uid ?? '')
       wake('record', getRecordRef(object))
     }),

@@ -2,6 +2,7 @@
 import { expect } from 'vitest'
 import { CAMPAIGN_LABEL, COPY_OF_LABEL } from '#crds/common/names.ts'
 import { loggedRound, range } from '#crds/testing/records.ts'
+import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import { createHarness, until } from '#operator/kube/testing/harness.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
@@ -143,6 +144,17 @@ const waitForStatus = (running: RunningOperator, round: number): Promise<void> =
     async () => (await getRound(running))?.status?.history?.[0]?.round === round,
   )
 
+function breakRecords(client: KubeClient): KubeClient {
+  const failure = new ApiError({ status: 500, reason: 'InternalError', message: 'etcd is slow' })
+  return {
+    ...client,
+    create: (type, object) =>
+      type.plural === campaignRecords.plural ? Promise.reject(failure) : client.create(type, object),
+    guardedBy: (guard) => breakRecords(client.guardedBy(guard)),
+    withTimeout: (ms) => breakRecords(client.withTimeout(ms)),
+  }
+}
+
 /** These depend on what the API server stores. */
 export const RECORD_SCENARIOS: readonly Scenario[] = [
   {
@@ -252,29 +264,16 @@ export const RECORD_POLICY_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'finish a deletion although the record cannot be written',
-    run: (cluster) => {
-      const failure = new ApiError({ status: 500, reason: 'InternalError', message: 'etcd is slow' })
-      const breakRecords = (client: TestCluster['client']): TestCluster['client'] => ({
-        ...client,
-        create: (type, object) =>
-          type.plural === campaignRecords.plural ? Promise.reject(failure) : client.create(type, object),
-        guardedBy: (guard) => breakRecords(client.guardedBy(guard)),
-        withTimeout: (ms) => breakRecords(client.withTimeout(ms)),
-      })
-      return withRecording(
-        { ...cluster, client: breakRecords(cluster.client) },
-        { rounds: 9 },
-        async (running) => {
-          finishRounds(running, 1, 2)
-          await waitForEvent(running, 'RecordNotWritten')
-          await running.client.delete(federatedRounds, ref(running.namespace))
-          await waitForEvent(running, 'ActionFailed')
-          running.skipTime(21_000)
-          await waitForDeletion(running)
-          expect(await listRecords(running)).toEqual([])
-        },
-      )
-    },
+    run: (cluster) =>
+      withRecording({ ...cluster, client: breakRecords(cluster.client) }, { rounds: 9 }, async (running) => {
+        finishRounds(running, 1, 2)
+        await waitForEvent(running, 'RecordNotWritten')
+        await running.client.delete(federatedRounds, ref(running.namespace))
+        await waitForEvent(running, 'ActionFailed')
+        running.skipTime(21_000)
+        await waitForDeletion(running)
+        expect(await listRecords(running)).toEqual([])
+      }),
   },
   {
     name: 'give a reused name a second record, prune the oldest ended one, and never bring back a deleted one',

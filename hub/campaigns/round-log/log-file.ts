@@ -87,7 +87,10 @@ export class RoundLogFile {
     if (version !== undefined && version > FORMAT_VERSION)
       throw new Error(`${this.#path}: ${describeNewerFormat(version, FORMAT_VERSION)}`)
     const round = LoggedRound.safeParse(value).data
-    if (round && round.round > (this.#last?.round ?? 0)) return this.#index(round, line.length)
+    if (round && round.round > (this.#last?.round ?? 0)) {
+      this.#index(round, line.length)
+      return
+    }
     if (version === undefined) this.#damagedLines += 1
     this.#size += line.length
   }
