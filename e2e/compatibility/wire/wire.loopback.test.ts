@@ -66,6 +66,7 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       for (const node of MEMBERS) await site.startPod(PRESENT, node)
       await site.apply(plan(1))
       expect(await finishRound(1)).toBe(MEMBERS.length)
+      expect(await site.operator.readRounds(plan().uid, 0)).toEqual([])
 
       // The first release's hub does not support rollouts and would send a version to all nodes at once.
       await site.applyModel({})
@@ -75,6 +76,11 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       await site.applyModel()
       expect(await site.decisions()).toMatchObject({ progressing: 'RoundRunning', publishes: true })
       await publishTo(PRESENT, 1)
+
+      await site.startHub(PRESENT)
+      expect(await site.operator.readRounds(plan().uid, 0)).toMatchObject([
+        { round: 1, updates: MEMBERS.length, partialTotals: true },
+      ])
     })
 
     it('continues when the hub is upgraded mid-round and the nodes are upgraded afterwards', async () => {
@@ -100,6 +106,13 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       await site.startController(PRESENT, 'east')
       for (const node of MEMBERS) await site.startPod(PRESENT, node)
       expect(await finishRound(2)).toBe(MEMBERS.length)
+      const [first, second] = await site.operator.readRounds(plan().uid, 0)
+      expect(second).toMatchObject({
+        round: 2,
+        bytesUp: first?.bytesUp,
+        totalBytesUp: 2 * (first?.bytesUp ?? 0),
+      })
+      expect(second?.bytesDown).toBeGreaterThan(0)
     })
   },
 )
