@@ -135,4 +135,6 @@ export const Api = z
       ),
   })
   .prefault({})
-  .describe('The aggregated API behind `kubectl tributary push`, `pull` and `versions`.')
+  .describe(
+    "The aggregated API behind `kubectl tributary push`, `pull` and `versions`, and the dashboard's lists of nodes.",
+  )

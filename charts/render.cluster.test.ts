@@ -352,8 +352,10 @@ describe('container configuration', () => {
       TRIBUTARY_COLLECTOR: collector,
       TRIBUTARY_AGENT_RESOURCES: agentBytes,
       TRIBUTARY_ALLOWED_TRAINERS: trainers,
+      TRIBUTARY_OBJECT_METRICS: objectMetrics,
       ...settings
     } = parseOperatorEnvironment(operator)
+    expect(objectMetrics).toBeUndefined()
     expect(collector).toEqual(JSON.parse(operator['TRIBUTARY_COLLECTOR'] ?? ''))
     expect(agentBytes).toBe(512 * 2 ** 20)
     expect([trainers, operator['TRIBUTARY_ALLOWED_TRAINERS']]).toEqual([[], '[]'])

@@ -94,12 +94,13 @@ export interface Layout {
   readonly rows: Readonly<Record<string, readonly Panel[]>>
 }
 
-export function buildDashboard(uid: string, { title, variables = [], rows }: Layout): dashboard.Dashboard {
+export function buildDashboard(uid: string, { title, variables = [], rows }: Layout): object {
   const source = new dashboard.DatasourceVariableBuilder('datasource').label('Data source').type('prometheus')
   const others = new dashboard.DashboardLinkBuilder('Tributary')
     .type(dashboard.DashboardLinkType.Dashboards)
     .tags(['tributary'])
     .keepTime(true)
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older releases of Grafana read only this format
   const builder = new dashboard.DashboardBuilder(title)
     .uid(uid)
     .tags(['tributary'])

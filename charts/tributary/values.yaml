@@ -79,7 +79,8 @@ operator:
     # Annotations of the service account.
     annotations: {}
 
-# The aggregated API behind `kubectl tributary push`, `pull` and `versions`.
+# The aggregated API behind `kubectl tributary push`, `pull` and `versions`, and the dashboard's lists of
+# nodes.
 api:
   # If true, the operator serves and registers it. The API server must reach the operator's pods on port
   # 10250.

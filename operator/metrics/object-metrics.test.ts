@@ -20,9 +20,9 @@ const at = (seconds: number): string => formatTimestamp(seconds * 1000)
 
 let revision = 0
 
-function anObject<T>(name: string, spec: object, status: object | undefined, metadata: object = {}): T {
+function anObject(name: string, spec: object, status: object | undefined, metadata: object = {}): unknown {
   const identity = { namespace: 'city', name, uid: name, resourceVersion: String(++revision) }
-  return { metadata: { ...identity, creationTimestamp: at(100), ...metadata }, spec, status } as T
+  return { metadata: { ...identity, creationTimestamp: at(100), ...metadata }, spec, status }
 }
 
 const condition = (type: string, status: 'True' | 'False' | 'Unknown', reason: string, since = 100) => ({
@@ -31,7 +31,7 @@ const condition = (type: string, status: 'True' | 'False' | 'Unknown', reason: s
 })
 
 const campaign = (name: string, status?: FederatedRoundStatus, spec: object = {}, metadata: object = {}) =>
-  anObject<FederatedRoundResource>(name, aCampaign(spec).spec, status, metadata)
+  anObject(name, aCampaign(spec).spec, status, metadata) as FederatedRoundResource
 
 const running = (since: number): FederatedRoundStatus => ({
   phase: 'Training',
@@ -47,7 +47,7 @@ const failed = (reason: string, since: number): FederatedRoundStatus => ({
 })
 
 const model = (reason: string, status: EdgeModelStatus = {}, spec: object = {}) =>
-  anObject<EdgeModelResource>('m', spec, { conditions: [condition('Ready', 'False', reason)], ...status })
+  anObject('m', spec, { conditions: [condition('Ready', 'False', reason)], ...status }) as EdgeModelResource
 
 const issue = (reason: string) => ({ node: 'edge-1', version: 1, reason, message: 'on edge-1' })
 
@@ -329,7 +329,7 @@ describe('the hub', () => {
     const labels = { 'app.kubernetes.io/component': 'hub' }
     put(
       ownPods,
-      anObject<Pod>('hub', { nodeName: 'cloud-1' }, { phase: 'Running', containerStatuses }, { labels }),
+      anObject('hub', { nodeName: 'cloud-1' }, { phase: 'Running', containerStatuses }, { labels }) as Pod,
     )
     expect(await scrape('hub_pod_problem')).toEqual(['{reason="CrashLoopBackOff"} 1'])
   })
@@ -342,7 +342,7 @@ it('exports the collectors and actuators of a profile', async () => {
     actuators: [{ name: 'signals', failSafeDevices: 2 }],
     conditions: [condition('Ready', 'True', 'NodesMatched'), condition('Collecting', 'False', 'NoReadings')],
   }
-  put(profiles, anObject<DeviceProfileResource>('p', {}, status))
+  put(profiles, anObject('p', {}, status) as DeviceProfileResource)
   expect(await scrape('profile_')).toEqual([
     'info{name="p",reason="NoReadings"} 1',
     'collectors{name="p",state="expected"} 4',
