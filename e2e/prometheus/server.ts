@@ -22,7 +22,7 @@ export interface Series {
 }
 
 const TIMEOUT_MS = 30_000
-const STEP_SECONDS = 5
+export const STEP_SECONDS = 5
 
 export class Prometheus implements AsyncDisposable {
   readonly #url: string
