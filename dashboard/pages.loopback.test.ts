@@ -338,12 +338,12 @@ describe('a page without its data', () => {
     await heading(page, 'Overview')
   })
 
-  it('names the compared campaigns that it leaves out', async () => {
-    const sweep = Array.from({ length: 11 }, (_, index) => `sweep-${index}`)
-    await using tab = await open(toCompare('gone', ...sweep))
+  it('names the compared campaigns that it leaves out, and follows a deleted one to its record', async () => {
+    const sweep = Array.from({ length: 10 }, (_, index) => `sweep-${index}`)
+    await using tab = await open(toCompare('gone', 'traffic-april', ...sweep))
     await tab.page
       .getByText('Left out')
-      .filter({ hasText: /roads\/gone, .*roads\/sweep-10\./ })
+      .filter({ hasText: /: campaigns\/roads\/gone, campaigns\/roads\/sweep-9\./ })
       .waitFor()
     await expect
       .poll(() => tab.page.getByRole('list', { name: 'Legend' }).getByRole('listitem').count())

@@ -17,6 +17,7 @@ const PYTHON = ['e2e/clients/main.ts']
 /** Only loopback tests need the broker. It is downloaded early, while other suites wait for their clusters. */
 const BROKER = ['e2e/broker/main.ts']
 const GPU_DRIVER = ['e2e/gpu/main.ts']
+const BROWSER = ['e2e/browser/main.ts']
 const API_SERVER = ['e2e/cluster/main.ts', 'tools', '--for', 'apiserver']
 const PROMETHEUS = ['e2e/prometheus/main.ts']
 const WHOLE_CLUSTER = ['e2e/cluster/main.ts', 'tools']
@@ -32,13 +33,13 @@ export const SUITES: readonly VitestSuite[] = [
   {
     name: 'e2e',
     files: '**/*.e2e.test.ts',
-    prepare: [WHOLE_CLUSTER, IMAGES, TRAINER_IMAGE],
+    prepare: [WHOLE_CLUSTER, IMAGES, TRAINER_IMAGE, BROWSER],
     limitMinutes: 75,
   },
   {
     name: 'loopback',
     files: '**/*.loopback.test.ts',
-    prepare: [PYTHON, BROKER, GPU_DRIVER],
+    prepare: [PYTHON, BROKER, GPU_DRIVER, BROWSER],
     limitMinutes: 40,
   },
 ]

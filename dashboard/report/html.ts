@@ -31,8 +31,8 @@ export async function renderComparisonHtml(
 <body>
 <main>
 <h1>${title}</h1>
-${comparison.notes.map((note) => `<p>${escape(note)}</p>`).join('\n')}
 ${script && renderCurves(comparison)}
+${renderNotes(comparison)}
 ${createComparisonTables(comparison)
   .map((table) => renderTable(table, comparison))
   .join('\n')}
@@ -59,6 +59,11 @@ function hash(text: string): string {
 
 function escape(text: string): string {
   return sanitize(text).replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
+}
+
+function renderNotes({ notes }: Comparison): string {
+  if (notes.length === 0) return ''
+  return `<section><h2>Notes</h2>${notes.map((note) => `<p>${escape(note)}</p>`).join('\n')}</section>`
 }
 
 function renderMarker(style: number | 'reference'): string {

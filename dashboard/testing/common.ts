@@ -1,4 +1,8 @@
 // What the objects of the sample fleet have in common.
+import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+
+type Condition = NonNullable<EdgeModelStatus['conditions']>[number]
+
 export const NAMESPACE = 'roads'
 
 /** Would run a script, load an image and end the report's data, if a page treated it as markup. */
@@ -11,8 +15,8 @@ export function ago(seconds: number): string {
   return new Date(START_MS - 1000 * seconds).toISOString().replace(/\.\d+Z$/, 'Z')
 }
 
-export function condition(type: string, isTrue: boolean, reason: string, message = '') {
-  const status = isTrue ? ('True' as const) : ('False' as const)
+export function condition(type: string, isTrue: boolean, reason: string, message = ''): Condition {
+  const status = isTrue ? 'True' : 'False'
   return { type, status, reason, message, lastTransitionTime: ago(420), observedGeneration: 1 }
 }
 

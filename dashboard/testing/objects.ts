@@ -41,7 +41,7 @@ const ROLLING_OUT: EdgeModelStatus = {
     metric: '0.890',
   },
   ...{ versions, parameterCount: 11_524 },
-  agents: [{ node: nodeName(40), version: 3, reason: 'Disconnected', message: 'the agent is not connected' }],
+  agents: [{ node: nodeName(40), version: 3, reason: 'NodeUnreachable', message: 'the node is unreachable' }],
   rollout: {
     ...{ stableVersion: 3, previousVersion: 2, candidateVersion: 4, heldNodes: 0 },
     ...{ step: '2/3', stepStartedAt: ago(1500), stepNodeCount: 1000 },

@@ -39,10 +39,10 @@ export function Nodes({ campaign, metric }: { campaign: Campaign; metric: string
 }
 
 function Update({ node: { update, progress, state } }: { node: CampaignNode }): ReactNode {
-  const note = update?.loss !== undefined && `loss ${formatNumber(update.loss)}`
-  const steps =
-    state === 'Training' &&
-    progress &&
-    `step ${formatCount(progress.steps)} of ${formatCount(progress.totalSteps)}`
-  return <Lines note={steps || note}>{update ? `round ${formatCount(update.round)}` : NONE}</Lines>
+  const loss = update?.loss !== undefined && `loss ${formatNumber(update.loss)}`
+  const note =
+    state === 'Training' && progress
+      ? `now at step ${formatCount(progress.steps)} of ${formatCount(progress.totalSteps)}`
+      : loss
+  return <Lines note={note}>{update ? `round ${formatCount(update.round)}` : NONE}</Lines>
 }

@@ -8,7 +8,7 @@ interface NodeValue {
   node?: string
 }
 
-export interface SpreadRow {
+interface SpreadRow {
   metric: string
   worst: NodeValue
   median: NodeValue

@@ -1,7 +1,7 @@
 // Compares up to ten campaigns. The selection, the metric and the axis are in the address.
 import { Button, Table } from '@mantine/core'
-import { type ReactNode, useState } from 'react'
-import { type CampaignRef, type OverviewPage, ROUTES } from '#dashboard/api.ts'
+import { type ReactNode, useEffect, useState } from 'react'
+import { type CampaignRef, type CampaignRow, type OverviewPage, ROUTES } from '#dashboard/api.ts'
 import {
   type ComparisonTable,
   createComparisonChart,
@@ -24,8 +24,23 @@ export function Compare(): ReactNode {
   return <Page live={useDocument<OverviewPage>(ROUTES.overview)}>{(page) => <Content page={page} />}</Page>
 }
 
+/** An address outlives its campaigns: the key of a deleted one is replaced by that of its newest record. */
+function useCurrentSelection(campaigns: readonly CampaignRow[]): string[] {
+  const given = useSelection()
+  const current = given.map((key) => {
+    const named = campaigns.filter(
+      ({ ref, name }) => toCampaignKey({ ...ref, kind: 'campaigns', name }) === key,
+    )
+    return named[0] && named.every(({ ref }) => ref.kind === 'records') ? toCampaignKey(named[0].ref) : key
+  })
+  useEffect(() => {
+    if (current.some((key, index) => key !== given[index])) setQuery({ c: current })
+  })
+  return [...new Set(current)]
+}
+
 function Content({ page: { campaigns, isLoadingRecords } }: { page: OverviewPage }): ReactNode {
-  const selection = useSelection()
+  const selection = useCurrentSelection(campaigns)
   const known = new Set(campaigns.map(({ ref }) => toCampaignKey(ref)))
   const usable = selection.filter((key) => isLoadingRecords || known.has(key)).slice(0, MAX_COMPARED)
   const skipped = selection.filter((key) => !usable.includes(key))

@@ -23,9 +23,9 @@ export function createTokenStore(): () => string {
 }
 
 /** Storage throws if the user has blocked it. The token then lasts until the page is reloaded. */
-function tryStorage<T>(use: () => T): T | undefined {
+function tryStorage<T>(access: () => T): T | undefined {
   try {
-    return use()
+    return access()
   } catch {
     return undefined
   }

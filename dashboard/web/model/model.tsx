@@ -106,7 +106,7 @@ function Totals({
         label="Drifted nodes"
         value={formatCount(drift)}
         tone={drift ? 'warn' : undefined}
-        note="Of those with enough predictions"
+        note="Among those with data"
       />
     </Stats>
   )

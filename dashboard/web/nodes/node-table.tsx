@@ -14,7 +14,7 @@ import { describeZone, type MaybeDetail, NO_ZONE, NODES_PER_PAGE } from './use-n
 type NodePage = NodePages[keyof NodePages]
 type Node = NodePage['items'][number]
 
-export interface ProblemNode {
+interface ProblemNode {
   node: string
   reason: string
   message: string

@@ -8,7 +8,7 @@ import { usePageNumber, useQuery } from '../data/use-query.ts'
 export const NO_ZONE: typeof Wire.NO_ZONE = '-'
 export const NODES_PER_PAGE = 10
 
-export type NodeKind = Parameters<typeof ROUTES.nodes>[0]
+type NodeKind = Parameters<typeof ROUTES.nodes>[0]
 
 /** Both are unset while the first response is pending. */
 export interface MaybeDetail<Data> {

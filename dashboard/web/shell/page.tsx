@@ -86,7 +86,7 @@ const TITLES: Record<Problem['reason'], string> = {
   Disconnected: 'Disconnected',
 }
 
-export function ProblemPage({ problem: { reason, message } }: { problem: Problem }): ReactNode {
+function ProblemPage({ problem: { reason, message } }: { problem: Problem }): ReactNode {
   const isAboutObject = reason === 'NotFound' || reason === 'Forbidden' || reason === 'Invalid'
   return (
     <Blank title={TITLES[reason]}>
