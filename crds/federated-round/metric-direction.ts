@@ -7,7 +7,7 @@ export function getMetricDirection(
   spec: Pick<FederatedRoundSpec, 'trainer'>,
   name: string,
 ): 'Higher' | 'Lower' | undefined {
-  const declared = getContainerTrainer(spec)?.metrics?.map((metric) => ({
+  const declared = getContainerTrainer(spec)?.metrics.map((metric) => ({
     as: metric.reportAs ?? metric.name,
     better: metric.better,
   }))

@@ -111,6 +111,23 @@ describe('a comparison', () => {
     expect(comparison.notes).toEqual([expect.stringContaining('trainer.container.config.apiKey')])
   })
 
+  it('marks a value that later rounds lack, and a record whose campaign was deleted while it ran', () => {
+    const logged = [round(1), round(2, { metrics: { accuracy: 0.1 } })]
+    const { campaigns, metrics, notes } = compareCampaigns([{ record: record(campaign(), logged) }])
+    expect(metrics.map(({ name, values }) => [name, values[0]?.lastRound])).toEqual([
+      ['accuracy', undefined],
+      ['loss', 1],
+    ])
+    expect(notes).toEqual([expect.stringContaining('The later rounds of digits lack loss')])
+    expect(campaigns[0]?.phase).toBe('Deleted')
+  })
+
+  it('warns of a record in a newer format', () => {
+    const { metadata: meta, spec } = record(campaign(), rounds(1))
+    const { notes } = compareCampaigns([{ record: { metadata: meta, spec: { ...spec, formatVersion: 2 } } }])
+    expect(notes).toEqual([expect.stringContaining('A newer release wrote the record of digits')])
+  })
+
   it('says what limits it', () => {
     const statistics = campaign({}, statisticsRound().spec, 'counts')
     const partial = recorded(campaign({}, {}, 'restarted'), [

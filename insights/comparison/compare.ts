@@ -1,4 +1,5 @@
 // Compares campaigns: their curves, their results and the settings that differ. Pure.
+import { RECORD_FORMAT_VERSION } from '#crds/campaign-record/limits.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
 import { type CampaignIdentity, type CampaignSource, identifyCampaign } from '../campaign-source.ts'
@@ -15,7 +16,14 @@ export function compareCampaigns(sources: readonly CampaignSource[]): Comparison
   )
   const metrics = listMetricNames(sources, campaigns).map((name) => compareMetric(name, campaigns, specs))
   const settings = listDifferingSettings(specs)
-  return { formatVersion: 1, campaigns, metrics, settings, notes: listNotes(campaigns, metrics, specs) }
+  const newer = campaigns
+    .filter((_, index) => (sources[index]?.record?.spec.formatVersion ?? 0) > RECORD_FORMAT_VERSION)
+    .map(
+      ({ label }) =>
+        `A newer release wrote the record of ${label}, which may be misread: upgrade the command.`,
+    )
+  const notes = [...newer, ...listNotes(campaigns, metrics, specs)]
+  return { formatVersion: 1, campaigns, metrics, settings, notes }
 }
 
 function describeCampaign(
@@ -45,10 +53,15 @@ function describeState({
 }: CampaignSource): Pick<ComparedCampaign, 'phase' | 'modelVersion' | 'baseline'> {
   const { phase, modelVersion, evaluation } = campaign?.status ?? {}
   return {
-    phase: phase ?? record?.spec.outcome ?? 'Pending',
+    phase: campaign ? (phase ?? 'Pending') : getFinalPhase(record),
     modelVersion: modelVersion ?? record?.spec.modelVersion,
     baseline: evaluation?.baseline ?? record?.spec.baseline,
   }
+}
+
+/** The operator may not have closed the record of a deleted campaign yet. */
+function getFinalPhase(record: CampaignSource['record']): string {
+  return !record || record.spec.outcome === 'Running' ? 'Deleted' : record.spec.outcome
 }
 
 function toLabel({ namespace, name, uid }: CampaignIdentity, all: readonly CampaignIdentity[]): string {
@@ -92,8 +105,12 @@ function summarize({ points }: Curve, name: string, better: ComparedMetric['bett
     const value = getMetric(point, name)
     return value === undefined ? [] : { round: point.round, value }
   })
-  const last = known.at(-1)?.value
+  const last = known.at(-1)
   if (last === undefined) return null
   const sign = better === 'Higher' ? 1 : -1
-  return { last, best: better && known.reduce((a, b) => (sign * b.value > sign * a.value ? b : a)) }
+  return {
+    last: last.value,
+    lastRound: last.round === points.at(-1)?.round ? undefined : last.round,
+    best: better && known.reduce((a, b) => (sign * b.value > sign * a.value ? b : a)),
+  }
 }

@@ -30,6 +30,8 @@ export interface ComparedCampaign {
 export interface MetricSummary {
   /** The value in the last round that has the metric. */
   last: number
+  /** That round, if later rounds lack the metric. `last` is then not the campaign's result. */
+  lastRound?: number | undefined
   /** Among the curve's points. Absent if the metric's direction is unknown. */
   best?: { round: number; value: number } | undefined
 }

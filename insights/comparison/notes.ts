@@ -34,10 +34,14 @@ function describeGaps(
   const { points, rounds, omitted } = curve
   if (points.length === 0) return [`${label} has not finished a round.`]
   const lacking = metrics.filter(({ values }) => values[index] === null).map(({ name }) => name)
+  const ended = metrics.filter(({ values }) => values[index]?.lastRound).map(({ name }) => name)
   const which =
     points[0]?.round === 1 ? 'the others were thinned out or lost' : 'no record has the earlier ones'
   return [
     lacking.length > 0 ? `${label} has no ${lacking.join(', ')}.` : [],
+    ended.length > 0
+      ? `The later rounds of ${label} lack ${ended.join(', ')}: it was not evaluated, or not finite.`
+      : [],
     omitted > 0 ? `${label} shows ${points.length} of ${rounds} rounds; ${which}.` : [],
     describeBytes(campaign) ?? [],
   ].flat()

@@ -6,6 +6,8 @@ import { findCondition, type Problem } from './symptom.ts'
 
 /** Time for the hub to close a round and for the operator to write the status. */
 const GRACE_MS = 60_000
+/** The hub's timeout for compiling or publishing a model. */
+const HUB_JOB_SECONDS = 600
 
 const STUCK = critical(
   'The campaign is stuck: its round should have ended by now.',
@@ -38,12 +40,16 @@ export function getLastProgress(campaign: Campaign): string | undefined {
     .at(-1)
 }
 
-/** Without a deadline in the status, each attempt and the evaluation may take `deadlineSeconds`. */
+/** Without a deadline in the status, allows for every step of the round since the last progress. */
 function getDueTime(campaign: Campaign): number {
-  const { roundDeadline, attempt = 1 } = campaign.status ?? {}
+  const { roundDeadline, attempt = 1, round = 0, phase } = campaign.status ?? {}
+  const { completion, evaluation } = campaign.spec
   const lastProgress = Date.parse(getLastProgress(campaign) ?? '')
   if (roundDeadline !== undefined) return Math.max(Date.parse(roundDeadline), lastProgress)
   const retries = Math.max(0, attempt - 1)
   const backoffSeconds = Math.min(600 * retries, 10 * (2 ** retries - 1))
-  return lastProgress + ((retries + 2) * campaign.spec.completion.deadlineSeconds + backoffSeconds) * 1000
+  // One more deadline covers the merge, or the survey before round 1.
+  const roundSeconds = (retries + 2) * completion.deadlineSeconds + evaluation.deadlineSeconds
+  const hubSeconds = round <= 1 || phase === 'Publishing' ? HUB_JOB_SECONDS : 0
+  return lastProgress + (roundSeconds + backoffSeconds + hubSeconds) * 1000
 }

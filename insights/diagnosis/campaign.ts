@@ -3,7 +3,7 @@ import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Severity } from '../finding.ts'
 import type { Campaign } from '../snapshot.ts'
 import { CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN } from './advice/campaigns.ts'
-import { DESCRIBE_POD, PARTICIPANT_ADVICE } from './advice/nodes.ts'
+import { DESCRIBE_POD, PARTICIPANT_ADVICE, withoutPod } from './advice/nodes.ts'
 import {
   type Case,
   findOuterCause,
@@ -26,7 +26,7 @@ const STATE_TYPES = [
   ...['Ready', 'Reconciling', 'Stalled', 'Progressing', 'Failed'],
   ...['ModelReady', 'ParticipantsAvailable', 'ControllersAvailable'],
 ]
-const RECREATE = 'Then delete the FederatedRound and apply it again: a failed campaign does not restart.'
+const RECREATE = 'A failed campaign does not restart: delete the FederatedRound and apply it again.'
 
 export function findOutcome(campaign: Campaign): Condition | undefined {
   return campaign.status?.conditions?.find(
@@ -82,7 +82,9 @@ function diagnoseFailure(
   const [failure] = listProblems([outcome], CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN)
   if (!failure) return []
   const nodeProblems = isCausedByNodes(failure) ? listParticipantProblems(campaign) : []
-  const [likely] = nodeProblems.map((problem) => withSeverity(problem, 'Critical'))
+  const [likely] = nodeProblems.map((problem) =>
+    withSeverity({ ...problem, advice: withoutPod(problem.advice) }, 'Critical'),
+  )
   const isCurrent = !isOld && !successor
   const root =
     isCurrent && (findOuterCause(failure, subject) ?? (likely && findProfileCause(likely, subject)))

@@ -203,6 +203,13 @@ describe('failing nodes', () => {
     expect(finding?.cause).toMatch(/^The campaign has failed\. On 1 node, the loss/)
   })
 
+  it('does not point to the pods of a failed campaign, which are gone', () => {
+    const commandIn = (round: Partial<RoundState>) =>
+      diagnose(fleet({ campaigns: [reconciled(inRound(all('InternalError'), round))] }))[0]?.command
+    expect(commandIn({})).toMatch(/^kubectl logs .*spec\.nodeName=a /)
+    expect(commandIn(short(3))).toBe('kubectl describe fr -n city digits')
+  })
+
   it('blames the strategy if the failed round had its quorum', () => {
     const [finding] = diagnose(fleet({ campaigns: [reconciled(inRound({}, short(4, 2)))] }))
     expect(finding?.cause).toContain('strategy cannot merge')
@@ -338,10 +345,16 @@ describe('the operator', () => {
     ])
   })
 
-  it('leaves a round without a deadline twice its time', () => {
-    const campaigns = [reconciled(inRound({}, { phase: Phase.MERGING }))]
-    expect(summarize({ campaigns, now: T0 + 180_000 })).not.toContain('Critical CampaignStuck FederatedRound')
-    expect(summarize({ campaigns, now: T0 + 200_000 })).toContain('Critical CampaignStuck FederatedRound')
+  it.each([
+    ['a later round', 2, 120, 240],
+    ['a long evaluation', 2, 3600, 3720],
+    ['the first round, which is compiled', 1, 120, 840],
+  ])('is not suspected during %s', (_, round, deadlineSeconds, dueSeconds) => {
+    const observed = inRound({}, { round, phase: Phase.EVALUATING })
+    const campaigns = [reconciled({ ...observed, campaign: aCampaign({ evaluation: { deadlineSeconds } }) })]
+    const isStuck = (seconds: number): boolean =>
+      summarize({ campaigns, now: T0 + seconds * 1000 }).includes('Critical CampaignStuck FederatedRound')
+    expect([isStuck(dueSeconds + 60), isStuck(dueSeconds + 80)]).toEqual([false, true])
   })
 })
 
@@ -408,6 +421,7 @@ describe('a rollout', () => {
       'more nodes than maxFailedNodes',
     ],
     ['version 2 was aborted by spec.rollout.abort', 'Info', 'Version 2 was aborted on request.'],
+    ['version 2 was rejected before the hub was restored', 'Warning', 'failed and was rolled back'],
     ['in the words of a newer hub', 'Warning', 'The version failed and was rolled back.'],
   ])('explains the rollback "%s"', (message, severity, cause) => {
     const conditions = [
@@ -427,6 +441,38 @@ describe('a rollout', () => {
     ]
     expect(diagnose(fleet({ models: [model(conditions)] })).map(({ cause }) => cause)).toEqual([
       expect.stringMatching(/stuck.*no measurements/),
+    ])
+  })
+
+  it.each([
+    [[], ['Warning CrashLoopBackOff EdgeModel']],
+    [
+      [condition('RolledOut', 'False', 'Soaking')],
+      ['Warning CrashLoopBackOff EdgeModel', 'Info Soaking EdgeModel'],
+    ],
+  ])('shows a crashing agent among more offline ones, beside %j', (conditions, expected) => {
+    const agents = ['NodeUnreachable', 'NodeUnreachable', 'CrashLoopBackOff'].map((reason, index) => ({
+      node: `n${index}`,
+      version: 1,
+      reason,
+      message: '',
+    }))
+    expect(summarize({ models: [model(conditions, { agents })] })).toEqual(expected)
+  })
+
+  it.each([
+    ['RolledBack', 'Warning'],
+    ['AgentsFailing', 'Critical'],
+  ])('shows a failing agent beside an earlier rollback, when Ready says %s', (reason, severity) => {
+    const conditions = [
+      condition('Ready', 'False', reason),
+      condition('RolledOut', 'False', 'RolledBack'),
+      gateFailed,
+    ]
+    const agents = [{ node: 'a', version: 1, reason: 'ErrImageNeverPull', message: '' }]
+    expect(summarize({ models: [model(conditions, { agents })] }).sort()).toEqual([
+      `${severity} ErrImageNeverPull EdgeModel`,
+      'Warning RolledBack EdgeModel',
     ])
   })
 

@@ -2,7 +2,7 @@
 import type { Model } from '../snapshot.ts'
 import { type Advice, info } from './advice/advice.ts'
 import { DESCRIBE_MODEL, MODEL_ADVICE } from './advice/models.ts'
-import { AGENT_ADVICE, AGENT_LOG } from './advice/nodes.ts'
+import { AGENT_ADVICE, DESCRIBE_AGENT } from './advice/nodes.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
 import { type Context, createScope, toHubOrOwnSymptom } from './context.ts'
 import { listNodeProblems } from './node-groups.ts'
@@ -25,25 +25,36 @@ export function diagnoseModel(model: Model, context: Context): Symptom[] {
   return shown.map((problem) => toHubOrOwnSymptom(scope, problem, context))
 }
 
-/** The rollout's state, its gates and its agents describe one event, and so become one problem. */
+/** The rollout's state and its gates describe one event, and so become one problem. */
 function combineRollout(model: Model, problems: ConditionProblem[]): Problem[] {
-  const rollout =
-    problems.find(({ type, reason }) => type === 'Ready' && reason === 'AgentsFailing') ??
-    problems.find(({ type }) => type === 'RolledOut') ??
-    problems.find(({ type }) => type === 'Ready')
-  const gates = rollout && problems.find(({ type }) => type === 'GatesPassed')
-  const others = problems.filter((problem) => problem !== rollout && problem !== gates)
-  const agents = listNodeProblems(model.status?.agents, AGENT_ADVICE, AGENT_LOG)
-  const nodes = agents.flatMap((problem) => problem.nodes)
-  const [likely] = agents
-  if (!rollout) return likely ? [{ ...likely, nodes }, ...others] : others
+  const rolledOut = problems.find(({ type }) => type === 'RolledOut')
+  const gates = rolledOut && problems.find(({ type }) => type === 'GatesPassed')
+  const refined = problems
+    .filter((problem) => problem !== gates)
+    .map((problem) =>
+      problem === rolledOut ? { ...problem, advice: refineRollout(model, problem, gates) } : problem,
+    )
+  // Ready has a reason of its own only if it is about agents.
+  const ofAgents =
+    refined.find(({ type }) => type === 'Ready') ?? refined.find(({ type }) => type === 'RolledOut')
+  return [...combineAgents(model, ofAgents), ...refined.filter((problem) => problem !== ofAgents)]
+}
+
+function combineAgents({ status }: Model, rollout: Problem | undefined): Problem[] {
+  const agents = listNodeProblems(status?.agents, AGENT_ADVICE, DESCRIBE_AGENT)
   const failing = agents.find(({ advice }) => advice.severity !== 'Info')
-  if (failing && ['AgentsFailing', 'RollingOut'].includes(rollout.reason)) {
-    const { severity } = rollout.reason === 'AgentsFailing' ? rollout.advice : failing.advice
-    const ordered = [...new Set([...failing.nodes, ...nodes])]
-    return [{ ...rollout, ...failing, advice: { ...failing.advice, severity }, nodes: ordered }, ...others]
-  }
-  return [{ ...rollout, advice: refineRollout(model, rollout, gates), nodes }, ...others]
+  const likely = failing ?? agents[0]
+  if (!likely) return rollout ? [rollout] : []
+  const nodes = [...new Set([likely, ...agents].flatMap((problem) => problem.nodes))]
+  if (!rollout) return [{ ...likely, nodes }]
+  if (failing && rollout.reason === 'AgentsFailing')
+    return [
+      { ...rollout, ...failing, advice: { ...failing.advice, severity: rollout.advice.severity }, nodes },
+    ]
+  // A wait or an earlier rollback must not hide a failing agent.
+  const isExplained =
+    failing?.reason === 'NotConnected' && ['AgentsNotConnected', 'CanariesLost'].includes(rollout.reason)
+  return failing && !isExplained ? [{ ...failing, nodes }, rollout] : [{ ...rollout, nodes }]
 }
 
 function refineRollout(model: Model, rollout: Problem, gates: Problem | undefined): Advice {
@@ -55,7 +66,7 @@ function refineRollout(model: Model, rollout: Problem, gates: Problem | undefine
 
 /** The status keeps the gates of the last measured version, so only the message tells what ended this one. */
 function explainRollback({ status }: Model, { reason, advice, message = '' }: Problem): Advice {
-  const [, version, event = ''] = /^version (\d+) (was aborted|was rejected|failed \w+)/.exec(message) ?? []
+  const [, version, event = ''] = /^version (\d+) (was \w+(?= by spec)|failed \w+)/.exec(message) ?? []
   if (version === undefined) return advice
   const stable = status?.rollout?.stableVersion
   const target = stable === undefined ? '' : ` to version ${stable}`

@@ -77,7 +77,7 @@ function checkFailSafe(profile: Profile, scope: Scope, cause: Finding | undefine
   // Actuators do not depend on the hub.
   if (!cause || cause.object.kind === 'Hub') return toSymptom(scope, problem)
   const own = toFinding(scope, problem)
-  const { detail, next, command, since } = cause
+  const { detail, next, command } = cause
   return toSymptom(scope, problem, {
     ...own,
     cause: `${own.cause} ${cause.cause}`,
@@ -85,6 +85,5 @@ function checkFailSafe(profile: Profile, scope: Scope, cause: Finding | undefine
     detail,
     next,
     command,
-    since,
   })
 }

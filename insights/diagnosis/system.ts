@@ -47,7 +47,7 @@ export function diagnoseSystem({ now, system = {} }: FleetSnapshot): SystemDiagn
     isOperatorLeading: system.lease && !operatorProblem,
     findHubCause: (problem) => {
       const { reason, advice } = problem
-      if (!Object.values(HUB_ADVICE).some(({ cause }) => cause === advice.cause)) return undefined
+      if (!advice.isOfHub) return undefined
       if (reason !== 'HubUnreachable') return toFinding(hub, problem)
       const isReady = listPods(system, 'hub').length > 0
       return hubDown ?? toFinding(hub, { ...problem, advice: isReady ? HUB_CUT_OFF : advice })

@@ -6,6 +6,8 @@ export interface Advice {
   readonly cause: string
   readonly next: string
   readonly command?: string | undefined
+  /** The cause is in the hub, not in the object that reports it. */
+  readonly isOfHub?: boolean
   /** Replaces the advice where the reason means something else, by condition type. */
   readonly byCondition?: Readonly<Record<string, Advice>>
 }

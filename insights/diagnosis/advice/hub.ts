@@ -1,30 +1,40 @@
 // Advice for the reasons whose cause is the hub, whichever kind reports them.
-import { critical, HUB_LOG, warning } from './advice.ts'
+import { type Advice, critical, HUB_LOG, warning } from './advice.ts'
 
 const SHOW_VOLUME = 'kubectl get persistentvolumeclaim -n {system} data-tributary-hub-0'
 const MAKE_ROOM =
   "Enlarge the hub's volume (chart README, Upgrade), or free space: set spec.revisionHistoryLimit on EdgeModels and delete old FederatedRounds."
 
+const ofHub = (advice: Advice): Advice => ({ ...advice, isOfHub: true })
+
 export const HUB_ADVICE = {
-  HubUnreachable: critical(
-    'The hub is unreachable. Campaigns and rollouts wait and their statuses are stale; nodes keep serving.',
-    "Check the hub's pod and its node. Everything resumes when the hub is back.",
-    'kubectl describe pod -n {system} tributary-hub-0',
+  HubUnreachable: ofHub(
+    critical(
+      'The hub is unreachable. Campaigns and rollouts wait and their statuses are stale; nodes keep serving.',
+      "Check the hub's pod and its node. Everything resumes when the hub is back.",
+      'kubectl describe pod -n {system} tributary-hub-0',
+    ),
   ),
-  DiskFull: critical(
-    "The hub's disk is full. Rounds and rollouts wait; no accepted update is lost.",
-    MAKE_ROOM,
-    SHOW_VOLUME,
+  DiskFull: ofHub(
+    critical(
+      "The hub's disk is full. Rounds and rollouts wait; no accepted update is lost.",
+      MAKE_ROOM,
+      SHOW_VOLUME,
+    ),
   ),
-  VolumeAlmostFull: warning("The hub's disk is almost full.", MAKE_ROOM, SHOW_VOLUME),
-  HubDataLost: critical(
-    'The hub has lost data: its volume was emptied, or restored from an older backup. Nodes keep serving, and upload their versions.',
-    'Recreate the campaigns that failed. If a model does not recover, restore the volume or set spec.recovery.skipVersions (docs/guides/backup.md).',
-    HUB_LOG,
+  VolumeAlmostFull: ofHub(warning("The hub's disk is almost full.", MAKE_ROOM, SHOW_VOLUME)),
+  HubDataLost: ofHub(
+    critical(
+      'The hub has lost data: its volume was emptied, or restored from an older backup. Nodes keep serving, and upload their versions.',
+      'Recreate the campaigns that failed. If a model does not recover, restore the volume or set spec.recovery.skipVersions (docs/guides/backup.md).',
+      HUB_LOG,
+    ),
   ),
-  HubOutdated: warning(
-    'The hub runs an older release than the operator, and cannot do what a spec asks for.',
-    "Finish the chart's upgrade, so that hub and operator run the same image.",
-    'kubectl get statefulset,deployment -n {system} -o wide',
+  HubOutdated: ofHub(
+    warning(
+      'The hub runs an older release than the operator, and cannot do what a spec asks for.',
+      "Finish the chart's upgrade, so that hub and operator run the same image.",
+      'kubectl get statefulset,deployment -n {system} -o wide',
+    ),
   ),
 }

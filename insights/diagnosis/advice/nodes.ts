@@ -1,14 +1,16 @@
 // Advice for the reasons in status.participants and status.agents. {node} is the first node with the reason.
 import { type Advice, DESCRIBE_NODE, HUB_LOG, info, warning } from './advice.ts'
+import { DESCRIBE_CAMPAIGN } from './campaigns.ts'
 
 const ON_NODE = '--field-selector spec.nodeName={node}'
-const POD = `-n {namespace} -l tributary.dev/federated-round={uid} ${ON_NODE}`
+const POD = `-n {namespace} -l tributary.dev/federated-round={uid},app.kubernetes.io/component=training ${ON_NODE}`
 export const DESCRIBE_POD = `kubectl describe $(kubectl get pods ${POD} -o name) -n {namespace}`
 const POD_LOG = `kubectl logs -n {namespace} $(kubectl get pods ${POD} -o name) --all-containers --tail=50`
 const DELETE_POD = `kubectl delete pods ${POD}`
 const systemLog = (component: string): string =>
   `kubectl logs -n {system} $(kubectl get pods -n {system} -l app.kubernetes.io/component=${component} ${ON_NODE} -o name) --tail=50`
-export const AGENT_LOG = systemLog('agent')
+export const DESCRIBE_AGENT = `kubectl describe -n {system} $(kubectl get pods -n {system} -l app.kubernetes.io/component=agent ${ON_NODE} -o name)`
+const AGENT_LOG = systemLog('agent')
 const FETCHER_LOG = systemLog('agent-fetcher')
 
 const NODE_UNREACHABLE = info('The node is unreachable.', 'Check its power and network.', DESCRIBE_NODE)
@@ -20,6 +22,16 @@ const OUTDATED_POD = warning(
 const trainerProblem = (cause: string): Advice => warning(cause, "Read the trainer's log.", POD_LOG)
 const outOfMemory = (cause: string, field: string): Advice => warning(cause, `Raise ${field}.`, DESCRIBE_POD)
 const POD_MEMORY = 'spec.template.resources.limits.memory'
+
+/** A campaign's pods are deleted when it ends, except those that a container trainer's message points to. */
+export function withoutPod(advice: Advice): Advice {
+  if (!advice.command?.includes(POD)) return advice
+  const needsPod = /read the|delete the pod,/i.test(advice.next)
+  const next = needsPod
+    ? "Correct what the node's message says."
+    : advice.next.replace(', then delete the pod', '')
+  return { ...advice, next, command: DESCRIBE_CAMPAIGN }
+}
 
 /** These also occur on healthy nodes, so they explain a problem only if no other reason does. */
 export const WEAK_REASONS = ['Late', 'PodPending', 'NotLoadedYet', 'Held']
@@ -128,6 +140,12 @@ const BAD_VERSION = [
 ] as const
 const agentProblem = (cause: string): Advice => warning(cause, "Read the agent's log.", AGENT_LOG)
 
+const NO_IMAGE = warning(
+  "The agent's pod cannot get its image.",
+  "Check the chart's image.edgeAgent, and that the node has that image or can pull it.",
+  DESCRIBE_AGENT,
+)
+
 export const AGENT_ADVICE: Readonly<Record<string, Advice>> = {
   NodeUnreachable: NODE_UNREACHABLE,
   NodeNotReady: info('The node is not Ready.', 'Check its kubelet.', DESCRIBE_NODE),
@@ -184,6 +202,9 @@ export const AGENT_ADVICE: Readonly<Record<string, Advice>> = {
     DESCRIBE_NODE,
   ),
   AgentSilent: agentProblem("The node's model server does not respond."),
+  ErrImagePull: NO_IMAGE,
+  ErrImageNeverPull: NO_IMAGE,
+  ImagePullBackOff: NO_IMAGE,
   CrashLoopBackOff: agentProblem("The agent's pod keeps crashing."),
   InternalError: agentProblem('The agent had an unexpected error.'),
 }

@@ -53,8 +53,8 @@ export const PROFILE_ADVICE: AdviceTable<keyof typeof REASONS.DeviceProfile> = {
     'kubectl get secrets -n {namespace}',
   ),
   MessagesRefused: warning(
-    "A sensor's messages cannot be parsed as readings.",
-    "Compare a message of the device with the sensor's properties in spec.sensors (docs/reference/payloads.md).",
+    "A collector refuses a sensor's messages: they cannot be parsed, or are too old.",
+    "Follow the message, and compare the device's payload and clock with spec.sensors (docs/reference/payloads.md).",
     COLLECTOR_LOGS,
   ),
   ReadingsDropped: warning(
