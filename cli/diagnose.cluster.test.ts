@@ -74,7 +74,7 @@ beforeAll(async () => {
   for (const name of ['plant', 'city', 'fl']) await create(namespaces, '', { metadata: { name } })
   // No controller aggregates roles here, so the viewer is bound to the parts of `view`.
   const roles = (await renderChart()).filter(
-    ({ metadata: { labels } }) => labels?.['rbac.authorization.k8s.io/aggregate-to-view'],
+    ({ metadata: { labels } }) => labels['rbac.authorization.k8s.io/aggregate-to-view'],
   )
   await kubectl(['apply', '--filename=-'], { apiVersion: 'v1', kind: 'List', items: roles })
   for (const role of ['system:aggregate-to-view', ...roles.map((each) => each.metadata.name)])

@@ -41,7 +41,7 @@ function formatTable({ subject, rows, empty }: ComparisonTable, columns: readonl
   if (rows.length === 0) return empty
   const lines = rows.map(({ title, cells }) => [
     title,
-    ...cells.map(({ text, note }) => shorten(note ? `${text} (best ${note})` : text)),
+    ...cells.map(({ text, note }) => shorten(note ? `${text} (best: ${note})` : text)),
   ])
   return alignColumns([[subject.toUpperCase(), ...columns], ...lines])
 }

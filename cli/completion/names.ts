@@ -43,7 +43,7 @@ async function readNames(source: NameSource, typed: string, flags: ConnectionFla
     const types = OBJECT_TYPES.filter(({ kind }) => scope === undefined || kind === findKind(scope))
     return withScope((await Promise.all(types.map((type) => list(type)))).flat())
   }
-  if (source !== 'campaigns') return list(TYPES[source])
+  if (source !== 'campaigns') return await list(TYPES[source])
   const [live, records] = await Promise.all([
     list(federatedRounds, scope),
     reader.listIfAvailable(campaignRecords, { namespace: scope ?? reader.namespace }),

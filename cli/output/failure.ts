@@ -1,4 +1,5 @@
 // Formats a failed object as `kubectl describe` would. Then lists each affected node and why it failed.
+import { sanitize } from '#insights/sanitize.ts'
 import type { Event } from '#operator/kube/resources.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { describeObject } from './describe.ts'
@@ -15,6 +16,6 @@ export function formatFailure(
   ]
   return [
     `\n${describeObject(failed, events, now)}`,
-    ...nodes.map(({ node, reason, message }) => `${node}: ${reason}: ${message}`),
+    ...nodes.map(({ node, reason, message }) => sanitize(`${node}: ${reason}: ${message}`)),
   ].join('\n')
 }

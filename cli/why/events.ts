@@ -1,9 +1,9 @@
 // Reads recent Warning events. They show what no condition does, such as a write that failed.
 import { type KubeObject, resourceType } from '#operator/kube/types.ts'
 import type { ClusterReader } from '../cluster/reader.ts'
-import type { ExplainedObject, Warning } from './explanation.ts'
+import type { Explanation, Warning } from './explanation.ts'
 
-const MAX_EVENTS = 5
+const MAX_EVENTS = 3
 
 interface CoreEvent extends KubeObject {
   reason?: string
@@ -24,7 +24,7 @@ const coreEvents = resourceType<CoreEvent>({
 /** Newest first. Empty if the user may not read events. */
 export async function readWarnings(
   reader: ClusterReader,
-  objects: readonly ExplainedObject[],
+  { objects, findings }: Explanation,
 ): Promise<Warning[]> {
   const lists = await Promise.all(
     objects.map(async ({ kind, namespace, name, uid }) => {
@@ -37,8 +37,12 @@ export async function readWarnings(
       }))
     }),
   )
+  const covered = new Set(
+    findings.flatMap((each) => [each, ...each.nodes, ...each.affected].map(({ reason }) => reason)),
+  )
   return lists
     .flat()
+    .filter(({ reason }) => !covered.has(reason))
     .sort((a, b) => Date.parse(b.time) - Date.parse(a.time))
     .slice(0, MAX_EVENTS)
 }

@@ -26,7 +26,7 @@ export interface Explanation {
   /** Several if objects of different kinds share the name. */
   objects: ExplainedObject[]
   findings: Finding[]
-  /** The newest Warning events of the objects. */
+  /** The objects' newest Warning events, without those that a finding covers. */
   events: Warning[]
 }
 
@@ -42,7 +42,10 @@ export function listObjects({ campaigns, models, profiles }: Fleet): ExplainedOb
   const describePhase = (object: Fleet['campaigns' | 'models'][number]): string => {
     const ready = findCondition(object, 'Ready')
     // The findings quote every other message.
-    return [object.status?.phase ?? 'Pending', ready?.status === 'True' ? ready.message : []]
+    return [
+      object.status?.phase ?? 'Pending',
+      ready?.status === 'True' && ready.reason !== 'RolledBack' ? ready.message : [],
+    ]
       .flat()
       .join('; ')
   }

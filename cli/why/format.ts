@@ -24,7 +24,7 @@ export function formatExplanation({ objects, findings, events }: Explanation, vi
     ],
     ...findings.map((finding) => formatFinding(finding, asked, view)),
     ...(events.length > 0
-      ? [['Recent warnings:', ...events.flatMap((event) => formatEvent(event, view))]]
+      ? [['Other recent warnings:', ...events.flatMap((event) => formatEvent(event, view))]]
       : []),
   ]
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`
@@ -52,7 +52,7 @@ function formatFinding(finding: Finding, asked: ReadonlySet<string>, view: View)
       view,
     ),
     ...formatNextStep(finding, view),
-    ...effects.flatMap(({ next }) => formatField('', next, view)),
+    ...effects.flatMap(({ next }) => formatField('Then', next, view)),
   ]
 }
 

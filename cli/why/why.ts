@@ -34,7 +34,7 @@ export async function explain(text: string, flags: WhyFlags, { now }: Dependenci
   const findings = diagnose(fleet)
   const live = explainObjects(fleet, findings, target)
   const found = live.objects.length > 0 ? live : await explainRecord(reader, fleet, findings, target)
-  const explanation = { ...found, events: await readWarnings(reader, found.objects) }
+  const explanation = { ...found, events: await readWarnings(reader, found) }
   const view = { now: fleet.now, namespace: reader.namespace, width: getOutputWidth() }
   setExitStatus(explanation.findings, flags.failOn)
   await print(flags.output === 'json' ? toSafeJson(explanation) : formatExplanation(explanation, view))
