@@ -77,3 +77,13 @@ it.each([
   const [results] = createComparisonTables(compare([], [{ name: 'm', better, values }]))
   expect(results?.rows[0]?.cells.flatMap(({ isBest }, index) => (isBest ? index : []))).toEqual(marked)
 })
+
+it('names the round of a value that later rounds lack, and does not let it lead', () => {
+  const values = [{ last: 0.9, lastRound: 2 }, { last: 0.7 }, { last: 0.8 }]
+  const [results] = createComparisonTables(compare([], [{ name: 'm', better: 'Higher', values }]))
+  expect(results?.rows[0]?.cells).toEqual([
+    { text: '0.9 in round 2' },
+    { text: '0.7', isBest: false },
+    { text: '0.8', isBest: true },
+  ])
+})

@@ -38,7 +38,7 @@ export interface ComparisonTable {
 }
 
 const FACTS: Record<string, (campaign: ComparedCampaign) => string> = {
-  Phase: ({ phase, deleted }) => `${toWords(phase)}${deleted ? ' (deleted)' : ''}`,
+  Phase: ({ phase, deleted }) => `${toWords(phase)}${deleted && phase !== 'Deleted' ? ' (deleted)' : ''}`,
   Task: ({ task }) => task,
   Model: ({ model, modelVersion }) => [model ?? NONE, modelVersion ?? ''].join(' ').trim(),
   Started: ({ startedAt }) => (startedAt ? `${startedAt.slice(0, 16).replace('T', ' ')} UTC` : NONE),
@@ -77,9 +77,9 @@ export function createComparisonTables({ campaigns, metrics, settings }: Compari
   ]
 }
 
-/** Marks the leading last value, unless all campaigns that have one are equal. */
+/** Marks the leading last value, unless all campaigns that have one are equal. An earlier round's value cannot lead. */
 function createMetricRow({ name, better, values }: ComparedMetric): ComparisonRow {
-  const lasts = values.flatMap((value) => value?.last ?? [])
+  const lasts = values.flatMap((value) => (value && value.lastRound === undefined ? value.last : []))
   const pick = better === 'Higher' ? Math.max : Math.min
   const leading = better && new Set(lasts).size > 1 ? pick(...lasts) : undefined
   return {
@@ -87,9 +87,10 @@ function createMetricRow({ name, better, values }: ComparedMetric): ComparisonRo
     hint: better && `${better.toLowerCase()} is better`,
     cells: values.map((value) => {
       if (!value) return { text: NONE }
-      const { last, best } = value
+      const { last, lastRound, best } = value
       const note =
         best && best.value !== last ? `${formatNumber(best.value)} in round ${best.round}` : undefined
+      if (lastRound !== undefined) return { text: `${formatNumber(last)} in round ${lastRound}`, note }
       return { text: formatNumber(last), note, isBest: last === leading }
     }),
   }
