@@ -5,6 +5,7 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { silentProgress } from '#build/common/progress.ts'
 import { attachCluster } from '#e2e/cluster/providers.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
+import { CANARY_ROLLOUT, DashboardSession } from '#e2e/dashboard/scenario.ts'
 import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
 import { trainOnCamera } from './camera-scenario.ts'
 import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts'
@@ -98,7 +99,7 @@ describe('a campaign', () => {
       ])
     }))
 
-  it('resumes after being suspended and stops when it reaches its target', () =>
+  it('resumes after being suspended, stops at its target, and is watched and aborted in the dashboard', () =>
     withNamespace('e2e-until', async (ref) => {
       await startCampaign(cluster, ref.namespace, {
         rounds: 30,
@@ -113,19 +114,30 @@ describe('a campaign', () => {
         when: (status) => status.phase === 'Suspended',
       })
       expect(await listObjects(cluster, 'pods', `--namespace=${ref.namespace}`)).toEqual([])
-      await cluster.kubectl([
-        'patch',
-        'federatedround',
-        ref.name,
-        `--namespace=${ref.namespace}`,
-        '--type=merge',
-        '--patch={"spec":{"suspend":false}}',
-      ])
+      const patchSpec = (kind: string, spec: object): Promise<string> => {
+        const flags = [`--namespace=${ref.namespace}`, '--type=merge', `--patch=${JSON.stringify({ spec })}`]
+        return cluster.kubectl(['patch', kind, ref.name, ...flags])
+      }
+      await patchSpec('edgemodel', { rollout: CANARY_ROLLOUT })
+      await waitForRollout(cluster, ref, 3 * MINUTE, 'v1')
+
+      await using dashboard = await DashboardSession.open(cluster, ref)
+      const { cut, result: viewer } = await dashboard.cutNode(() => dashboard.visitAsViewer())
+      expect(cut).toEqual([`${edgeNodes(cluster).at(-1) ?? ''} Cut off`])
+      expect(viewer.buttons).toBe(0)
+      expect(viewer.otherNamespace).toContain('sees no DeviceProfile hidden')
+      expect(viewer.allNamespaces).toContain('may not list and watch federatedrounds in all namespaces')
+      expect(await dashboard.countCurveValues()).toBe(0)
+
+      await patchSpec('federatedround', { suspend: false })
       const { status } = await waitForCompletion(cluster, ref, 10 * MINUTE)
       expect(status?.round).toBeLessThan(30)
       expect(status?.conditions?.find((condition) => condition.type === 'Complete')?.reason).toBe(
         'TargetReached',
       )
+      await dashboard.waitForCurve(status?.round ?? Infinity)
+      expect(await dashboard.abortRollout()).toContain('version 2 stops, and its nodes return to version 1')
+      expect(dashboard.problems).toEqual([])
     }))
 })
 
