@@ -23,6 +23,8 @@ export interface ExportFlags extends ReaderFlags {
 
 /** The size of the column in MLflow's database. */
 const MAX_EXPERIMENT_LENGTH = 256
+/** By default, MLflow 3 opens an experiment on its page for traces. */
+const RUNS_PAGE = 'runs?workflowType=machine_learning'
 
 export async function runExport(
   names: readonly string[],
@@ -76,7 +78,7 @@ async function finish({ results, experiments }: ExportSummary, url: string): Pro
     `${count('created')} created, ${count('updated')} updated, ${count('unchanged')} unchanged, ${count('deleted', 'ahead')} skipped`,
   )
   for (const [name, id] of experiments)
-    await printLine(`${name}: ${url}/#/experiments/${encodeURIComponent(id)}`)
+    await printLine(`${name}: ${url}/#/experiments/${encodeURIComponent(id)}/${RUNS_PAGE}`)
   if (count('failed') > 0)
     throw new Error(`failed to export ${count('failed')} of ${countOf(results.length, 'campaign')}`)
 }

@@ -23,8 +23,6 @@ const MAX_BATCH_ENTRIES = 100
 const MAX_BATCH_BYTES = 500_000
 const HISTORY_PAGE = 5000
 const MAX_RUNS = 20
-/** Without it, MLflow 3 opens an experiment on its page for traces instead of its runs. */
-const EXPERIMENT_KIND = { key: 'mlflow.experimentKind', value: 'custom_model_development' }
 
 /** Some servers send 64-bit integers as strings. */
 const integer = z.coerce.number()
@@ -66,7 +64,7 @@ export class MlflowApi {
     }
     const existing = await find().catch(ignoreCode('RESOURCE_DOES_NOT_EXIST'))
     if (existing) return existing
-    await this.#call('POST', 'experiments/create', { name, tags: [EXPERIMENT_KIND] }, Empty).catch(
+    await this.#call('POST', 'experiments/create', { name }, Empty).catch(
       ignoreCode('RESOURCE_ALREADY_EXISTS'),
     )
     return find()
