@@ -1,8 +1,5 @@
 // Runs a full campaign in an isolated network namespace. Traces every program with strace and prints JSON.
-import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { rowsAsCsv } from '#edge-agent/testing/scripted-campaign.ts'
 import { checkoutFolder, stateFolder } from '#build/common/paths.ts'
@@ -23,6 +20,7 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { call, createClients } from '#hub/testing/clients.ts'
+import { startEmptyServer } from './empty-server.ts'
 import { startFakeApiServer } from './fake-api-server.ts'
 import { TracedProgram, type Traces } from './traced-program.ts'
 
@@ -47,10 +45,7 @@ const api = await startFakeApiServer({
     },
   },
 })
-/** Fake registry that responds 404 to every request. */
-const registry = createServer((_request, response) => response.writeHead(404).end()).listen(0, '127.0.0.1')
-await once(registry, 'listening')
-const registryAddress = `127.0.0.1:${(registry.address() as AddressInfo).port}`
+const [registry, bucket] = [await startEmptyServer(), await startEmptyServer()]
 const ports = {
   hub: await findStablePort(),
   controller: await findStablePort(),
@@ -58,7 +53,8 @@ const ports = {
 }
 const servers = new Map([
   [`127.0.0.1:${api.port}`, 'API server'],
-  [registryAddress, 'registry'],
+  [registry.address, 'registry'],
+  [bucket.address, 'bucket'],
   [`127.0.0.1:${ports.hub}`, 'hub'],
   [`127.0.0.1:${ports.controller}`, 'edge controller'],
 ])
@@ -133,15 +129,18 @@ async function startCloud(): Promise<string> {
   await write('tls.key', await waitForSecret('tributary-hub-tls', 'tls.key'))
   await write('tls.crt', await waitForSecret('tributary-hub-tls', 'tls.crt'))
   await write('signing.key', await waitForSecret('tributary-signing-key', 'signing.key'))
-  await mkdir(join(folder, 'registries'))
-  const auths = { [`http://${registryAddress}`]: {} }
+  for (const secret of ['registries', 'rounds']) await mkdir(join(folder, secret))
+  const auths = { [`http://${registry.address}`]: {} }
   await write('registries/.dockerconfigjson', JSON.stringify({ auths }))
+  await write('rounds/AWS_ENDPOINT_URL', `http://${bucket.address}`)
+  for (const key of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']) await write(`rounds/${key}`, 'test')
   await start('hub', [cloud, 'hub'], {
     ...shared,
     TRIBUTARY_TLS_FOLDER: folder,
     TRIBUTARY_SIGNING_FOLDER: folder,
     TRIBUTARY_DATA_FOLDER: join(folder, 'volume'),
     TRIBUTARY_PUBLISHING_FOLDER: folder,
+    TRIBUTARY_ROUND_EXPORT_URI: 's3://warehouse',
     TRIBUTARY_LISTEN_PORT: String(ports.hub),
   })
   const hasContactedHub = async (): Promise<true | undefined> =>
@@ -224,7 +223,7 @@ async function runCampaign(control: Control, token: string): Promise<void> {
     digest: '',
   }
   // The hub may contact only the first registry, because the installation does not list the second.
-  const storageUris = [`oci://${registryAddress}/models`, `oci://127.0.0.1:${ports.agent}/models`]
+  const storageUris = [`oci://${registry.address}/models`, `oci://127.0.0.1:${ports.agent}/models`]
   const publishing = { storageUris, rolledOut: 1 }
   const modelState = async (): Promise<ModelState> =>
     await call<ModelPlan, ModelState>(
@@ -252,6 +251,7 @@ async function runCampaign(control: Control, token: string): Promise<void> {
     (await modelState()).agents.some((agent) => agent.digest === digest),
   )
   await apply({ finished: true, finishedReason: 'Completed' })
+  await wait('the export of the round', async () => Promise.resolve(bucket.wasCalled()))
 }
 
 /** Stops all programs and returns their traces, with known server addresses replaced by names. */
@@ -291,6 +291,6 @@ try {
 } finally {
   for (const program of programs.values()) program.kill()
   api.close()
-  registry.close()
+  for (const server of [registry, bucket]) server.close()
   await rm(folder, { recursive: true, force: true, maxRetries: 5 })
 }

@@ -9,7 +9,7 @@ import type { Traces } from './traced-program.ts'
 
 const PROGRAMS: readonly { name: string; peers: readonly string[] }[] = [
   { name: 'operator', peers: ['API server', 'hub'] },
-  { name: 'hub', peers: ['API server', 'registry'] },
+  { name: 'hub', peers: ['API server', 'bucket', 'registry'] },
   { name: 'edge controller', peers: ['hub'] },
   { name: 'training pod', peers: ['edge controller', 'hub'] },
   { name: 'agent', peers: [] },
