@@ -1,4 +1,5 @@
 // Lists the candidates for the last word of a command line. A failure gives no candidates and no message.
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
 import type { Dependencies } from '../dependencies.ts'
 import { print } from '../output/print.ts'
@@ -12,7 +13,7 @@ type ListNames = (source: NameSource, position: Position) => Promise<Candidate[]
 const FILES = ':0'
 const NO_FILES = ':4'
 
-/** The shell blocks while it waits. */
+/** The shell blocks while we wait for the cluster. */
 const TIMEOUT_MS = 5_000
 
 /** Shells insert candidates without quoting them. */
@@ -36,10 +37,11 @@ export async function completeAndExit(
   words: string[],
   { environment }: Dependencies,
 ): Promise<never> {
-  const listNames: ListNames = async (source, position) =>
-    (await import('./names.ts')).listNames(source, position, environment['HOME'])
-  const timeout = new Promise<string>((resolve) => setTimeout(resolve, TIMEOUT_MS, `${NO_FILES}\n`))
-  await print(await Promise.race([complete(program, words, listNames), timeout]))
+  const listNames: ListNames = async (source, position) => {
+    const names = await import('./names.ts')
+    return Promise.race([names.listNames(source, position, environment['HOME']), sleep(TIMEOUT_MS, [])])
+  }
+  await print(await complete(program, words, listNames))
   // A request or a credential plugin may still be running.
   process.exit(0)
 }
