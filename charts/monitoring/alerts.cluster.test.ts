@@ -92,6 +92,8 @@ const UNREADABLE = `tributary_campaign_problem_nodes{${OBJECT},reason="DatasetUn
 const BLOCKED = `tributary_rollout_blocked{${OBJECT},reason="AgentsFailing"}`
 const ROLLBACK = `tributary_rollout_rollback_timestamp_seconds{${OBJECT},version="3",reason="GateFailed",gate="errorRate"}`
 const FAIL_SAFE = `tributary_actuator_fail_safe_devices{${OBJECT},actuator="signals"}`
+const CONNECTED = `tributary_profile_collectors{${OBJECT},state="connected"}`
+const PROFILE = `tributary_profile_info{${OBJECT},reason="Collecting"}`
 const MODEL = `tributary_model_info{${OBJECT}}`
 const LOST = 'tributary_hub_data_lost_timestamp_seconds{kind="EdgeModel"}'
 const attempts = (short: string, done: string): Series => ({
@@ -330,9 +332,29 @@ const CASES: Record<AlertName, Case[]> = {
       name: "fires with the profile's reason, and resolves",
       series: led({
         [FAIL_SAFE]: '0 2+0x5 0+0x5',
+        [CONNECTED]: ALWAYS,
         [`tributary_profile_info{${OBJECT},reason="NoReadings"}`]: ALWAYS,
       }),
       at: { 0: null, 3: failSafe(' (NoReadings)'), 8: null },
+    },
+    {
+      name: 'keeps firing for an hour after its collector is cut off',
+      series: led({ [FAIL_SAFE]: '2+0x5 0+0x100', [CONNECTED]: '3+0x5 2+0x100', [PROFILE]: ALWAYS }),
+      at: { 60: failSafe(''), 67: null },
+    },
+    {
+      name: 'keeps firing until the collectors report to a restarted hub',
+      series: led({
+        [FAIL_SAFE]: '2+0x5 stale _ 0+0x9',
+        [CONNECTED]: '3+0x5 stale 0 3+0x9',
+        [PROFILE]: ALWAYS,
+      }),
+      at: { 6: failSafe(''), 7: failSafe(''), 9: null },
+    },
+    {
+      name: 'resolves when the profile is deleted',
+      series: led({ [FAIL_SAFE]: '2+0x5 stale', [CONNECTED]: '3+0x5 stale', [PROFILE]: '1+0x5 stale' }),
+      at: { 7: null },
     },
     {
       name: 'keeps firing during a leader change',

@@ -68,6 +68,21 @@ const ACTIVE_CAMPAIGNS = 'tributary_campaign_last_progress_timestamp_seconds'
 /** Events that only the operator's memory holds. The range outlasts a restart of the operator. */
 const isRecent = (metric: string): string => `time() - max_over_time(${metric}[${WINDOW}s]) < ${WINDOW}`
 
+const FAIL_SAFE = 'tributary_actuator_fail_safe_devices'
+const CONNECTED = 'tributary_profile_collectors{state="connected"}'
+
+/**
+ * Only connected collectors report their devices, so a cut node or a restarted hub looks like a recovery. A firing alert
+ * stays until the collectors are back. The window limits that, because some node of a large fleet is always offline.
+ */
+const FAIL_SAFE_OUT_OF_SIGHT = [
+  'max by (namespace, name, actuator) (ALERTS{alertname="TributaryActuatorFailSafe",alertstate="firing"})',
+  `and on (namespace, name, actuator) max_over_time(${FAIL_SAFE}[${WINDOW}s]) > 0`,
+  'and on (namespace, name) tributary_profile_info',
+  `unless on (namespace, name) max by (namespace, name) (${CONNECTED})`,
+  `>= max by (namespace, name) (max_over_time(${CONNECTED}[${WINDOW}s]))`,
+].join('\n')
+
 export const ALERTS = {
   TributaryHubDown: {
     severity: 'critical',
@@ -206,11 +221,9 @@ export const ALERTS = {
     severity: 'critical',
     forSeconds: 60,
     isAboutObject: true,
-    expr: keepWithoutLeader(
-      'TributaryActuatorFailSafe',
-      'namespace, name, actuator',
-      'tributary_actuator_fail_safe_devices > 0',
-    ),
+    expr:
+      keepWithoutLeader('TributaryActuatorFailSafe', 'namespace, name, actuator', `${FAIL_SAFE} > 0`) +
+      `\nor (${FAIL_SAFE_OUT_OF_SIGHT})`,
     summary: `Actuator {{ $labels.actuator }} of profile ${OBJECT} has devices in fail-safe.`,
     description:
       `Cause: predictions have stopped{{ range ${queryReasons('tributary_profile_info')} }}` +

@@ -399,7 +399,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryActuatorFailSafe" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryActuatorFailSafe
-          expr: {{ "max by (namespace, name, actuator) (tributary_actuator_fail_safe_devices > 0)\nor (max by (namespace, name, actuator) (ALERTS{alertname=\"TributaryActuatorFailSafe\"}) unless on () (tributary_objects_omitted))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max by (namespace, name, actuator) (tributary_actuator_fail_safe_devices > 0)\nor (max by (namespace, name, actuator) (ALERTS{alertname=\"TributaryActuatorFailSafe\"}) unless on () (tributary_objects_omitted))\nor (max by (namespace, name, actuator) (ALERTS{alertname=\"TributaryActuatorFailSafe\",alertstate=\"firing\"})\nand on (namespace, name, actuator) max_over_time(tributary_actuator_fail_safe_devices[$WINDOWs]) > 0\nand on (namespace, name) tributary_profile_info\nunless on (namespace, name) max by (namespace, name) (tributary_profile_collectors{state=\"connected\"})\n>= max by (namespace, name) (max_over_time(tributary_profile_collectors{state=\"connected\"}[$WINDOWs])))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryActuatorFailSafe" "forSeconds" 60 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryActuatorFailSafe" "severity" "critical" .Values.monitoring.alerts.overrides) | quote }}
