@@ -45,6 +45,14 @@ it.each<[string, object | undefined, Progress, ActionName[]]>([
   expect((await setUp(rollout, progress)).offers.map(({ action }) => action)).toEqual(expected)
 })
 
+it.each([
+  ['2/3', 'Version 3 goes on to step 3, '],
+  ['3/3', 'Version 3 becomes stable and goes to all serving nodes, '],
+])('says where a promotion past step %s leads', async (step, says) => {
+  const { offers } = await setUp({}, { ...CANARY, step })
+  expect(offers.find(({ action }) => action === 'promote')?.effect).toContain(says)
+})
+
 it.each<[ActionName, object, Progress, object]>([
   ['pause', {}, CANARY, { paused: true }],
   ['resume', { paused: true }, CANARY, { paused: false }],

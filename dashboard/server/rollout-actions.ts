@@ -76,8 +76,16 @@ function describeEffect(action: ActionName, { status }: Model): string {
   return {
     pause: 'No more nodes switch to a new version until you resume. A failed version is still rolled back.',
     resume: 'Nodes switch to new versions again.',
-    promote: `Version ${candidateVersion} skips the soak time and the gates of step ${step.replace('/', ' of ')}.`,
+    promote: describePromotion(candidateVersion, step),
     abort: `The rollout of version ${candidateVersion} stops, and its nodes return to version ${stableVersion}.`,
     rollback: `Version ${stableVersion} is rejected, and all nodes return to version ${previousVersion}.`,
   }[action]
+}
+
+/** Promoting the last step reaches the whole fleet, even if that step covers only a part of it. */
+function describePromotion(version: number, step: string): string {
+  const [current = 1, total = 1] = step.split('/').map(Number)
+  const outcome =
+    current < total ? `goes on to step ${current + 1}` : 'becomes stable and goes to all serving nodes'
+  return `Version ${version} ${outcome}, without waiting for the soak time or the gates of step ${current} of ${total}.`
 }

@@ -198,7 +198,7 @@ describe('a cluster source', () => {
     const { client } = served
     await poll(() => client.get(ROUTES.model(ref))).toHaveProperty('actions.length', 3)
     const [, promote, abort] = (await client.get<ModelPage>(ROUTES.model(ref))).actions
-    expect(promote?.effect).toBe('Version 3 skips the soak time and the gates of step 1 of 3.')
+    expect(promote?.effect).toContain('Version 3 goes on to step 2')
     await reportStep(ref, '2/3')
     expect(await client.act(ref, promote!)).toMatch(/^409 The rollout has changed/)
     expect(await client.act(ref, abort!)).toBe('200 abort of version 3 requested')
