@@ -116,7 +116,8 @@ export class ClusterSource implements Source, AsyncDisposable {
     // A credential plugin that asks the user to log in should not be started more often than needed.
     await this.#fleet.settled
     while (!signal.aborted) {
-      this.#installation = await readInstallation()
+      // During an outage the last state stays, because it is from the same time as the objects.
+      if (!this.#fleet.isStale) this.#installation = await readInstallation()
       await sleepUnlessAborted(INSTALLATION_REFRESH_MS, signal, clock)
     }
   }

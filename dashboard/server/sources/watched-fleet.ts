@@ -134,6 +134,6 @@ function describeStale(stale: readonly WatchedKind<KubeObject>[], total: number)
   const failure = stale.find((kind) => kind.failure && kind.failure !== kind.refusal)?.failure
   const cause = failure ? explainFailure(failure) : 'The API server has sent nothing for a while.'
   const what = stale.length === total ? 'the data' : stale.map(({ type }) => type.plural).join(', ')
-  const message = `${cause} Showing ${what} as of ${since.slice(11, 19)} UTC, and retrying.`
+  const message = `${cause} Showing ${what} as of ${since.slice(0, 19).replace('T', ' ')} UTC, and retrying.`
   return { id: 'stale', type: 'Stale', message }
 }
