@@ -51,11 +51,8 @@ export async function simulateFolder(folder: string, options: Options): Promise<
     await using dashboard = await openDashboard(options, print)
     const onObservation = dashboard && (await showSimulation(dashboard, prepared))
     const runs = await simulateWithProgress(prepared, { ...options, onObservation }, stop.signal)
-    for (const line of formatSummary(runs)) print(line)
-    await writeFiles(runs, options)
-    const failed = runs.filter(({ round }) => round.status?.phase !== 'Completed')
-    for (const { round, events, endedMs } of failed) print(formatFailure(round, events, endedMs))
-    if (!dashboard) return failed.length === 0 ? 0 : 1
+    const status = await reportResults(runs, options)
+    if (!dashboard) return status
     await keepOpen(dashboard, stop.signal, print)
     return 130
   } catch (error) {
@@ -80,6 +77,15 @@ async function prepare(
   } finally {
     await rm(dir, { recursive: true, force: true })
   }
+}
+
+/** Returns the exit status. */
+async function reportResults(runs: readonly RunResult[], flags: SimulateFlags): Promise<number> {
+  for (const line of formatSummary(runs)) print(line)
+  await writeFiles(runs, flags)
+  const failed = runs.filter(({ round }) => round.status?.phase !== 'Completed')
+  for (const { round, events, endedMs } of failed) print(formatFailure(round, events, endedMs))
+  return failed.length === 0 ? 0 : 1
 }
 
 async function showSimulation(
