@@ -105,9 +105,11 @@ export class DashboardSession implements AsyncDisposable {
       await page.goto(url)
     }
     page.setDefaultTimeout(TIMEOUT_MS)
-    const canary = page
-      .getByRole('table', { name: 'Serving nodes' })
-      .getByRole('cell', { name: 'v2', exact: true })
+    const table = page.getByRole('table', { name: 'Serving nodes' })
+    await table.waitFor()
+    // Headless tabs are never hidden, so they would all keep polling and drawing.
+    for (const other of context.pages()) if (other !== page) await other.close()
+    const canary = table.getByRole('cell', { name: 'v2', exact: true })
     // One cell has the node's target, and the other what it serves.
     await canary.nth(1).waitFor()
     await getActions(page).filter({ hasText: 'Abort' }).click()
@@ -120,10 +122,8 @@ export class DashboardSession implements AsyncDisposable {
       async () => {
         const { latestVersion, updated, rollout } = (await getModel(this.#cluster, this.#ref))?.status ?? {}
         const all = edgeNodes(this.#cluster).length
-        return (
-          (rollout?.refusedVersions?.includes(2) && latestVersion === 'v1' && updated === `${all}/${all}`) ||
-          undefined
-        )
+        const isBack = latestVersion === 'v1' && updated === `${all}/${all}`
+        return isBack && rollout?.refusedVersions?.includes(2) ? true : undefined
       },
     )
     return text
@@ -138,7 +138,9 @@ export class DashboardSession implements AsyncDisposable {
     await using stack = new AsyncDisposableStack()
     await cluster.kubectl(['create', 'rolebinding', 'vera', '--clusterrole=view', '--user=vera', inNamespace])
     await cluster.kubectl(['apply', '--filename=-'], { input })
-    stack.defer(async () => void (await cluster.kubectl(['delete', '--filename=-'], { input })))
+    stack.defer(async () => {
+      await cluster.kubectl(['delete', '--filename=-'], { input })
+    })
     const asViewer = [...toCommand(cluster), '--as=vera']
     const everything = startTributary([...asViewer, '-A'])
     stack.defer(() => everything.killAll())
