@@ -24,7 +24,8 @@ export async function loseObjects(cluster: Cluster, namespace: string): Promise<
       '--type=merge',
       '--patch={"metadata":{"finalizers":null}}',
     ])
-    await cluster.kubectl(['delete', ...names, scope])
+    // The garbage collector may be first to delete a model's records.
+    await cluster.kubectl(['delete', ...names, scope, '--ignore-not-found'])
   })
 }
 

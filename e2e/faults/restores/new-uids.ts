@@ -23,12 +23,15 @@ export const newUids: Scenario = {
   run: async (cluster, log) => {
     const before = await deployTrainedModel(cluster, MODEL)
     const restoreAndTrain = async (backup: string): Promise<void> => {
+      const records = await readRecords(cluster)
+      assert.partialDeepStrictEqual(records, [{ outcome: 'Completed' }])
       await loseObjects(cluster, MODEL.namespace)
       await runSection(cluster, backup, 'Restore the objects')
       const after = await waitForRollout(cluster, MODEL, TIMEOUT_MS, 'v2')
       assert.notEqual(after.metadata.uid, before.metadata.uid)
       assert.partialDeepStrictEqual(after.status, { history: { uid: before.metadata.uid } })
       assert.equal(await waitForCompletionReason(cluster, MODEL), 'Restored')
+      assert.deepEqual(await readRecords(cluster), records)
 
       // If the completed campaign had trained again, it would already have published version 3.
       const { status } = await train(cluster, MODEL, 'after')
@@ -38,6 +41,16 @@ export const newUids: Scenario = {
     await withRequestLoad(cluster, [MODEL], () => withBackup(cluster, restoreAndTrain), log)
     await deleteAndCreateAgain(cluster)
   },
+}
+
+async function readRecords(cluster: Cluster): Promise<unknown[]> {
+  const list = await cluster.kubectl([
+    'get',
+    'campaignrecords',
+    `--namespace=${MODEL.namespace}`,
+    '--output=json',
+  ])
+  return (JSON.parse(list) as { items: { spec: unknown }[] }).items.map(({ spec }) => spec)
 }
 
 async function deleteAndCreateAgain(cluster: Cluster): Promise<void> {
