@@ -7,6 +7,10 @@ import { CHROMIUM, ensureChromium } from './install.ts'
 /** Generous, because a loaded machine can stall for many seconds. */
 const TIMEOUT_MS = 60_000
 
+/** Chromium aborts connections, even on loopback, when an interface changes, as it does when a test starts a node. */
+const NETWORK_CHANGED = 'net::ERR_NETWORK_CHANGED'
+const MAX_LOADS = 5
+
 const FLAGS = [
   '--disable-background-networking',
   '--disable-component-update',
@@ -58,9 +62,29 @@ export async function openTab(
   )
   const page = await context.newPage()
   page.on('console', (message) => {
-    if (message.type() === 'error') problems.push(`console: ${message.text()}`)
+    if (message.type() === 'error' && !message.text().includes(NETWORK_CHANGED))
+      problems.push(`console: ${message.text()}`)
   })
   page.on('pageerror', (error) => problems.push(`exception: ${error.message}`))
-  await page.goto(url)
+  await load(page, url)
   return { page, problems, [Symbol.asyncDispose]: () => context.close() }
+}
+
+/** Retries if a network change aborts the document or one of its files. A page repeats its own requests. */
+async function load(page: Page, url: string): Promise<void> {
+  let aborts = 0
+  page.on('requestfailed', (request) => {
+    if (request.failure()?.errorText === NETWORK_CHANGED && request.resourceType() !== 'fetch') aborts++
+  })
+  for (let attempt = 1; attempt <= MAX_LOADS; attempt++) {
+    const before = aborts
+    // Otherwise an address with a fragment would not be loaded again.
+    if (attempt > 1) await page.goto('about:blank')
+    await page.goto(url).catch((error: unknown) => {
+      if (!String(error).includes(NETWORK_CHANGED)) throw error
+      aborts++
+    })
+    if (aborts === before) return
+  }
+  throw new Error(`network changes aborted ${MAX_LOADS} attempts to load the page`)
 }
