@@ -1,4 +1,6 @@
 // The versions of a model, from the hub or else from its status.
+import { getRecordName } from '#crds/campaign-record/identity.ts'
+import type { CampaignRow } from '#dashboard/api.ts'
 import type { VersionSummary } from '#federation/wire/subresources.ts'
 import type { Model } from '#insights/snapshot.ts'
 
@@ -22,10 +24,26 @@ export function listStatusVersions({ status = {} }: Model): Version[] {
         digest,
         created: createdAt,
         states: Object.entries(states).flatMap(([state, applies]) => (applies ? state : [])),
-        origin: origin ?? (federatedRound === undefined ? undefined : { type: 'Training', round }),
+        origin:
+          origin ??
+          (federatedRound === undefined
+            ? undefined
+            : { type: 'Training', round, campaignUid: federatedRound }),
         parent: parentDigest === undefined ? undefined : { digest: parentDigest, version: parent?.version },
       }
     },
+  )
+}
+
+/** The hub names a campaign only while it exists. After that, its UID still identifies the record. */
+export function findTrainer<Row extends Pick<CampaignRow, 'ref' | 'name'>>(
+  origin: Version['origin'],
+  campaigns: readonly Row[],
+): Row | undefined {
+  return campaigns.find(({ ref, name }) =>
+    ref.kind === 'records'
+      ? ref.name === getRecordName({ metadata: { name, uid: origin?.campaignUid } })
+      : name === origin?.campaign,
   )
 }
 

@@ -48,7 +48,7 @@ function Content({ target, page }: { target: Ref; page: ModelPage }): ReactNode 
       <Totals model={model} drifted={nodes.data?.drifted} />
       <Findings findings={page.findings} about={{ ...target, kind: 'EdgeModel' }} />
       <Rollout model={model} />
-      <Versions target={target} model={model} />
+      <Versions target={target} model={model} campaigns={page.campaigns} />
       <Serving model={model} nodes={nodes} />
       <Retraining model={model} />
       <CampaignTable

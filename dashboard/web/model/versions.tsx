@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link } from 'wouter'
-import { type Ref, ROUTES } from '#dashboard/api.ts'
+import { type CampaignRow, type Ref, ROUTES } from '#dashboard/api.ts'
 import { readMetric } from '#dashboard/display/curves.ts'
 import { formatBytes, formatCount, formatNumber, NONE, pluralize } from '#dashboard/display/format.ts'
 import type { VersionPage } from '#federation/wire/subresources.ts'
@@ -14,11 +14,17 @@ import { Age } from '../components/time.tsx'
 import { toPath } from '../data/paths.ts'
 import { setQuery, useQuery } from '../data/use-query.ts'
 import { useDetail } from '../nodes/use-nodes.ts'
-import { chooseMetrics, listStatusVersions, shortenDigest, type Version } from './lineage.ts'
+import { chooseMetrics, findTrainer, listStatusVersions, shortenDigest, type Version } from './lineage.ts'
 
 const VERSIONS_PER_PAGE = 10
 
-export function Versions({ target, model }: { target: Ref; model: Model }): ReactNode {
+interface Props {
+  target: Ref
+  model: Model
+  campaigns: CampaignRow[]
+}
+
+export function Versions({ target, model, campaigns }: Props): ReactNode {
   const before = Number(useQuery('before')) || undefined
   const { data, unavailable } = useDetail<VersionPage>(
     ROUTES.versions(target, { before, limit: VERSIONS_PER_PAGE }),
@@ -54,7 +60,7 @@ export function Versions({ target, model }: { target: Ref; model: Model }): Reac
         empty={before === undefined ? 'The model has no version yet.' : 'There are no older versions.'}
         columns={[
           ...FIRST_COLUMNS,
-          { title: 'Origin', cell: (version) => <Origin version={version} namespace={target.namespace} /> },
+          { title: 'Origin', cell: (version) => <Origin version={version} campaigns={campaigns} /> },
           ...metrics,
           data !== undefined && {
             title: 'Nodes',
@@ -111,13 +117,14 @@ const ORIGINS: Record<string, string> = {
 
 function Origin({
   version: { origin, participants, samples },
-  namespace,
+  campaigns,
 }: {
   version: Version
-  namespace: string
+  campaigns: CampaignRow[]
 }): ReactNode {
   if (!origin) return NONE
-  const { type, uri, campaign, round } = origin
+  const { type, uri, round } = origin
+  const campaign = findTrainer(origin, campaigns)
   const details = [
     uri,
     round && `round ${formatCount(round)}`,
@@ -130,7 +137,7 @@ function Origin({
       {campaign && (
         <>
           {' by '}
-          <Link href={toPath('campaigns', { namespace, name: campaign })}>{campaign}</Link>
+          <Link href={toPath(campaign.ref.kind, campaign.ref)}>{campaign.name}</Link>
         </>
       )}
     </Lines>
