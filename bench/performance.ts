@@ -96,6 +96,13 @@ export const PERFORMANCE: Page = {
         'The traffic example’s model predicts from each device’s last ten messages. Broker, collector and ' +
         'agent are separate processes and need idle cores.',
     },
+    dashboard: {
+      text:
+        'Headless Chromium with an empty cache, and a real API server, on the same cores. The benchmark writes the ' +
+        'campaigns’ statuses, each with 50 problem nodes, and their full records. The overview opens as soon as the ' +
+        'command prints its address, while the records still load. Only the model page has an operator and a hub, ' +
+        'and no agent is connected.',
+    },
     fleet: {
       text:
         'One operator and hub with the chart’s memory limits, a real API server, and simulated nodes, pods ' +
