@@ -25,6 +25,9 @@ export const REASON_ANNOTATION = `${GROUP}/reason`
 /** On a CampaignRecord: the name of its FederatedRound. */
 export const CAMPAIGN_LABEL = `${GROUP}/campaign`
 
+/** With the value "true", exempts a CampaignRecord from pruning. */
+export const KEEP_ANNOTATION = `${GROUP}/keep`
+
 /** Staged rollouts leave a node's model versions unchanged if the node has this label and it is not `false`. */
 export const HOLD_LABEL = `${GROUP}/hold`
 

@@ -39,6 +39,7 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
   return {
     uid: campaign.uid,
     known: true,
+    namespace: campaign.plan.namespace,
     baseVersion: campaign.start?.baseVersion ?? 0,
     current: campaign.current && {
       ...buildRoundState(campaign, campaign.current),

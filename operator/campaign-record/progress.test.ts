@@ -29,14 +29,20 @@ async function record(
   hub: ReturnType<typeof hubAt>,
   previous?: CampaignRecordSpec,
 ): Promise<CampaignRecordSpec> {
-  const progress = await readProgress(hub, { uid: 'uid-1', nowMs: 0, classNames: ['cat', 'dog'], previous })
+  const progress = await readProgress(hub, {
+    uid: 'uid-1',
+    namespace: 'plant',
+    nowMs: 0,
+    classNames: ['cat', 'dog'],
+    previous,
+  })
   return buildRecord(recordedCampaign(), progress, previous)
 }
 
 const listNumbers = ({ rounds }: CampaignRecordSpec): number[] => rounds.map(({ round }) => round)
 
 it('holds only the rounds that a record can keep while it reads a long log', async () => {
-  const progress = await readProgress(hubAt(20_001, 777), { uid: 'uid-1', nowMs: 0 })
+  const progress = await readProgress(hubAt(20_001, 777), { uid: 'uid-1', namespace: 'plant', nowMs: 0 })
   expect(progress.rounds).toHaveLength(315)
   const built = buildRecord(recordedCampaign(), progress)
   expect(built.roundCounts).toEqual({ finished: 20_001, kept: 315, thinned: 19_686, missing: 0, stride: 64 })

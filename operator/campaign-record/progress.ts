@@ -10,6 +10,8 @@ type Hub = Pick<HubClient, 'getCampaign' | 'readRounds'>
 
 export interface ProgressRequest {
   readonly uid: string
+  /** Of the record. Users can edit a record's UID, so a campaign of another namespace counts as unknown. */
+  readonly namespace: string | undefined
   readonly nowMs: number
   /** The class names of the EdgeModel, for the confusion matrix. */
   readonly classNames?: readonly string[] | undefined
@@ -21,7 +23,8 @@ export interface ProgressRequest {
 export async function readProgress(hub: Hub, request: ProgressRequest): Promise<Progress> {
   const { uid, nowMs, previous } = request
   // Rounds that finish after this call are left for the next write, so that `best` covers all that are returned.
-  const { history, best, bestBy } = await hub.getCampaign(uid)
+  const { history, best, bestBy, namespace = request.namespace } = await hub.getCampaign(uid)
+  if (namespace !== request.namespace) return { nowMs, rounds: [] }
   const last = history[0]?.round ?? 0
   const recorded = previous?.roundCounts.finished ?? 0
   // A hub that was restored from a backup knows less than the record.
@@ -37,7 +40,7 @@ export async function readProgress(hub: Hub, request: ProgressRequest): Promise<
 }
 
 /** Whether rounds are missing, or are known only from the status. */
-function hasGaps(record: CampaignRecordSpec | undefined): boolean {
+export function hasGaps(record: CampaignRecordSpec | undefined): boolean {
   if (!record) return false
   return record.roundCounts.missing > 0 || record.rounds.some(({ startedAt }) => startedAt === undefined)
 }

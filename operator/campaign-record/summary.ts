@@ -1,5 +1,6 @@
 // What the operator caches of a CampaignRecord: less than a kilobyte instead of up to 128 KiB.
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
+import { KEEP_ANNOTATION } from '#crds/common/names.ts'
 import { resourceType, type KubeObject } from '../kube/types.ts'
 import { campaignRecords, type CampaignRecordResource } from '../runtime/custom-resources.ts'
 
@@ -7,6 +8,8 @@ export interface RecordSummary extends KubeObject, Pick<CampaignRecordSpec, 'for
   readonly campaign: string
   readonly model: string | undefined
   readonly endedMs: number
+  readonly hasRounds: boolean
+  readonly isKept: boolean
 }
 
 export const recordSummaries = resourceType<RecordSummary>(campaignRecords)
@@ -21,5 +24,7 @@ export function summarizeRecord(record: KubeObject): RecordSummary {
     campaign: spec.campaign.name,
     model: spec.campaign.model,
     endedMs: Date.parse(spec.endedAt ?? spec.updatedAt),
+    hasRounds: spec.rounds.length > 0,
+    isKept: metadata.annotations?.[KEEP_ANNOTATION] === 'true',
   }
 }

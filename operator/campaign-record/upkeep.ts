@@ -22,21 +22,27 @@ async function hasCampaign({ campaigns, client }: RecorderContext, record: Recor
 }
 
 /**
- * Deletes the records of one model that ended first, beyond the limit. Groups by the model's name, not by owner, so
- * that records which are restored before their models are not pruned as one group.
+ * Deletes one model's records beyond the limit: first those without a round, then those that ended first. Groups by
+ * the model's name, not by owner, so that records which are restored before their models are not pruned as one group.
  * @param model the name is empty for the campaigns without a model
  */
 export async function pruneRecords(context: RecorderContext, model: ObjectRef, limit: number): Promise<void> {
   const { client, records, models, events, log } = context
-  const newestFirst = records
+  const ranked = records
     .list((each) => each.metadata.namespace === model.namespace && (each.model ?? '') === model.name)
     .filter(({ outcome, metadata }) => outcome !== 'Running' && metadata.deletionTimestamp === undefined)
-    .sort((a, b) => b.endedMs - a.endedMs || (a.metadata.name < b.metadata.name ? 1 : -1))
-  for (const { metadata } of newestFirst.slice(limit)) {
+    .filter(({ isKept }) => !isKept)
+    .sort(
+      (a, b) =>
+        Number(b.hasRounds) - Number(a.hasRounds) ||
+        b.endedMs - a.endedMs ||
+        (a.metadata.name < b.metadata.name ? 1 : -1),
+    )
+  for (const { metadata } of ranked.slice(limit)) {
     const { namespace, name, uid, resourceVersion } = metadata
     if (!(await client.delete(campaignRecords, { namespace, name }, { uid, resourceVersion }))) continue
-    log.info({ namespace, name, limit }, 'pruned the oldest CampaignRecord')
-    const note = `deleted CampaignRecord ${name}: operator.campaignRecordLimit keeps the newest ${limit}`
+    log.info({ namespace, name, limit }, 'pruned a CampaignRecord')
+    const note = `deleted CampaignRecord ${name}: operator.campaignRecordLimit is ${limit}`
     const owner = models.get(model)
     if (owner) events.record(owner, { type: 'Normal', reason: 'RecordPruned', note })
   }

@@ -18,7 +18,7 @@ import type {
   EdgeModelResource,
   FederatedRoundResource,
 } from '../runtime/custom-resources.ts'
-import { readProgress } from './progress.ts'
+import { hasGaps, readProgress } from './progress.ts'
 
 export const WRITE_INTERVAL_MS = 30_000
 
@@ -81,10 +81,13 @@ export class RecordWriter {
   async close(ref: ObjectRef): Promise<void> {
     const { client, hub, clock } = this.#context
     const existing = await client.get(campaignRecords, ref)
-    if (!existing || isFinal(existing.spec)) return
+    if (!existing || !mayComplete(existing.spec)) return
     const previous = existing.spec
     const classNames = this.#getClassNames(ref.namespace, previous.campaign.model)
-    const request = { uid: previous.campaign.uid, nowMs: clock.now(), classNames, previous, isFinal: true }
+    const request = {
+      ...{ uid: previous.campaign.uid, namespace: ref.namespace },
+      ...{ nowMs: clock.now(), classNames, previous, isFinal: true },
+    }
     await this.#replace(existing, closeRecord(previous, await readProgress(hub, request)))
   }
 
@@ -119,9 +122,9 @@ export class RecordWriter {
     isLast: boolean,
   ): Promise<Progress> {
     const { hub, clock } = this.#context
-    const uid = previous?.campaign.uid ?? metadata.uid ?? ''
+    const campaign = { uid: previous?.campaign.uid ?? metadata.uid ?? '', namespace: metadata.namespace }
     const classNames = this.#getClassNames(metadata.namespace, spec.modelRef?.name)
-    return readProgress(hub, { uid, nowMs: clock.now(), classNames, previous, isFinal: isLast })
+    return readProgress(hub, { ...campaign, nowMs: clock.now(), classNames, previous, isFinal: isLast })
   }
 
   async #create(campaign: FederatedRoundResource, spec: CampaignRecordSpec): Promise<void> {
@@ -147,6 +150,11 @@ export class RecordWriter {
   #getClassNames(namespace: string | undefined, model: string | undefined): string[] | undefined {
     return this.#findModel(namespace, model)?.spec.outputs?.[0]?.classes
   }
+}
+
+/** A final record that was written while the hub was down lacks the rounds that the status did not have. */
+function mayComplete(record: CampaignRecordSpec): boolean {
+  return record.formatVersion <= RECORD_FORMAT_VERSION && (!isFinal(record) || hasGaps(record))
 }
 
 /** A stale view of a running campaign must not reopen a record that its deletion has ended. */

@@ -1,6 +1,6 @@
 // Reconciler scenarios for CampaignRecords.
 import { expect } from 'vitest'
-import { CAMPAIGN_LABEL, COPY_OF_LABEL } from '#crds/common/names.ts'
+import { CAMPAIGN_LABEL, COPY_OF_LABEL, KEEP_ANNOTATION } from '#crds/common/names.ts'
 import { loggedRound, range } from '#crds/testing/records.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError } from '#operator/kube/errors.ts'
@@ -260,6 +260,73 @@ export const RECORD_POLICY_SCENARIOS: readonly Scenario[] = [
         await waitForRecord(running, 'Deleted', 25)
         running.hub.recover()
         expect((await waitForRecord(running, 'Deleted', 50)).spec.rounds).toHaveLength(50)
+      }),
+  },
+  {
+    name: 'complete the record of a campaign that failed and was deleted while the hub was down',
+    run: (cluster) =>
+      withRecording(cluster, { rounds: 100, activeDeadlineSeconds: 600 }, async (running) => {
+        finishRounds(running, 1, 2)
+        await waitForRecord(running, 'Running')
+        finishRounds(running, 3, 40)
+        await waitForStatus(running, 40)
+        await running.restart(() => {
+          running.hub.silent = true
+          running.skipTime(700_000)
+        })
+        await waitForPhase(running, 'Failed')
+        await running.restart(async () => {
+          await running.client.delete(federatedRounds, ref(running.namespace))
+          running.skipTime(61_000)
+        })
+        await waitForDeletion(running)
+        expect((await waitForRecord(running, 'Failed')).spec.roundCounts.missing).toBe(28)
+        running.hub.recover()
+        await until('the hub drops the campaign', () => running.hub.campaigns.size === 0)
+        expect((await waitForRecord(running, 'Failed')).spec.roundCounts).toMatchObject({
+          kept: 40,
+          missing: 0,
+        })
+      }),
+  },
+  {
+    name: "add no rounds to a record that names another namespace's campaign",
+    run: (cluster) =>
+      withRecording(cluster, { rounds: 100 }, async (running) => {
+        finishRounds(running, 1, 2)
+        const record = await waitForRecord(running, 'Running')
+        finishRounds(running, 3, 40)
+        const namespace = `${running.namespace}-copy`
+        await running.client.create(campaignRecords, {
+          ...record,
+          metadata: { name: record.metadata.name, namespace },
+        })
+        const copy = await waitForRecord({ ...running, namespace }, 'Deleted')
+        expect(copy.spec.rounds).toEqual(record.spec.rounds)
+      }),
+  },
+  {
+    name: 'prune a record without rounds before an older one with rounds, and never an annotated one',
+    run: (cluster) =>
+      withRecording(cluster, { rounds: 2 }, async (running) => {
+        const { client, namespace } = running
+        finishRounds(running, 1, 2)
+        const name = await waitForEnd(running)
+        const record = await waitForRecord(running, 'Completed')
+        const later = { ...record, spec: { ...record.spec, rounds: [], endedAt: '2999-01-01T00:00:00Z' } }
+        const annotations = { [KEEP_ANNOTATION]: 'true' }
+        await running.restart(async () => {
+          await client.create(campaignRecords, { ...later, metadata: { name: 'empty', namespace } })
+          await client.create(campaignRecords, {
+            ...later,
+            metadata: { name: 'kept', namespace, annotations },
+          })
+        }, 1)
+        await waitForEvent(running, 'RecordPruned')
+        expect((await listRecords(running)).map(({ metadata }) => metadata.name).sort()).toEqual([
+          name,
+          'kept',
+        ])
       }),
   },
   {

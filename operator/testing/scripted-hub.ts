@@ -87,7 +87,10 @@ export class ScriptedHub implements HubClient {
       const known = this.campaigns.get(plan.uid)
       const before =
         known?.state ??
-        CampaignState.fromPartial({ uid: plan.uid, known: true, baseVersion: 1, modelUid: plan.modelUid })
+        CampaignState.fromPartial({
+          ...{ uid: plan.uid, namespace: plan.namespace, known: true },
+          ...{ baseVersion: 1, modelUid: plan.modelUid },
+        })
       const logged = this.roundLogs.get(plan.uid)?.at(-1)?.round ?? 0
       const isNew =
         plan.round &&

@@ -47,7 +47,13 @@ export function createObserver(
     const { uid = '', namespace = '' } = campaign.metadata
     const recorded = spec?.roundCounts.finished ?? 0
     if (rounds.length > recorded || hasEnded(campaign)) {
-      const progress = await readProgress(hub.client, { uid, nowMs: now(), classNames, previous: spec })
+      const progress = await readProgress(hub.client, {
+        uid,
+        namespace,
+        nowMs: now(),
+        classNames,
+        previous: spec,
+      })
       const logged = progress.rounds.map((round) => withTraffic(round, rounds))
       spec = buildRecord(campaign, { ...progress, rounds: logged }, spec)
     }

@@ -1826,7 +1826,11 @@ export interface CampaignState {
     | number
     | undefined;
   /** absent from hubs of 0.2.0 and older, which ignore LocalTraining.trainer */
-  supportsTrainers?: boolean | undefined;
+  supportsTrainers?:
+    | boolean
+    | undefined;
+  /** of the FederatedRound; absent from hubs of 0.2.0 and older */
+  namespace?: string | undefined;
 }
 
 /** The model trains, but probably not as intended. */
@@ -15328,6 +15332,7 @@ function createBaseCampaignState(): CampaignState {
     bestBy: undefined,
     podBytes: undefined,
     supportsTrainers: undefined,
+    namespace: undefined,
   };
 }
 
@@ -15413,6 +15418,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.supportsTrainers !== undefined) {
       writer.uint32(216).bool(message.supportsTrainers);
+    }
+    if (message.namespace !== undefined) {
+      writer.uint32(226).string(message.namespace);
     }
     return writer;
   },
@@ -15646,6 +15654,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.supportsTrainers = reader.bool();
             continue;
           }
+          case 28: {
+            if (tag !== 226) {
+              break;
+            }
+
+            message.namespace = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -15704,6 +15720,7 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.bestBy = object.bestBy ?? undefined;
     message.podBytes = object.podBytes ?? undefined;
     message.supportsTrainers = object.supportsTrainers ?? undefined;
+    message.namespace = object.namespace ?? undefined;
     return message;
   },
 };
