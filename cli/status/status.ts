@@ -1,5 +1,6 @@
 // Prints the state of the fleet.
 import { toSafeJson } from '#insights/sanitize.ts'
+import { namespaces } from '#operator/kube/resources.ts'
 import { readFleet } from '../cluster/fleet.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
 import type { Dependencies } from '../dependencies.ts'
@@ -18,10 +19,20 @@ export async function showStatus(flags: StatusFlags, { now }: Dependencies): Pro
   using reader = new ClusterReader(flags)
   const namespace = flags.allNamespaces ? undefined : reader.namespace
   const fleet = await readFleet(reader, namespace, now)
+  if (namespace !== undefined) await assertNamespaceExists(reader, namespace)
   const summary = summarizeFleet(fleet, namespace)
   const view = { now: fleet.now, namespace, width: getOutputWidth() }
   setExitStatus(summary.findings, flags.failOn)
   await print(
     flags.output === 'json' ? toSafeJson(summary) : formatStatus(summary, view, flags.output === 'wide'),
   )
+}
+
+/** A list in a mistyped namespace is empty, which would pass for a healthy fleet. Not every user may check. */
+async function assertNamespaceExists(reader: ClusterReader, name: string): Promise<void> {
+  const isAbsent = await reader.client.get(namespaces, { name }).then(
+    (found) => !found,
+    () => false,
+  )
+  if (isAbsent) throw new Error(`namespace ${name} does not exist; check --namespace and --context`)
 }

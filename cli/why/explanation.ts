@@ -82,7 +82,8 @@ function findProgram(fleet: Fleet, findings: readonly Finding[], text: string): 
   const program = text.replace(/^tributary-/, '')
   if (program !== 'hub' && program !== 'operator') return []
   const health = getSystemHealth(fleet, findings)[program]
-  const state = health === 'Unknown' ? 'no sign of an outage, but its pod is not visible to you' : health
+  const state =
+    health === 'Unknown' ? 'no sign of an outage, but its pod was not found or is not visible to you' : health
   const namespace = fleet.system?.namespace ?? ''
   return [{ kind: program === 'hub' ? 'Hub' : 'Operator', namespace, name: `tributary-${program}`, state }]
 }

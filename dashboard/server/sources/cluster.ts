@@ -29,7 +29,8 @@ const accessReviews = resourceType<KubeObject & { spec: object; status?: { allow
 const SYSTEM_HIDDEN: Notice = {
   id: 'system',
   type: 'Info',
-  message: 'The pods of hub and operator are not visible to you, so findings rely on statuses alone.',
+  message:
+    'The pods of hub and operator were not found or are not visible to you, so findings rely on statuses alone.',
 }
 
 export interface ClusterOptions extends WatchContext {
