@@ -17,6 +17,7 @@ import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { campaignRecords, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { events, leases, namespaces } from '#operator/kube/resources.ts'
 import { ClusterReader } from './cluster/reader.ts'
+import { readRecords } from './cluster/records.ts'
 import { complete } from './completion/complete.ts'
 import { listNames } from './completion/names.ts'
 import { SCRIPTS } from './completion/scripts.ts'
@@ -159,6 +160,11 @@ describe('status', () => {
     expect((await tributary('status', '-n', 'city', '--fail-on', 'warning')).status).toBe(0)
   })
 
+  it('fails for a namespace that does not exist', async () => {
+    const { status, errors } = await tributary('status', '-n', 'plnat', '--fail-on', 'warning')
+    expect([status, errors]).toEqual([1, expect.stringContaining('namespace plnat does not exist')])
+  })
+
   it('works with view in one namespace, and shows no other', async () => {
     const summary = JSON.parse((await tributary('status', ...VIEWER, '-o=json')).out) as FleetSummary
     expect(summary).toMatchObject({ operator: 'Unknown', findings: [{ reason: 'SourceUnreachable' }] })
@@ -238,6 +244,12 @@ describe('compare', () => {
     ])
     expect(settings).toEqual([{ path: 'rounds', values: ['3', '5', '5'] }])
     expect(errors).toContain('note: using the newest campaign named traffic; earlier ones: traffic@aaaaaaaa')
+  })
+
+  it('downloads only the records that it needs', async () => {
+    const { records } = await readRecords(reader, 'city', ['traffic'])
+    expect(records.map(({ spec }) => spec.campaign.name)).toEqual(['traffic', 'traffic'])
+    expect(await readRecords(reader, 'plant', ['traffic'])).toEqual({ records: [], campaignNames: ['gone'] })
   })
 
   it.each([

@@ -1,13 +1,11 @@
 // Finds campaigns by name, including those of which only the CampaignRecord is left.
 import { GROUP } from '#crds/common/names.ts'
 import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
-import { campaignRecords, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { printNote } from '../output/print.ts'
 import { suggestNames } from './close-matches.ts'
 import type { ClusterReader } from './reader.ts'
-
-/** A record has up to 128 KiB, and each page must arrive within the request timeout. */
-export const RECORD_PAGE_SIZE = 20
+import { readRecords } from './records.ts'
 
 const REFERENCE = /^(?:([^/@]+)\/)?([^/@]+)(?:@([^/@]+))?$/
 
@@ -18,18 +16,27 @@ interface Reference {
   uid: string | undefined
 }
 
-/** @param namespace undefined for all */
-export async function listCampaigns(
+interface Candidates {
+  /** Every existing campaign, and the records with the requested names. */
+  sources: CampaignSource[]
+  /** Of all campaigns, including deleted ones. */
+  names: string[]
+}
+
+async function listCandidates(
   reader: ClusterReader,
-  namespace: string | undefined,
-): Promise<CampaignSource[]> {
-  const [campaigns, records] = await Promise.all([
+  namespace: string,
+  names: readonly string[],
+): Promise<Candidates> {
+  const [campaigns, { records, campaignNames, problem }] = await Promise.all([
     reader.list(federatedRounds, { namespace }),
-    reader.listIfAvailable(campaignRecords, { namespace, limit: RECORD_PAGE_SIZE }),
+    readRecords(reader, namespace, names),
   ])
-  if (records.problem)
-    printNote(`only the last ten rounds of existing campaigns are known: ${records.problem}`)
-  return pairCampaigns(campaigns, records.items)
+  if (problem) printNote(`only the last ten rounds of existing campaigns are known: ${problem}`)
+  return {
+    sources: pairCampaigns(campaigns, records),
+    names: [...campaigns.map(({ metadata }) => metadata.name), ...campaignNames],
+  }
 }
 
 /** Each text is `[NAMESPACE/]NAME[@UID]`. NAME is a campaign's or a record's; UID may be shortened. */
@@ -38,10 +45,19 @@ export async function findCampaigns(
   texts: readonly string[],
 ): Promise<CampaignSource[]> {
   const references = texts.map((text) => parseReference(text, reader.namespace))
-  const byNamespace = new Map<string, CampaignSource[]>()
-  for (const namespace of new Set(references.map((each) => each.namespace)))
-    byNamespace.set(namespace, await listCampaigns(reader, namespace))
-  const found = references.map((each) => selectCampaign(byNamespace.get(each.namespace) ?? [], each))
+  const byNamespace = new Map<string, Candidates>()
+  for (const [namespace, wanted] of Map.groupBy(references, (each) => each.namespace))
+    byNamespace.set(
+      namespace,
+      await listCandidates(
+        reader,
+        namespace,
+        wanted.map(({ name }) => name),
+      ),
+    )
+  const found = references.map((each) =>
+    selectCampaign(byNamespace.get(each.namespace) ?? { sources: [], names: [] }, each),
+  )
   const repeated = found.findIndex((source, index) => found.indexOf(source) !== index)
   if (repeated >= 0) throw new Error(`${texts[repeated] ?? ''} names a campaign that is already in the list`)
   return found
@@ -56,18 +72,12 @@ function parseReference(text: string, defaultNamespace: string): Reference {
 }
 
 /** A reused name means its newest campaign. */
-function selectCampaign(
-  sources: readonly CampaignSource[],
-  { namespace, name, uid }: Reference,
-): CampaignSource {
+function selectCampaign({ sources, names }: Candidates, { namespace, name, uid }: Reference): CampaignSource {
   const named = listNamed(sources, name)
-  if (named.length === 0) {
-    const suggestion = suggestNames(
-      name,
-      sources.map((source) => identifyCampaign(source).name),
+  if (named.length === 0)
+    throw new Error(
+      `no campaign or CampaignRecord ${name} in namespace ${namespace}${suggestNames(name, names)}`,
     )
-    throw new Error(`no campaign or CampaignRecord ${name} in namespace ${namespace}${suggestion}`)
-  }
   const [first, ...others] = named.filter((source) => identifyCampaign(source).uid.startsWith(uid ?? ''))
   if (!first || (uid !== undefined && others.length > 0))
     throw new Error(`${name}@${uid ?? ''} does not name one campaign; choose from ${formatRuns(named)}`)

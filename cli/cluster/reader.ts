@@ -4,6 +4,7 @@ import type { KubeClient, ListOptions } from '#operator/kube/api.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
+import { collectionPath } from '#operator/kube/paths.ts'
 import { createTransport } from '#operator/kube/transport.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { type ConnectionFlags, loadConnection, USER_AGENT } from './connection.ts'
@@ -13,8 +14,16 @@ export interface ReaderFlags extends ConnectionFlags {
   requestTimeout?: number
 }
 
+interface Available<T> {
+  items: T[]
+  problem?: string
+}
+
 /** Longer timers overflow and fire at once. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1
+
+const METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
+const MAX_METADATA_BYTES = 64 * 2 ** 20
 
 export class ClusterReader implements Disposable {
   readonly client: KubeClient
@@ -38,28 +47,26 @@ export class ClusterReader implements Disposable {
   }
 
   /** Lists all namespaces unless `options` names one. */
-  async list<T extends KubeObject>(type: ResourceType<T>, options: ListOptions): Promise<T[]> {
-    try {
-      return await this.client.listAll(type, options)
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error
-      throw new Error(this.#explain(error, type, options.namespace), { cause: error })
-    }
+  list<T extends KubeObject>(type: ResourceType<T>, options: ListOptions): Promise<T[]> {
+    return this.#explainFailure(this.client.listAll(type, options), type, options.namespace)
   }
 
   /** For a kind that the command can do without: if the cluster lacks it or denies it, `problem` says so. */
-  async listIfAvailable<T extends KubeObject>(
-    type: ResourceType<T>,
-    options: ListOptions,
-  ): Promise<{ items: T[]; problem?: string }> {
-    try {
-      return { items: await this.list(type, options) }
-    } catch (error) {
-      const { cause, message } = error as Error
-      if (cause instanceof ApiError && [403, 404].includes(cause.status))
-        return { items: [], problem: message }
-      throw error
-    }
+  listIfAvailable<T extends KubeObject>(type: ResourceType<T>, options: ListOptions): Promise<Available<T>> {
+    return ifAvailable(this.list(type, options))
+  }
+
+  /** Like `listIfAvailable`, but downloads only metadata. */
+  async listNames(type: ResourceType<KubeObject>, namespace?: string): Promise<Available<string>> {
+    const transport = createTransport(this.#config, USER_AGENT)
+    const request = { method: 'GET', path: collectionPath(type, namespace), accept: METADATA_ONLY }
+    const names = transport
+      .json({ ...request, timeoutMs: this.#timeoutMs }, MAX_METADATA_BYTES)
+      .then((list) =>
+        ((list as { items: KubeObject[] | null }).items ?? []).map(({ metadata }) => metadata.name),
+      )
+      .finally(() => transport.close())
+    return ifAvailable(this.#explainFailure(names, type, namespace))
   }
 
   /** The API server's clock. On a laptop whose clock is wrong, a healthy lease would look expired. */
@@ -73,6 +80,19 @@ export class ClusterReader implements Disposable {
       return undefined
     } finally {
       transport.close()
+    }
+  }
+
+  async #explainFailure<T>(
+    reading: Promise<T>,
+    type: ResourceType<KubeObject>,
+    namespace?: string,
+  ): Promise<T> {
+    try {
+      return await reading
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error
+      throw new Error(this.#explain(error, type, namespace), { cause: error })
     }
   }
 
@@ -95,5 +115,15 @@ export class ClusterReader implements Disposable {
       default:
         return `${server} failed to list ${plural}: ${error.status} ${detail}`
     }
+  }
+}
+
+async function ifAvailable<T>(reading: Promise<T[]>): Promise<Available<T>> {
+  try {
+    return { items: await reading }
+  } catch (error) {
+    const { cause, message } = error as Error
+    if (cause instanceof ApiError && [403, 404].includes(cause.status)) return { items: [], problem: message }
+    throw error
   }
 }

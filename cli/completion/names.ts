@@ -1,4 +1,5 @@
 // Lists names from the kubeconfig and the cluster, using the connection flags that are already on the command line.
+import { getCampaignName } from '#crds/campaign-record/identity.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { namespaces } from '#operator/kube/resources.ts'
 import {
@@ -32,10 +33,8 @@ async function readNames(source: NameSource, typed: string, flags: ConnectionFla
       .config.getContexts()
       .map(({ name }) => name)
   using reader = new ClusterReader(flags)
-  const list = async (type: ResourceType<KubeObject>, namespace = reader.namespace): Promise<string[]> => {
-    const { items } = await reader.listIfAvailable(type, type.namespaced ? { namespace } : {})
-    return items.map(({ metadata }) => metadata.name)
-  }
+  const list = async (type: ResourceType<KubeObject>, namespace = reader.namespace): Promise<string[]> =>
+    (await reader.listNames(type, type.namespaced ? namespace : undefined)).items
   // A kind or a namespace may precede the name.
   const [, scope] = /^([^/]+)\//.exec(typed) ?? []
   const withScope = (names: string[]): string[] => names.map((name) => (scope ? `${scope}/${name}` : name))
@@ -44,11 +43,8 @@ async function readNames(source: NameSource, typed: string, flags: ConnectionFla
     return withScope((await Promise.all(types.map((type) => list(type)))).flat())
   }
   if (source !== 'campaigns') return await list(TYPES[source])
-  const [live, records] = await Promise.all([
-    list(federatedRounds, scope),
-    reader.listIfAvailable(campaignRecords, { namespace: scope ?? reader.namespace }),
-  ])
-  return withScope([...live, ...records.items.map(({ spec }) => spec.campaign.name)])
+  const [live, records] = await Promise.all([list(federatedRounds, scope), list(campaignRecords, scope)])
+  return withScope([...live, ...records.map(getCampaignName)])
 }
 
 /** The shell passes the words as they were typed: with their quotes, and with `~` for the home directory. */

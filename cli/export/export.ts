@@ -4,7 +4,7 @@ import { createSend } from '#federation/storage/http/client.ts'
 import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { campaignRecords, federatedRounds } from '#operator/runtime/custom-resources.ts'
-import { findCampaigns, RECORD_PAGE_SIZE } from '../cluster/campaigns.ts'
+import { findCampaigns } from '../cluster/campaigns.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { print, printNote } from '../output/print.ts'
@@ -12,6 +12,9 @@ import { readConnection } from './mlflow/connection.ts'
 import { exportRecords, type ExportSummary } from './mlflow/export-records.ts'
 import { countOf, listExamples } from './mlflow/format.ts'
 import { createCall } from './mlflow/transport.ts'
+
+/** A record has up to 128 KiB, and each page must arrive within the request timeout. */
+const RECORD_PAGE_SIZE = 20
 
 export interface ExportFlags extends ReaderFlags {
   mlflow: string

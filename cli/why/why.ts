@@ -1,19 +1,15 @@
 // Explains the problems of the objects with one name. A campaign and its model often share it, so all are explained.
-import { identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
+import { pairCampaigns } from '#insights/campaign-source.ts'
 import { diagnose } from '#insights/diagnosis/diagnose.ts'
 import type { Finding } from '#insights/finding.ts'
 import { toSafeJson } from '#insights/sanitize.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
-import {
-  campaignRecords,
-  deviceProfiles,
-  edgeModels,
-  federatedRounds,
-} from '#operator/runtime/custom-resources.ts'
-import { listNamed, RECORD_PAGE_SIZE } from '../cluster/campaigns.ts'
+import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { listNamed } from '../cluster/campaigns.ts'
 import { suggestNames } from '../cluster/close-matches.ts'
 import { type Fleet, readFleet } from '../cluster/fleet.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
+import { type NamedRecords, readRecords } from '../cluster/records.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { type FailOn, formatList, formatSubject, getOutputWidth, setExitStatus } from '../output/findings.ts'
 import { print } from '../output/print.ts'
@@ -50,10 +46,10 @@ async function explainRecord(
   const { namespace } = reader
   const { kind, name } = target
   const isCampaign = [undefined, 'FederatedRound', 'CampaignRecord'].includes(kind)
-  const { items, problem } = isCampaign
-    ? await reader.listIfAvailable(campaignRecords, { namespace, limit: RECORD_PAGE_SIZE })
-    : { items: [], problem: undefined }
-  const sources = isCampaign ? pairCampaigns(fleet.campaigns, items) : []
+  const { records, campaignNames, problem }: NamedRecords = isCampaign
+    ? await readRecords(reader, namespace, [name])
+    : { records: [], campaignNames: [] }
+  const sources = isCampaign ? pairCampaigns(fleet.campaigns, records) : []
   const [source] = listNamed(sources, name)
   if (source?.campaign)
     return explainObjects(fleet, findings, { kind: 'FederatedRound', name: source.campaign.metadata.name })
@@ -63,7 +59,7 @@ async function explainRecord(
   const otherKinds = objects
     .filter((object) => object.name === name)
     .map((object) => formatSubject(object, view))
-  const names = [...objects, ...sources.map(identifyCampaign)].map((each) => each.name)
+  const names = [...objects.map((each) => each.name), ...campaignNames]
   const hint =
     otherKinds.length > 0
       ? `; did you mean ${otherKinds.join(' or ')}?`

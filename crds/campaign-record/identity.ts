@@ -12,3 +12,8 @@ interface Campaign {
 export function getRecordName({ metadata: { name, uid = '' }, status }: Campaign): string {
   return status?.record ?? `${name}-${uid.replaceAll('-', '').slice(-8)}`
 }
+
+/** The inverse of `getRecordName`, for callers that list only the names of records. */
+export function getCampaignName(recordName: string): string {
+  return recordName.replace(/-[^-]*$/, '')
+}

@@ -13,6 +13,8 @@ export interface TransportRequest {
   path: string
   /** Bytes are sent as they are, and any other value as JSON. */
   body?: { contentType: string; value: unknown } | undefined
+  /** Another form of JSON, such as only the objects' metadata. */
+  accept?: string | undefined
   /** Timeout for the whole response. For a stream, it covers only the headers. */
   timeoutMs: number
   signal?: AbortSignal | undefined
@@ -120,7 +122,10 @@ async function prepareRequest(
   const options: https.RequestOptions = {
     method: request.method,
     // The JWKS endpoint only serves application/jwk-set+json.
-    headers: { accept: 'application/json, application/jwk-set+json', 'user-agent': userAgent },
+    headers: {
+      accept: request.accept ?? 'application/json, application/jwk-set+json',
+      'user-agent': userAgent,
+    },
   }
   await kubeConfig.applyToHTTPSOptions(options)
   if (!cluster.proxyUrl) options.agent = agents[url.protocol === 'http:' ? 'http:' : 'https:']
