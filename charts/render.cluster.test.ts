@@ -51,7 +51,7 @@ describe('helm template', () => {
       const clusterWide = kind.startsWith('Cluster') || kind === 'CustomResourceDefinition'
       expect([kind, metadata.namespace]).toEqual([kind, clusterWide ? undefined : 'tributary-system'])
     }
-    expect(objects).toHaveLength(23)
+    expect(objects).toHaveLength(24)
   })
 
   it('exposes the hub as a NodePort by default, or as a LoadBalancer', async () => {
@@ -282,12 +282,13 @@ describe('helm template', () => {
       undefined,
       undefined,
       undefined,
+      undefined,
     ])
     expect(await definitions({ install: false })).toEqual([])
   })
 
   it('accepts global values from a parent chart', async () => {
-    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(23)
+    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(24)
   })
 })
 

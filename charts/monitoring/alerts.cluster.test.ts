@@ -94,6 +94,7 @@ const ROLLBACK = `tributary_rollout_rollback_timestamp_seconds{${OBJECT},version
 const FAIL_SAFE = `tributary_actuator_fail_safe_devices{${OBJECT},actuator="signals"}`
 const CONNECTED = `tributary_profile_collectors{${OBJECT},state="connected"}`
 const PROFILE = `tributary_profile_info{${OBJECT},reason="Collecting"}`
+const NO_HUB = `tributary_model_info{${OBJECT},reason="HubUnreachable"}`
 const MODEL = `tributary_model_info{${OBJECT}}`
 const LOST = 'tributary_hub_data_lost_timestamp_seconds{kind="EdgeModel"}'
 const attempts = (short: string, done: string): Series => ({
@@ -146,8 +147,8 @@ const CASES: Record<AlertName, Case[]> = {
   ],
   TributaryHubDiskLow: [
     {
-      name: 'fires on a full volume, and resolves',
-      series: volume('0+0x9 5e9+0x5', 1e10),
+      name: 'fires on a full volume although a scrape fails, and resolves',
+      series: volume('0+0x3 stale 0+0x4 5e9+0x5', 1e10),
       at: {
         6: {
           description: 'Cause: only 0B are free. On a full volume, rounds and rollouts stop with DiskFull.',
@@ -210,7 +211,7 @@ const CASES: Record<AlertName, Case[]> = {
     {
       name: 'fires after half an hour, and resolves',
       series: {
-        [`tributary_hub_round_export_failing{${HUB}}`]: '1+0x40 0+0x5',
+        [`tributary_hub_round_export_failing{${HUB}}`]: '1+0x19 stale 1+0x19 0+0x5',
         [`tributary_hub_round_export_pending_rounds{${HUB}}`]: '12+0x40',
       },
       at: {
@@ -299,7 +300,27 @@ const CASES: Record<AlertName, Case[]> = {
         [BLOCKED]: '1+0x40 stale',
         [`tributary_model_failing_agents{${OBJECT},reason="DiskUnusable"}`]: '3+0x40',
       }),
-      at: { 29: null, 31: blocked('AgentsFailing. DiskUnusable on 3 node(s)'), 42: null },
+      at: { 29: null, 31: blocked('AgentsFailing. DiskUnusable on 3 node(s)'), 47: null },
+    },
+    {
+      name: 'fires for an agent that runs for a minute between crashes',
+      series: led({ [BLOCKED]: '1 1 1 1 1 stale '.repeat(8).trim() }),
+      at: { 31: blocked('AgentsFailing'), 35: blocked('AgentsFailing') },
+    },
+    {
+      name: 'resolves when the rollout is paused',
+      series: led({ [BLOCKED]: '1+0x40 stale', [`tributary_rollout_paused{${OBJECT}}`]: '0+0x40 1+0x9' }),
+      at: { 42: null },
+    },
+    {
+      name: 'keeps firing during a long outage of the hub',
+      series: led({ [BLOCKED]: '1+0x40 stale', [NO_HUB]: '_x41 1+0x60' }),
+      at: { 90: blocked('unknown') },
+    },
+    {
+      name: 'does not begin during a long outage of the hub',
+      series: led({ [BLOCKED]: '1 stale', [NO_HUB]: '_ 1+0x60' }),
+      at: { 40: null },
     },
     {
       name: 'keeps its timer during a leader change',
@@ -310,7 +331,7 @@ const CASES: Record<AlertName, Case[]> = {
       name: 'keeps its timer while the hub restarts',
       series: led({
         [BLOCKED]: '1+0x19 stale _ 1+0x20',
-        [`tributary_model_info{${OBJECT},reason="HubUnreachable"}`]: '_x20 1 1 stale',
+        [NO_HUB]: '_x20 1 1 stale',
       }),
       at: { 31: blocked('AgentsFailing') },
     },

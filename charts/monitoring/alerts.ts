@@ -16,6 +16,11 @@ export interface Alert {
 /** Stands for monitoring.alerts.windowSeconds in an expression. */
 export const WINDOW = '$WINDOW'
 
+/** An agent that keeps crashing looks healthy while it runs, so shorter gaps in a rollout's failure do not count. */
+export const MAX_GAP_SECONDS = 360
+/** Stands for MAX_GAP_SECONDS, or the window if that is shorter. */
+export const GAP = '$GAP'
+
 export const JOBS = {
   operator: 'tributary-operator',
   hub: 'tributary-hub',
@@ -48,11 +53,14 @@ const why = (kind: string): string =>
   `Run: kubectl tributary why -n {{ $labels.namespace }} ${kind}/{{ $labels.name }}`
 
 /** A template pipeline that yields the object's samples of a metric, by reason. */
-const queryReasons = (metric: string): string =>
-  `printf "max by (reason) (${metric}{namespace='%s',name='%s'})" $labels.namespace $labels.name | query | sortByLabel "reason"`
+function queryReasons(metric: string, lookBackSeconds?: number): string {
+  const selector = `${metric}{namespace='%s',name='%s'}`
+  const samples = lookBackSeconds ? `last_over_time(${selector}[${lookBackSeconds}s])` : selector
+  return `printf "max by (reason) (${samples})" $labels.namespace $labels.name | query | sortByLabel "reason"`
+}
 
-const reason = (metric: string): string =>
-  `{{ with ${queryReasons(metric)} }}{{ . | first | label "reason" }}{{ else }}unknown{{ end }}`
+const reason = (metric: string, lookBackSeconds?: number): string =>
+  `{{ with ${queryReasons(metric, lookBackSeconds)} }}{{ . | first | label "reason" }}{{ else }}unknown{{ end }}`
 
 const nodeReasons = (pipeline: string): string =>
   `{{ range ${pipeline} }} {{ .Labels.reason }} on {{ .Value }} node(s).{{ end }}`
@@ -67,6 +75,12 @@ const ACTIVE_CAMPAIGNS = 'tributary_campaign_last_progress_timestamp_seconds'
 
 /** Events that only the operator's memory holds. The range outlasts a restart of the operator. */
 const isRecent = (metric: string): string => `time() - max_over_time(${metric}[${WINDOW}s]) < ${WINDOW}`
+
+const ROLLOUT_WAS_STUCK =
+  'max by (namespace, name) (ALERTS{alertname="TributaryRolloutStuck",alertstate="firing"})'
+
+/** Unlike an instant selector, this outlasts a failed scrape. */
+const hubGauge = (metric: string): string => `last_over_time(${metric}{${HUB}}[5m])`
 
 const FAIL_SAFE = 'tributary_actuator_fail_safe_devices'
 const CONNECTED = 'tributary_profile_collectors{state="connected"}'
@@ -107,7 +121,7 @@ export const ALERTS = {
     severity: 'critical',
     forSeconds: 300,
     // The hub's own threshold for VolumeAlmostFull. A local volume reports its node's whole disk, hence the 2 GiB.
-    expr: `min(tributary_hub_volume_free_bytes{${HUB}}\n< clamp_max(0.15 * tributary_hub_volume_size_bytes{${HUB}}, 2 * 1024 ^ 3))`,
+    expr: `min(${hubGauge('tributary_hub_volume_free_bytes')}\n< clamp_max(0.15 * ${hubGauge('tributary_hub_volume_size_bytes')}, 2 * 1024 ^ 3))`,
     summary: "The hub's volume is almost full.",
     description:
       'Cause: only {{ $value | humanize1024 }}B are free. On a full volume, rounds and rollouts stop with DiskFull.',
@@ -144,7 +158,7 @@ export const ALERTS = {
   TributaryRoundExportFailing: {
     severity: 'warning',
     forSeconds: 1800,
-    expr: `max(tributary_hub_round_export_failing{${HUB}}) == 1`,
+    expr: `max(${hubGauge('tributary_hub_round_export_failing')}) == 1`,
     summary: 'The hub cannot write rounds to the bucket.',
     description:
       'Cause: see "failed to export rounds" in the log of the hub.' +
@@ -196,14 +210,17 @@ export const ALERTS = {
     severity: 'warning',
     forSeconds: 1800,
     isAboutObject: true,
-    expr:
-      keepWithoutLeader('TributaryRolloutStuck', 'namespace, name', 'tributary_rollout_blocked') +
-      `\nor (${lastState('TributaryRolloutStuck', 'namespace, name')}` +
-      ' and on (namespace, name) tributary_model_info{reason="HubUnreachable"})',
+    // The gap also carries the timer over a restart of hub or operator. Only a firing alert outlasts a longer outage.
+    expr: [
+      `(max by (namespace, name) (max_over_time(tributary_rollout_blocked[${GAP}s]))`,
+      'unless on (namespace, name) tributary_rollout_paused == 1)',
+      `or (${ROLLOUT_WAS_STUCK} unless on () ${OBJECTS_ARE_EXPORTED})`,
+      `or (${ROLLOUT_WAS_STUCK} and on (namespace, name) tributary_model_info{reason="HubUnreachable"})`,
+    ].join('\n'),
     summary: `Model ${OBJECT} cannot be rolled out, or its agents fail.`,
     description:
-      `Cause: ${reason('tributary_rollout_blocked')}.` +
-      `${nodeReasons(queryReasons('tributary_model_failing_agents'))} ${why('edgemodel')}`,
+      `Cause: ${reason('tributary_rollout_blocked', MAX_GAP_SECONDS)}.` +
+      `${nodeReasons(queryReasons('tributary_model_failing_agents', MAX_GAP_SECONDS))} ${why('edgemodel')}`,
   },
   TributaryRolledBack: {
     severity: 'warning',

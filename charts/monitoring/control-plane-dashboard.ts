@@ -1,6 +1,6 @@
 // The dashboard of the hub and the operator.
 import { JOBS } from './alerts.ts'
-import { COLORS, figure, graph, type Layout } from './panels.ts'
+import { COLORS, figure, graph, type Layout, orZero } from './panels.ts'
 
 const HUB = `{job="${JOBS.hub}"}`
 const OPERATOR = `{job="${JOBS.operator}"}`
@@ -11,11 +11,11 @@ const rate = (selector: string, labels = ''): string =>
 const perMinute = (selector: string, labels: string): string => `60 * ${rate(selector, labels)}`
 
 const summary = () => [
-  figure('Hub up', `sum(up${HUB})`, COLORS.required),
-  figure('Operator leaders', `sum(tributary_leader${OPERATOR})`, COLORS.required),
-  figure('Operator replicas', `sum(up${OPERATOR})`, COLORS.required),
+  figure('Hub up', orZero(`sum(up${HUB})`, 'vector(0)'), COLORS.required),
+  figure('Operator leaders', orZero(`sum(tributary_leader${OPERATOR})`, 'vector(0)'), COLORS.required),
+  figure('Operator replicas', orZero(`sum(up${OPERATOR})`, 'vector(0)'), COLORS.required),
   figure('Connections', `sum(tributary_hub_connections${HUB})`, COLORS.neutral),
-  figure('Open rounds', `sum(tributary_hub_open_rounds${HUB})`, COLORS.neutral),
+  figure('Open rounds', orZero(`sum(tributary_hub_open_rounds${HUB})`, `up${HUB} == 1`), COLORS.neutral),
   figure('Free space', `min(tributary_hub_volume_free_bytes${HUB})`, COLORS.neutral).unit('bytes'),
 ]
 

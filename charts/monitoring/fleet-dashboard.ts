@@ -6,7 +6,7 @@ import {
   VariableSort,
 } from '@grafana/grafana-foundation-sdk/dashboard'
 import { JOBS } from './alerts.ts'
-import { COLORS, DATASOURCE, figure, graph, type Layout, list } from './panels.ts'
+import { COLORS, DATASOURCE, figure, graph, type Layout, list, orZero } from './panels.ts'
 
 const OBJECT = '{{namespace}}/{{name}}'
 
@@ -32,20 +32,18 @@ const variable = (name: string, query: string): QueryVariableBuilder =>
 
 const INFO = '__name__=~"tributary_(campaign|model|profile)_info"'
 const LAST_PROGRESS = select('tributary_campaign_last_progress_timestamp_seconds')
-const count = (expr: string): string => `count(${byObject(expr)})`
+const LEADER = 'tributary_objects_omitted'
+const count = (expr: string): string => orZero(`count(${byObject(expr)})`, LEADER)
+const sum = (expr: string, ...labels: string[]): string => orZero(`sum(${byObject(expr, ...labels)})`, LEADER)
 
 const summary = () => [
   figure('Active campaigns', count(LAST_PROGRESS), COLORS.neutral),
   figure('Failed campaigns', count(select('tributary_campaign_info', 'phase="Failed"')), COLORS.problem),
   figure('Blocked rollouts', count(select('tributary_rollout_blocked')), COLORS.problem),
-  figure(
-    'Failing agents',
-    `sum(${byObject(select('tributary_model_agents', 'state="failing"'))})`,
-    COLORS.problem,
-  ),
+  figure('Failing agents', sum(select('tributary_model_agents', 'state="failing"')), COLORS.problem),
   figure(
     'Devices in fail-safe',
-    `sum(${byObject(select('tributary_actuator_fail_safe_devices'), 'actuator')})`,
+    sum(select('tributary_actuator_fail_safe_devices'), 'actuator'),
     COLORS.problem,
   ),
   figure('Objects not shown', 'sum(max by (kind) (tributary_objects_omitted))', [

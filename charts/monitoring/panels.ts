@@ -38,7 +38,7 @@ export function graph(title: string, unit: string, ...series: Series[]): timeser
     .targets(series.map(([legend, expr], index) => query(expr, index).range().legendFormat(legend)))
 }
 
-/** A sixth of a row. `colors` are those of a value below 1, and of any other. An empty result shows as 0. */
+/** A sixth of a row. `colors` are those of a value below 1, and of any other. */
 export function figure(title: string, expr: string, colors: readonly [string, string]): stat.PanelBuilder {
   const steps = [
     { value: null, color: colors[0] },
@@ -52,8 +52,11 @@ export function figure(title: string, expr: string, colors: readonly [string, st
     .graphMode(common.BigValueGraphMode.None)
     .reduceOptions(new common.ReduceDataOptionsBuilder().calcs(['lastNotNull']))
     .thresholds(new dashboard.ThresholdsConfigBuilder().mode(dashboard.ThresholdsMode.Absolute).steps(steps))
-    .withTarget(query(`${expr} or vector(0)`).instant())
+    .withTarget(query(expr).instant())
 }
+
+/** Shows an empty result as 0, but only while `source` exists. Otherwise nothing is known, and 0 would reassure. */
+export const orZero = (expr: string, source: string): string => `${expr} or 0 * max(${source})`
 
 export const COLORS = {
   problem: ['green', 'red'],

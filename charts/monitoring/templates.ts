@@ -2,7 +2,16 @@
 import { HAS_TLS } from '../agent-protection.ts'
 import { type Component, labels, metadata, resourceName, selectorLabels } from '../common.ts'
 import { action, block, fields, onlyIf, renderTemplate } from '../helm.ts'
-import { type Alert, ALERT_NAMES, type AlertName, ALERTS, JOBS, WINDOW } from './alerts.ts'
+import {
+  type Alert,
+  ALERT_NAMES,
+  type AlertName,
+  ALERTS,
+  GAP,
+  JOBS,
+  MAX_GAP_SECONDS,
+  WINDOW,
+} from './alerts.ts'
 import { controlPlaneLayout } from './control-plane-dashboard.ts'
 import { fleetLayout } from './fleet-dashboard.ts'
 import { buildDashboard } from './panels.ts'
@@ -58,7 +67,8 @@ function alertRule(name: AlertName): string {
   const alert: Alert = ALERTS[name]
   const setting = (field: string, fallback: string): string =>
     `(dig "${name}" "${field}" ${fallback} .Values.monitoring.alerts.overrides)`
-  const window = `replace ${literal(WINDOW)} (.Values.monitoring.alerts.windowSeconds | int | toString)`
+  const seconds = '(int .Values.monitoring.alerts.windowSeconds)'
+  const window = `replace "${WINDOW}" (toString ${seconds}) | replace "${GAP}" (min ${MAX_GAP_SECONDS} ${seconds} | toString)`
   const anchor = `#${name.toLowerCase()}`
   const url = '.Values.monitoring.alerts.runbookUrl'
   return onlyIf(setting('enabled', 'true'), {

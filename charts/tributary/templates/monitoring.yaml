@@ -163,7 +163,7 @@ spec:
       rules:
         {{- if (dig "TributaryHubDown" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryHubDown
-          expr: {{ "max(absent(up{job=\"tributary-hub\"} == 1) or (changes(process_start_time_seconds{job=\"tributary-hub\"}[$WINDOWs]) >= 4 and time() - process_start_time_seconds{job=\"tributary-hub\"} < 600))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max(absent(up{job=\"tributary-hub\"} == 1) or (changes(process_start_time_seconds{job=\"tributary-hub\"}[$WINDOWs]) >= 4 and time() - process_start_time_seconds{job=\"tributary-hub\"} < 600))" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryHubDown" "forSeconds" 300 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryHubDown" "severity" "critical" .Values.monitoring.alerts.overrides) | quote }}
@@ -183,7 +183,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryNoOperatorLeads" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryNoOperatorLeads
-          expr: {{ "max(absent(tributary_leader{job=\"tributary-operator\"} == 1))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max(absent(tributary_leader{job=\"tributary-operator\"} == 1))" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryNoOperatorLeads" "forSeconds" 300 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryNoOperatorLeads" "severity" "critical" .Values.monitoring.alerts.overrides) | quote }}
@@ -203,7 +203,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryHubDiskLow" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryHubDiskLow
-          expr: {{ "min(tributary_hub_volume_free_bytes{job=\"tributary-hub\"}\n< clamp_max(0.15 * tributary_hub_volume_size_bytes{job=\"tributary-hub\"}, 2 * 1024 ^ 3))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "min(last_over_time(tributary_hub_volume_free_bytes{job=\"tributary-hub\"}[5m])\n< clamp_max(0.15 * last_over_time(tributary_hub_volume_size_bytes{job=\"tributary-hub\"}[5m]), 2 * 1024 ^ 3))" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryHubDiskLow" "forSeconds" 300 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryHubDiskLow" "severity" "critical" .Values.monitoring.alerts.overrides) | quote }}
@@ -223,7 +223,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryHubDataLost" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryHubDataLost
-          expr: {{ "min(time() - max_over_time(tributary_hub_data_lost_timestamp_seconds[$WINDOWs]) < $WINDOW)" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "min(time() - max_over_time(tributary_hub_data_lost_timestamp_seconds[$WINDOWs]) < $WINDOW)" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryHubDataLost" "forSeconds" 0 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryHubDataLost" "severity" "critical" .Values.monitoring.alerts.overrides) | quote }}
@@ -243,7 +243,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryHubBusy" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryHubBusy
-          expr: {{ "max(rate(tributary_hub_event_loop_busy_seconds_total{job=\"tributary-hub\"}[5m])) > 0.8" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max(rate(tributary_hub_event_loop_busy_seconds_total{job=\"tributary-hub\"}[5m])) > 0.8" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryHubBusy" "forSeconds" 600 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryHubBusy" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
@@ -263,7 +263,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryConnectionsRefused" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryConnectionsRefused
-          expr: {{ "sum by (reason) (increase(tributary_hub_connections_refused_total{job=\"tributary-hub\"}[5m])) > 0" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "sum by (reason) (increase(tributary_hub_connections_refused_total{job=\"tributary-hub\"}[5m])) > 0" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryConnectionsRefused" "forSeconds" 600 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryConnectionsRefused" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
@@ -283,7 +283,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryRoundExportFailing" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryRoundExportFailing
-          expr: {{ "max(tributary_hub_round_export_failing{job=\"tributary-hub\"}) == 1" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max(last_over_time(tributary_hub_round_export_failing{job=\"tributary-hub\"}[5m])) == 1" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryRoundExportFailing" "forSeconds" 1800 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryRoundExportFailing" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
@@ -303,7 +303,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryRoundsShort" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryRoundsShort
-          expr: {{ "max by () (sum(increase(tributary_hub_rounds_total{job=\"tributary-hub\",outcome=\"short\"}[$WINDOWs])) >= 0.5 * sum(increase(tributary_hub_rounds_total{job=\"tributary-hub\"}[$WINDOWs]))\nand sum(increase(tributary_hub_rounds_total{job=\"tributary-hub\",outcome=\"short\"}[$WINDOWs])) >= 3 and on () tributary_campaign_last_progress_timestamp_seconds)\nor (max by () (ALERTS{alertname=\"TributaryRoundsShort\"}) unless on () (tributary_objects_omitted))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max by () (sum(increase(tributary_hub_rounds_total{job=\"tributary-hub\",outcome=\"short\"}[$WINDOWs])) >= 0.5 * sum(increase(tributary_hub_rounds_total{job=\"tributary-hub\"}[$WINDOWs]))\nand sum(increase(tributary_hub_rounds_total{job=\"tributary-hub\",outcome=\"short\"}[$WINDOWs])) >= 3 and on () tributary_campaign_last_progress_timestamp_seconds)\nor (max by () (ALERTS{alertname=\"TributaryRoundsShort\"}) unless on () (tributary_objects_omitted))" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryRoundsShort" "forSeconds" 300 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryRoundsShort" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
@@ -323,7 +323,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryCampaignStuck" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryCampaignStuck
-          expr: {{ "max by (namespace, name) (time() - tributary_campaign_last_progress_timestamp_seconds > 2 * tributary_campaign_deadline_seconds\nand on () up{job=\"tributary-hub\"} == 1)\nor (max by (namespace, name) (ALERTS{alertname=\"TributaryCampaignStuck\"}) unless on () (tributary_objects_omitted and on () up{job=\"tributary-hub\"} == 1))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max by (namespace, name) (time() - tributary_campaign_last_progress_timestamp_seconds > 2 * tributary_campaign_deadline_seconds\nand on () up{job=\"tributary-hub\"} == 1)\nor (max by (namespace, name) (ALERTS{alertname=\"TributaryCampaignStuck\"}) unless on () (tributary_objects_omitted and on () up{job=\"tributary-hub\"} == 1))" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryCampaignStuck" "forSeconds" 300 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryCampaignStuck" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
@@ -342,7 +342,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryCampaignFailed" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryCampaignFailed
-          expr: {{ "max by (namespace, name, reason) (time() - tributary_campaign_failure_timestamp_seconds < $WINDOW)\nor (max by (namespace, name, reason) (ALERTS{alertname=\"TributaryCampaignFailed\"}) unless on () (tributary_objects_omitted))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max by (namespace, name, reason) (time() - tributary_campaign_failure_timestamp_seconds < $WINDOW)\nor (max by (namespace, name, reason) (ALERTS{alertname=\"TributaryCampaignFailed\"}) unless on () (tributary_objects_omitted))" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryCampaignFailed" "forSeconds" 0 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryCampaignFailed" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
@@ -361,7 +361,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryRolloutStuck" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryRolloutStuck
-          expr: {{ "max by (namespace, name) (tributary_rollout_blocked)\nor (max by (namespace, name) (ALERTS{alertname=\"TributaryRolloutStuck\"}) unless on () (tributary_objects_omitted))\nor (max by (namespace, name) (ALERTS{alertname=\"TributaryRolloutStuck\"}) and on (namespace, name) tributary_model_info{reason=\"HubUnreachable\"})" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "(max by (namespace, name) (max_over_time(tributary_rollout_blocked[$GAPs]))\nunless on (namespace, name) tributary_rollout_paused == 1)\nor (max by (namespace, name) (ALERTS{alertname=\"TributaryRolloutStuck\",alertstate=\"firing\"}) unless on () tributary_objects_omitted)\nor (max by (namespace, name) (ALERTS{alertname=\"TributaryRolloutStuck\",alertstate=\"firing\"}) and on (namespace, name) tributary_model_info{reason=\"HubUnreachable\"})" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryRolloutStuck" "forSeconds" 1800 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryRolloutStuck" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
@@ -370,7 +370,7 @@ spec:
             {{- end }}
           annotations:
             summary: {{ "Model {{ $labels.namespace }}/{{ $labels.name }} cannot be rolled out, or its agents fail." | quote }}
-            description: {{ "Cause: {{ with printf \"max by (reason) (tributary_rollout_blocked{namespace='%s',name='%s'})\" $labels.namespace $labels.name | query | sortByLabel \"reason\" }}{{ . | first | label \"reason\" }}{{ else }}unknown{{ end }}.{{ range printf \"max by (reason) (tributary_model_failing_agents{namespace='%s',name='%s'})\" $labels.namespace $labels.name | query | sortByLabel \"reason\" }} {{ .Labels.reason }} on {{ .Value }} node(s).{{ end }} Run: kubectl tributary why -n {{ $labels.namespace }} edgemodel/{{ $labels.name }}" | quote }}
+            description: {{ "Cause: {{ with printf \"max by (reason) (last_over_time(tributary_rollout_blocked{namespace='%s',name='%s'}[360s]))\" $labels.namespace $labels.name | query | sortByLabel \"reason\" }}{{ . | first | label \"reason\" }}{{ else }}unknown{{ end }}.{{ range printf \"max by (reason) (last_over_time(tributary_model_failing_agents{namespace='%s',name='%s'}[360s]))\" $labels.namespace $labels.name | query | sortByLabel \"reason\" }} {{ .Labels.reason }} on {{ .Value }} node(s).{{ end }} Run: kubectl tributary why -n {{ $labels.namespace }} edgemodel/{{ $labels.name }}" | quote }}
             {{- if .Values.monitoring.alerts.runbookUrl }}
             runbook_url: {{ print .Values.monitoring.alerts.runbookUrl "#tributaryrolloutstuck" | quote }}
             {{- end }}
@@ -380,7 +380,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryRolledBack" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryRolledBack
-          expr: {{ "max by (namespace, name, version, reason, gate) (time() - max_over_time(tributary_rollout_rollback_timestamp_seconds[$WINDOWs]) < $WINDOW\nand on (namespace, name) tributary_model_info)\nor (max by (namespace, name, version, reason, gate) (ALERTS{alertname=\"TributaryRolledBack\"}) unless on () (tributary_objects_omitted))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max by (namespace, name, version, reason, gate) (time() - max_over_time(tributary_rollout_rollback_timestamp_seconds[$WINDOWs]) < $WINDOW\nand on (namespace, name) tributary_model_info)\nor (max by (namespace, name, version, reason, gate) (ALERTS{alertname=\"TributaryRolledBack\"}) unless on () (tributary_objects_omitted))" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryRolledBack" "forSeconds" 0 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryRolledBack" "severity" "warning" .Values.monitoring.alerts.overrides) | quote }}
@@ -399,7 +399,7 @@ spec:
         {{- end }}
         {{- if (dig "TributaryActuatorFailSafe" "enabled" true .Values.monitoring.alerts.overrides) }}
         - alert: TributaryActuatorFailSafe
-          expr: {{ "max by (namespace, name, actuator) (tributary_actuator_fail_safe_devices > 0)\nor (max by (namespace, name, actuator) (ALERTS{alertname=\"TributaryActuatorFailSafe\"}) unless on () (tributary_objects_omitted))\nor (max by (namespace, name, actuator) (ALERTS{alertname=\"TributaryActuatorFailSafe\",alertstate=\"firing\"})\nand on (namespace, name, actuator) max_over_time(tributary_actuator_fail_safe_devices[$WINDOWs]) > 0\nand on (namespace, name) tributary_profile_info\nunless on (namespace, name) max by (namespace, name) (tributary_profile_collectors{state=\"connected\"})\n>= max by (namespace, name) (max_over_time(tributary_profile_collectors{state=\"connected\"}[$WINDOWs])))" | replace "$WINDOW" (.Values.monitoring.alerts.windowSeconds | int | toString) | quote }}
+          expr: {{ "max by (namespace, name, actuator) (tributary_actuator_fail_safe_devices > 0)\nor (max by (namespace, name, actuator) (ALERTS{alertname=\"TributaryActuatorFailSafe\"}) unless on () (tributary_objects_omitted))\nor (max by (namespace, name, actuator) (ALERTS{alertname=\"TributaryActuatorFailSafe\",alertstate=\"firing\"})\nand on (namespace, name, actuator) max_over_time(tributary_actuator_fail_safe_devices[$WINDOWs]) > 0\nand on (namespace, name) tributary_profile_info\nunless on (namespace, name) max by (namespace, name) (tributary_profile_collectors{state=\"connected\"})\n>= max by (namespace, name) (max_over_time(tributary_profile_collectors{state=\"connected\"}[$WINDOWs])))" | replace "$WINDOW" (toString (int .Values.monitoring.alerts.windowSeconds)) | replace "$GAP" (min 360 (int .Values.monitoring.alerts.windowSeconds) | toString) | quote }}
           for: {{ printf "%ds" (int (dig "TributaryActuatorFailSafe" "forSeconds" 60 .Values.monitoring.alerts.overrides)) | quote }}
           labels:
             severity: {{ (dig "TributaryActuatorFailSafe" "severity" "critical" .Values.monitoring.alerts.overrides) | quote }}

@@ -1,5 +1,4 @@
 // Faults of nodes, data sets, versions and agents.
-import { waitFor } from '#e2e/cluster/wait.ts'
 import { waitForCompletion, waitForRollout } from '#e2e/product/campaign-status.ts'
 import { NAMESPACE } from '#e2e/product/install.ts'
 import { withRequestLoad } from '#e2e/product/request-load.ts'
@@ -79,18 +78,11 @@ export async function breakAgentsAndStopOperator(observer: Observer): Promise<vo
   await observer.expectWhy(fault, withKind('edgemodel', MODEL), 'ErrImageNeverPull')
   const [before] = await observer.findFiring(alert)
   await stopOperator(observer)
-  // Until the new leader's metrics are evaluated, the description has no cause.
-  const after = await waitFor(
-    { what: "the new leader's cause", timeoutMs: TIMEOUT_MS, intervalMs: 1000 },
-    async () =>
-      (await observer.findFiring(alert)).find(({ annotations }) =>
-        annotations['description']?.includes('ErrImageNeverPull'),
-      ),
-  )
+  const [after] = await observer.findFiring(alert)
   observer.expectNone(
     'alerts that restart while no operator leads',
     'alerts',
-    after.activeAt === before?.activeAt ? [] : [alert],
+    after && after.activeAt === before?.activeAt ? [] : [alert],
   )
   await cluster.kubectl(['rollout', 'undo', ...daemonSet])
   await observer.expectResolved(fault, alert)

@@ -92,7 +92,7 @@ async function checkDashboards(observer: Observer, startMs: number): Promise<voi
   if (queries.length === 0) throw new Error('the chart installed no dashboard')
   const empty: string[] = []
   for (const { title, expr } of queries) {
-    const series = await observer.prometheus.queryRange(expr.replace(/ or vector\(0\)$/, ''), startMs)
+    const series = await observer.prometheus.queryRange(expr.replace(/ or 0 \* max\(.+\)$/, ''), startMs)
     if (!series.some(({ values }) => values.some(([, value]) => Number.isFinite(Number(value)))))
       empty.push(title)
   }
