@@ -2,14 +2,22 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { parseAllDocuments } from 'yaml'
 import { installOperatorCrds } from '#e2e/prometheus/operator-crds.ts'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { createKubectl, captureRejection, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
 import { chartFiles } from './chart.ts'
-import { ADDRESS, CHART, helm, NAMESPACE, getPodSpec, renderChart, type Workload } from './testing/helm.ts'
+import {
+  ADDRESS,
+  CHART,
+  helm,
+  NAMESPACE,
+  getPodSpec,
+  renderChart,
+  renderMonitoring,
+  type Workload,
+} from './testing/helm.ts'
 
 const VALUES = { hub: { address: ADDRESS } }
 
@@ -62,27 +70,14 @@ describe('rendered chart', () => {
   })
 
   it("enables monitoring only with the Prometheus Operator's CRDs, which accept its objects", async () => {
-    const podMonitors = { agents: true, agentTlsConfig: { serverName: 'agent' } }
-    const values = {
-      ...VALUES,
-      agent: { tls: { secretName: 'tls' } },
-      monitoring: { enabled: true, podMonitors },
-    }
-    const render = () =>
-      helm(
-        [
-          'template',
-          'tributary',
-          CHART,
-          '--dry-run=server',
-          '--show-only=templates/monitoring.yaml',
-          ...onCluster(),
-        ],
-        values,
-      )
-    expect(await captureRejection(render())).toContain("the cluster lacks the Prometheus Operator's CRDs")
+    const values = { ...VALUES, crds: { install: false }, monitoring: { enabled: true } }
+    const tryInstall = () => helm(['install', 'tributary', CHART, '--dry-run=server', ...onCluster()], values)
+    expect(await captureRejection(tryInstall())).toContain("the cluster lacks the Prometheus Operator's CRDs")
     await installOperatorCrds(kubectl)
-    const items = parseAllDocuments(await render()).map((document) => document.toJS() as unknown)
+    expect(await tryInstall()).toContain('kind: PodMonitor')
+    const podMonitors = { agents: true, agentTlsConfig: { serverName: 'agent' } }
+    const objects = await renderMonitoring({ podMonitors }, { agent: { tls: { secretName: 'tls' } } })
+    const items = objects.filter(({ kind }) => ['PodMonitor', 'PrometheusRule', 'ConfigMap'].includes(kind))
     const apply = ['apply', '--dry-run=server', '--validate=strict', '--output=name', '--filename=-']
     expect((await kubectl(apply, { apiVersion: 'v1', kind: 'List', items })).trim().split('\n')).toHaveLength(
       6,
