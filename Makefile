@@ -51,6 +51,7 @@ bench: deps-cluster ## Run the benchmarks, including comparisons with other syst
 	node bench/main.ts $(T)
 
 faults: deps-cluster ## Run the fault-injection suites and write docs/reference/reliability.md [T=e2e/faults/one]
+	vitest run --project oracle --passWithNoTests $(T)
 	node e2e/faults/main.ts $(T)
 
 fuzz: deps ## Check gradients of random nodes of every operator family, and the .tflite reader (takes minutes) [CASES=10000] [SEED=1] [FAMILY=pools]

@@ -1,5 +1,6 @@
 // The four suites, selected by file name (see CONTRIBUTING.md). Unit tests open no sockets; loopback tests exercise a
-// protocol on localhost; cluster tests use a real kube-apiserver; e2e tests use a full cluster.
+// protocol on localhost; cluster tests use a real kube-apiserver; e2e tests use a full cluster. Oracle tests
+// check that the fault suites detect broken programs, and run with them in `make faults`.
 import { configDefaults, defineConfig } from 'vitest/config'
 import { SOFTWARE_GPU } from './e2e/gpu/environment.ts'
 import { COMPILE_CACHE_ENV } from './lib/process/testing/bundles.ts'
@@ -8,7 +9,7 @@ const seconds = (n: number): number => n * 1000
 const minutes = (n: number): number => seconds(60 * n)
 
 const suffixed = (suffix: string): string[] => [`**/*.${suffix}.test.ts`]
-const OTHER_SUITES = ['loopback', 'cluster', 'e2e'].flatMap(suffixed)
+const OTHER_SUITES = ['loopback', 'cluster', 'e2e', 'oracle'].flatMap(suffixed)
 const EXCLUDED = [...configDefaults.exclude, '.tributary/**', 'dist/**']
 const SETUP = ['./build/test-runner/seed.ts', './build/test-runner/compile-cache.ts']
 
@@ -53,6 +54,18 @@ export default defineConfig({
           sequence: { groupOrder: 1 },
           testTimeout: minutes(4),
           hookTimeout: minutes(2),
+          expect: { poll: LONG_POLL },
+        },
+      },
+      {
+        test: {
+          name: 'oracle',
+          experimental: NATIVE_IMPORTS,
+          include: suffixed('oracle'),
+          exclude: EXCLUDED,
+          setupFiles: SETUP,
+          env: COMPILE_CACHE_ENV,
+          fileParallelism: false,
           expect: { poll: LONG_POLL },
         },
       },

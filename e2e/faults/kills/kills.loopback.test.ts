@@ -1,7 +1,6 @@
-// Kills the hub and an edge controller at a few points, and checks that buggy mutants are detected. `make faults
-// T=e2e/faults/kills` runs hundreds of kills and measures recovery time.
+// Kills the hub and an edge controller at a few points. `make faults T=e2e/faults/kills` runs hundreds of kills and
+// measures recovery time.
 import { expect, it } from 'vitest'
-import { mutantUrl } from '../ledger/testing/mutants.ts'
 import type { KillSettings } from './kill-settings.ts'
 import { killAtPoints } from './kills.ts'
 
@@ -27,34 +26,6 @@ it.each<{ name: string; victim: Partial<KillSettings> }>([
     expect(points).toHaveLength(settings.points)
     // The test proves nothing unless some kill came after an update was accepted.
     expect(points.some(({ accepted }) => accepted > 0)).toBe(true)
-  },
-  TIMEOUT_MS,
-)
-
-it(
-  'detects a hub that acknowledges an update without persisting it',
-  async () => {
-    // Only some kills fall between an acknowledgment and the merge. The run stops at the first such kill.
-    const wrong = { ...settings, participants: 6, points: 30, preloads: [mutantUrl('forgetful')] }
-    const points = await killAtPoints(wrong)
-    const findings = points.flatMap((point) => point.findings)
-    expect(findings).toContainEqual(expect.stringContaining('acknowledged'))
-  },
-  TIMEOUT_MS,
-)
-
-it(
-  'detects an edge controller that ignores its persisted updates after a restart',
-  async () => {
-    const points = await killAtPoints({
-      ...settings,
-      ...controller,
-      // Several kills may be needed. If a node misses the acknowledgment, it resends its update, which hides the bug.
-      ...{ points: 30, onceAccepted: true },
-      preloads: [mutantUrl('amnesiac')],
-    })
-    const findings = points.flatMap((point) => point.findings)
-    expect(findings).toContainEqual(expect.stringContaining('asked to train again'))
   },
   TIMEOUT_MS,
 )
