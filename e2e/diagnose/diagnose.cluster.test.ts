@@ -16,16 +16,16 @@ import { campaign, condition, metadata, record, rounds } from '#insights/testing
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { campaignRecords, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { events, leases, namespaces } from '#operator/kube/resources.ts'
-import { ClusterReader } from './cluster/reader.ts'
-import { readRecords } from './cluster/records.ts'
-import { complete } from './completion/complete.ts'
-import { listNames } from './completion/names.ts'
-import { SCRIPTS } from './completion/scripts.ts'
-import { createProgram } from './program.ts'
-import type { FleetSummary } from './status/summary.ts'
-import type { Explanation } from './why/explanation.ts'
+import { ClusterReader } from '#cli/cluster/reader.ts'
+import { readRecords } from '#cli/cluster/records.ts'
+import { complete } from '#cli/completion/complete.ts'
+import { listNames } from '#cli/completion/names.ts'
+import { SCRIPTS } from '#cli/completion/scripts.ts'
+import { createProgram } from '#cli/program.ts'
+import type { FleetSummary } from '#cli/status/summary.ts'
+import type { Explanation } from '#cli/why/explanation.ts'
 
-const LAUNCHER = fileURLToPath(new URL('../bin/tributary.mjs', import.meta.url))
+const LAUNCHER = fileURLToPath(new URL('../../bin/tributary.mjs', import.meta.url))
 const HOSTILE = 'not ONNX \u001b]0;title\u0007\u009b2J\nCritical: forged'
 /** This machine's clock is a day ahead of the cluster's. */
 const DEPENDENCIES = {
