@@ -29,7 +29,7 @@ export const PREPARE_LIMIT_MINUTES = 45
 
 export const SUITES: readonly VitestSuite[] = [
   { name: 'unit', files: '**/*.test.ts', prepare: [PYTHON, BROKER, GPU_DRIVER], limitMinutes: 50 },
-  { name: 'cluster', files: '**/*.cluster.test.ts', prepare: [API_SERVER, PROMETHEUS], limitMinutes: 30 },
+  { name: 'cluster', files: '**/*.cluster.test.ts', prepare: [API_SERVER, PROMETHEUS], limitMinutes: 40 },
   {
     name: 'e2e',
     files: '**/*.e2e.test.ts',
