@@ -350,8 +350,8 @@ monitoring:
     # Number of campaigns, of models and of profiles that have metrics. Objects with a problem come first,
     # and may exceed this limit tenfold.
     maxObjects: 200
-    # If false, accuracy, loss and the other results of campaigns are omitted. Whoever may query Prometheus
-    # sees those of all namespaces.
+    # If false, accuracy, loss and the other results of campaigns are omitted. Users of Prometheus see those
+    # of all namespaces.
     campaignMetrics: true
   # PodMonitors. They need the Prometheus Operator's CRDs.
   podMonitors:

@@ -59,7 +59,7 @@ function summarizeSources({ spec }: DeviceProfile, sources: SourcesState): Devic
   }
 }
 
-/** One entry per node. Only a collector's own reports have a source, so the others are derived anew each time. */
+/** One entry per node. Only a collector's own reports have a source, so the others are recomputed each time. */
 function listProblemNodes(
   reported: readonly ProblemNode[],
   nodes: readonly NodeView[],

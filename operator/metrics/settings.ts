@@ -14,7 +14,7 @@ export const ObjectMetricsSettings = z.strictObject({
     .boolean()
     .default(true)
     .describe(
-      'If false, accuracy, loss and the other results of campaigns are omitted. Whoever may query Prometheus sees those of all namespaces.',
+      'If false, accuracy, loss and the other results of campaigns are omitted. Users of Prometheus see those of all namespaces.',
     ),
 })
 export type ObjectMetricsSettings = z.output<typeof ObjectMetricsSettings>

@@ -113,7 +113,7 @@ async function forceDelete(
   await client.delete(type, ref(namespace))
 }
 
-/** Creates the record anew, as a backup tool does. */
+/** Recreates the record, as a backup tool does. */
 async function restoreRecord(
   { client }: RunningOperator,
   record: CampaignRecordResource,

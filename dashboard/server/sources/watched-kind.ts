@@ -40,14 +40,14 @@ export class WatchedKind<T extends KubeObject> {
   #settle = ignore
   #failure: ApiError | undefined
   #refusal: ApiError | undefined
-  #heardAt: number
+  #lastContactAt: number
 
   constructor(context: WatchContext, type: ResourceType<T>, options: WatchOptions = {}) {
     const { client, clock, random, namespace, watchSeconds = TIMING.serverTimeoutSeconds } = context
     const { fieldSelector, pageSize = 500 } = options
     this.type = type
     this.#context = context
-    this.#heardAt = clock.now()
+    this.#lastContactAt = clock.now()
     this.settled = new Promise((resolve) => (this.#settle = resolve))
     this.#informer = startInformer({
       ...{ type, namespace, fieldSelector, clock, random, log: SILENT },
@@ -75,9 +75,9 @@ export class WatchedKind<T extends KubeObject> {
 
   /** If the objects may be out of date, the Unix milliseconds at which they were last current. */
   get staleSince(): number | undefined {
-    const isSilent = this.#context.clock.now() - this.#heardAt > MAX_SILENCE_MS
+    const isSilent = this.#context.clock.now() - this.#lastContactAt > MAX_SILENCE_MS
     const hasFailed = this.#failure !== undefined && this.#failure !== this.#refusal
-    return hasFailed || isSilent ? this.#heardAt : undefined
+    return hasFailed || isSilent ? this.#lastContactAt : undefined
   }
 
   list(): readonly T[] {
@@ -107,7 +107,7 @@ export class WatchedKind<T extends KubeObject> {
   async #track<Result>(request: Promise<Result>, isWatch: boolean): Promise<Result> {
     try {
       const result = await request
-      this.#heardAt = this.#context.clock.now()
+      this.#lastContactAt = this.#context.clock.now()
       this.#failure = undefined
       // A user may have `list` without `watch`, so only a watch ends a refusal.
       if (isWatch) this.#refusal = undefined
@@ -123,7 +123,7 @@ export class WatchedKind<T extends KubeObject> {
     this.#failure = error
     if (error.status === 403 || error.isNotFound) {
       this.#refusal = error
-      this.#heardAt = this.#context.clock.now()
+      this.#lastContactAt = this.#context.clock.now()
     }
     if (error.status === 401) this.#context.onUnauthorized?.()
     this.#settle()

@@ -1,6 +1,6 @@
 // What the export keeps on the hub's volume: how far each campaign is exported, and the waiting rounds of deleted
 // campaigns. The rounds of other campaigns wait in their round logs. A lost position costs only time, because the
-// bucket tells it again.
+// export can read it back from the bucket.
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { z } from 'zod'
