@@ -12,6 +12,8 @@ GENERATED := crds wire chart cli
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
+# The types of the whole repository do not fit into the default heap of 4 GB.
+ESLINT := NODE_OPTIONS=--max-old-space-size=8192 eslint
 
 DEMO := .tributary/demo
 
@@ -68,7 +70,7 @@ lint-types: deps
 	tsc --noEmit --project dashboard/web
 
 lint-rules: deps
-	eslint --max-warnings 0 $(or $(T),.)
+	$(ESLINT) --max-warnings 0 $(or $(T),.)
 
 lint-imports: deps
 	depcruise --config .dependency-cruiser.mjs $(FOLDERS)
@@ -84,7 +86,7 @@ lint-format: deps
 
 fmt: deps ## Format the code and apply automatic lint fixes [T=path]
 	prettier --write --log-level warn $(or $(T),.)
-	eslint --fix $(or $(T),.)
+	$(ESLINT) --fix $(or $(T),.)
 
 generate: $(GENERATED:%=generate-%) ## Regenerate all generated files
 
