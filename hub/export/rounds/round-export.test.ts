@@ -229,7 +229,6 @@ it('logs the remedy for a failure, and slows down to one retry in five minutes',
   expect(clock.delays.map((ms) => ms / 1000)).toEqual([20, 40, 80, 160, 300, 300])
   expect(logs[0]).toMatchObject({
     msg: 'failed to export rounds; will retry',
-    campaigns: 1,
     pendingRounds: 1,
   })
   expect(logs[0]?.['cause']).toMatch(
@@ -244,6 +243,29 @@ it('leaves a foreign file alone and still exports the other campaigns', async ()
   await start()
   expect([bucket.files.get(key), bucket.listRounds('two')]).toEqual(['{}\n', [1, 2]])
   expect(logs[0]?.['cause']).toMatch(/exists, but the hub did not write it: delete it$/)
+})
+
+it('reports an unresponsive bucket after the first timeout, however many campaigns wait', async () => {
+  for (const uid of range(1, 200)) campaigns.log(String(uid), rounds(1, 1))
+  const failingAtAttempt: unknown[] = []
+  bucket.beforeWrite = async () => {
+    failingAtAttempt.push((await readMetrics())['failing'])
+    throw new Error('connect ETIMEDOUT')
+  }
+  await start()
+  expect(failingAtAttempt).toEqual([0, 1, 1])
+  expect(logs).toMatchObject([{ msg: 'failed to export rounds; will retry', pendingRounds: 200 }])
+})
+
+it('reaches a campaign that waits behind several that always fail', async () => {
+  for (const uid of ['a', 'b', 'c', 'd']) {
+    bucket.files.set(`${TABLE}/namespace=city/dt=2026-03-01/traffic_${uid}_0000001.jsonl`, '{}\n')
+    campaigns.log(uid, rounds(1, 1))
+  }
+  campaigns.log('one', rounds(1, 2))
+  await start()
+  await clock.runPasses()
+  expect(bucket.listRounds()).toEqual([1, 2])
 })
 
 it('uses a prefix that no EdgeModel can name', () => {

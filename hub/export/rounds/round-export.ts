@@ -18,6 +18,8 @@ const PASS_INTERVAL_MS = 10_000
 export const PASSES_PER_FLUSH = 30
 /** Of all deleted campaigns together, so that a long outage cannot fill the volume. */
 const MAX_KEPT_ROUNDS = 50_000
+/** Each failure can take a whole timeout, and the cause is logged when the pass ends. */
+const MAX_FAILURES_PER_PASS = 3
 
 export interface SourceCampaign {
   readonly plan: Pick<CheckedCampaignPlan, 'uid' | 'namespace' | 'name' | 'modelUid' | 'task' | 'finished'>
@@ -88,10 +90,7 @@ export class RoundExport {
       this.#metrics.failing.set(Number(errors.length > 0))
       const fields = { storageUri: table.storageUri, pendingRounds: this.#countPending() }
       if (errors.length > 0)
-        logger.warn(
-          { ...fields, campaigns: errors.length, cause: errors[0] },
-          'failed to export rounds; will retry',
-        )
+        logger.warn({ ...fields, cause: errors[0] }, 'failed to export rounds; will retry')
       else if (failures > 0) logger.info(fields, 'the export of rounds works again')
       failures = errors.length > 0 ? failures + 1 : 0
       await sleepUnlessAborted(PASS_INTERVAL_MS * Math.min(2 ** failures, PASSES_PER_FLUSH), signal, clock)
@@ -104,7 +103,7 @@ export class RoundExport {
     for (const campaign of campaigns.all()) this.#getBacklog(campaign)
     const errors: string[] = []
     for (const [uid, backlog] of [...this.#backlogs]) {
-      if (this.#stopping.signal.aborted) break
+      if (this.#stopping.signal.aborted || errors.length === MAX_FAILURES_PER_PASS) break
       const live = campaigns.get(uid)
       try {
         if (backlog.isDeleted) await this.#exportDeleted(backlog)
@@ -114,6 +113,10 @@ export class RoundExport {
           )
       } catch (error) {
         errors.push(`${backlog.campaign.namespace}/${backlog.campaign.name}: ${getErrorMessage(error)}`)
+        this.#metrics.failing.set(1)
+        // Move it to the end, so that campaigns that always fail cannot starve the others.
+        this.#backlogs.delete(uid)
+        this.#backlogs.set(uid, backlog)
       }
     }
     return errors
