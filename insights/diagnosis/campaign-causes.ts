@@ -1,11 +1,12 @@
 // Follows a campaign's problem to its root: the hub, the model, a profile or the nodes.
+import { findCondition } from '#crds/common/find-condition.ts'
 import type { Finding } from '../finding.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
 import { type Advice, critical, LIST_NODES } from './advice/advice.ts'
 import { type Context, escalate, findRoot, toNeighborKey } from './context.ts'
 import { MODEL_BLOCKERS } from './model.ts'
 import type { NodeProblem } from './node-groups.ts'
-import { findCondition, type Problem, type Scope, toFinding } from './symptom.ts'
+import { type Problem, type Scope, toFinding } from './symptom.ts'
 
 export interface Case {
   campaign: Campaign

@@ -1,8 +1,9 @@
 // Finds the problems of a running campaign that no condition reports.
+import { findCondition } from '#crds/common/find-condition.ts'
 import type { Campaign } from '../snapshot.ts'
 import { critical, OPERATOR_LOG } from './advice/advice.ts'
 import { CAMPAIGN_ADVICE } from './advice/campaigns.ts'
-import { findCondition, type Problem } from './symptom.ts'
+import type { Problem } from './symptom.ts'
 
 /** Time for the hub to close a round and for the operator to write the status. */
 const GRACE_MS = 60_000

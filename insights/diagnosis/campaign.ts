@@ -1,4 +1,5 @@
 // Diagnoses a FederatedRound. A finished campaign's status is frozen, so its findings lose urgency with time.
+import { findCondition } from '#crds/common/find-condition.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Severity } from '../finding.ts'
 import type { Campaign } from '../snapshot.ts'
@@ -15,7 +16,7 @@ import { checkProgress, getLastProgress } from './campaign-progress.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
 import { type Context, createScope } from './context.ts'
 import { listNodeProblems, type NodeProblem } from './node-groups.ts'
-import { findCondition, type Problem, type Symptom, toFinding, toSymptom } from './symptom.ts'
+import { type Problem, type Symptom, toFinding, toSymptom } from './symptom.ts'
 
 const DAY_MS = 86_400_000
 /** Pods normally start and connect within this time. */

@@ -1,5 +1,4 @@
 // A symptom is one problem of one object, together with its root cause.
-import type { Condition } from '#crds/common/kubernetes.ts'
 import { type Effect, type Finding, type NodeGroup, type Subject, toSubjectKey } from '../finding.ts'
 import { type Advice, fillCommand, fillText, type Values } from './advice/advice.ts'
 
@@ -45,13 +44,6 @@ export function toFinding({ object, values }: Scope, problem: Problem): Finding 
 /** Without `root`, the problem is its own cause. */
 export function toSymptom(scope: Scope, problem: Problem, root = toFinding(scope, problem)): Symptom {
   return { effect: { object: scope.object, reason: problem.reason, detail: problem.message }, root }
-}
-
-export function findCondition(
-  { status }: { status?: { conditions?: Condition[] | undefined } | undefined },
-  type: string,
-): Condition | undefined {
-  return status?.conditions?.find((condition) => condition.type === type)
 }
 
 export const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`

@@ -1,9 +1,10 @@
 // The metrics of a FederatedRound. Pure.
+import { findCondition } from '#crds/common/find-condition.ts'
 import { getRounds } from '#crds/federated-round/spec-access.ts'
 import { isConditionTrue } from '../runtime/conditions.ts'
 import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
 import type { ObjectSample } from './gauges.ts'
-import { findCondition, findTopReasons, getReadyReason, toUnixSeconds } from './labels.ts'
+import { findTopReasons, getReadyReason, toUnixSeconds } from './labels.ts'
 import type { Priority } from './select.ts'
 
 /** The longest time for which an alert reports a past event. */

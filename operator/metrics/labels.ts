@@ -1,17 +1,9 @@
 // Reads label values and times from statuses. Pure.
-import type { Condition } from '#crds/common/kubernetes.ts'
-
-interface HasConditions {
-  readonly status?: { readonly conditions?: readonly Condition[] | undefined } | undefined
-}
+import { findCondition, type HasConditions } from '#crds/common/find-condition.ts'
 
 const MAX_REASONS = 3
 /** Nodes choose the reasons that they report. This pattern admits neither a node's name nor free text. */
 const REASON = /^[A-Z][A-Za-z]{0,63}$/
-
-export function findCondition({ status }: HasConditions, type: string): Condition | undefined {
-  return status?.conditions?.find((condition) => condition.type === type)
-}
 
 /** The empty string if the operator has not written a status yet. */
 export function getReadyReason(object: HasConditions): string {

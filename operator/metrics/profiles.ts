@@ -1,7 +1,8 @@
 // The metrics of a DeviceProfile, its collectors and its actuators. Pure.
+import { findCondition } from '#crds/common/find-condition.ts'
 import type { DeviceProfileResource } from '../runtime/custom-resources.ts'
 import type { ObjectSample } from './gauges.ts'
-import { findCondition, getReadyReason } from './labels.ts'
+import { getReadyReason } from './labels.ts'
 import type { Priority } from './select.ts'
 
 export function listProfileSamples(profile: DeviceProfileResource): ObjectSample[] {
