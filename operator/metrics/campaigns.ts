@@ -21,7 +21,7 @@ export function listCampaignSamples(campaign: FederatedRoundResource): ObjectSam
     ['tributary_campaign_updates', updates?.received, { state: 'received' }],
     ['tributary_campaign_updates', updates?.wanted, { state: 'wanted' }],
     ['tributary_campaign_last_progress_timestamp_seconds', findLastProgress(campaign)],
-    ['tributary_campaign_deadline_seconds', spec.completion.deadlineSeconds],
+    ['tributary_campaign_deadline_seconds', getRoundSeconds(campaign)],
     ['tributary_campaign_failure_timestamp_seconds', findFailureTime(campaign), { reason }],
     ...problems.map(([reason, count]): ObjectSample => [
       'tributary_campaign_problem_nodes',
@@ -42,7 +42,12 @@ export function getCampaignPriority(campaign: FederatedRoundResource, nowSeconds
   if (failedAt !== undefined) return nowSeconds - failedAt < MAX_ALERT_WINDOW_SECONDS ? 'problem' : 'idle'
   const progressAt = findLastProgress(campaign)
   if (progressAt === undefined) return 'idle'
-  return nowSeconds - progressAt > campaign.spec.completion.deadlineSeconds ? 'problem' : 'active'
+  return nowSeconds - progressAt > getRoundSeconds(campaign) ? 'problem' : 'active'
+}
+
+/** The longest time for which a healthy round waits for its nodes. */
+function getRoundSeconds({ spec }: FederatedRoundResource): number {
+  return spec.completion.deadlineSeconds + spec.evaluation.deadlineSeconds
 }
 
 export function findFailureTime(campaign: FederatedRoundResource): number | undefined {

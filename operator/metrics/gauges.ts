@@ -17,7 +17,10 @@ export const OBJECT_GAUGES = {
     help: 'When the last round completed, or the campaign last started, resumed or began to wait. Absent if it is suspended or has ended.',
     labels: [],
   },
-  tributary_campaign_deadline_seconds: { help: 'spec.completion.deadlineSeconds.', labels: [] },
+  tributary_campaign_deadline_seconds: {
+    help: 'The sum of spec.completion.deadlineSeconds and spec.evaluation.deadlineSeconds.',
+    labels: [],
+  },
   tributary_campaign_failure_timestamp_seconds: { help: 'When the campaign failed.', labels: ['reason'] },
   tributary_campaign_metric: { help: 'Metrics of the last completed round.', labels: ['metric'] },
   tributary_model_info: {

@@ -104,7 +104,7 @@ describe('campaigns', () => {
       'updates{name="a",state="received"} 1',
       'updates{name="a",state="wanted"} 2',
       'last_progress_timestamp_seconds{name="a"} 500',
-      'deadline_seconds{name="a"} 60',
+      'deadline_seconds{name="a"} 180',
       'metric{name="a",metric="trainingLoss"} 0.3',
       'metric{name="a",metric="accuracy"} 0.9',
     ])

@@ -32,7 +32,8 @@ export async function cutNode(observer: Observer): Promise<void> {
   await cluster.disconnectNode(NODE)
   const lost = ['wait', `node/${NODE}`, '--for=condition=Ready=Unknown', '--timeout=240s']
   await cluster.kubectl(lost, { timeoutMs: TIMEOUT_MS })
-  const campaign = await startCampaign(cluster, 'cut', {}, { deadlineSeconds: 10, maxAttempts: 10 })
+  const spec = { evaluation: { split: 'Random', deadlineSeconds: 10 } }
+  const campaign = await startCampaign(cluster, 'cut', spec, { deadlineSeconds: 10, maxAttempts: 10 })
   await observer.expectAlert({ fault, alert: 'TributaryCampaignStuck', cause: 'NodeUnreachable on 1 node' })
   await observer.expectWhy(fault, withKind('federatedround', campaign), 'NodeUnreachable')
   await cluster.reconnectNode(NODE)

@@ -67,7 +67,8 @@ async function checkHealthyWork(observer: Observer): Promise<void> {
   await deployModel(cluster, MODEL.namespace)
   await waitForRollout(cluster, MODEL, TIMEOUT_MS)
   // Stays suspended throughout, for far longer than twice its deadline.
-  await startCampaign(cluster, 'suspended', { suspend: true }, { deadlineSeconds: 1 })
+  const suspended = { suspend: true, evaluation: { deadlineSeconds: 1 } }
+  await startCampaign(cluster, 'suspended', suspended, { deadlineSeconds: 1 })
   await withRequestLoad(cluster, [MODEL], async () => {
     const campaign = await startCampaign(cluster, 'healthy', { rounds: 3, publish: 'OnCompletion' })
     await waitForCompletion(cluster, campaign, TIMEOUT_MS)
