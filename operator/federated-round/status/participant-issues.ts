@@ -55,9 +55,11 @@ function listNodesToCheck(
   const blocked = getBlockedNodes(observed).map(({ node }) => node.name)
   const hung = states.filter(({ failureReason }) => failureReason === 'TrainerHung')
   const reported = [...mismatched, ...hung].map(({ node }) => node)
-  const byName = [...new Set([...selected, ...blocked, ...reported])].sort(compareNames)
-  // Nodes that do not opt in come last, because many of them would otherwise hide every failure.
-  return [...new Set([...byName, ...[...getDeniedNodes(observed).keys()].sort(compareNames)])]
+  const failed = states.filter(({ node, failureReason }) => failureReason !== '' && selected.has(node))
+  const denied = [...getDeniedNodes(observed).keys()]
+  // In this order, because many slow, offline or denied nodes would otherwise hide every failure.
+  const groups = [failed.map(({ node }) => node), [...selected, ...reported], blocked, denied]
+  return [...new Set(groups.flatMap((names) => names.sort(compareNames)))]
 }
 
 /** Returns undefined if the node does not match. While a profile is missing, any existing node counts as matching. */
