@@ -15,7 +15,7 @@ const INTENDED: readonly string[] = ['Paused', 'WaitingForWindow'] satisfies Rea
 const BLOCKING: readonly string[] = [
   ...(['AgentsFailing', 'ProgressDeadlineExceeded', 'CanariesLost', 'NoMatchingNodes'] as const),
   ...(['VersionNotFound', 'NoPredictions', 'AdoptionRequired', 'DiskFull', 'InternalError'] as const),
-  'HubOutdated',
+  ...(['AgentsNotConnected', 'HubOutdated'] as const),
 ] satisfies Reason[]
 
 export function listModelSamples(model: EdgeModelResource): ObjectSample[] {

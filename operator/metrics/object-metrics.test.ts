@@ -260,6 +260,7 @@ describe('models', () => {
 
   it.each([
     { reason: 'ProgressDeadlineExceeded', agent: 'Held', paused: false, want: ['ProgressDeadlineExceeded'] },
+    { reason: 'AgentsNotConnected', agent: 'NotConnected', paused: false, want: ['AgentsNotConnected'] },
     { reason: 'Soaking', agent: 'ModelUnusable', paused: false, want: ['AgentsFailing'] },
     { reason: 'AgentsFailing', agent: 'ModelUnusable', paused: true, want: [] },
     { reason: 'WaitingForWindow', agent: 'DownloadFailed', paused: false, want: [] },
