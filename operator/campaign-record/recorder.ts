@@ -11,9 +11,9 @@ import type { EventRecorder } from '../kube/events.ts'
 import type { Logger, ObjectRef } from '../kube/types.ts'
 import { federatedRounds, type FederatedRoundResource } from '../runtime/custom-resources.ts'
 import { ensureDeclaredStatus } from '../runtime/declared-status.ts'
-import { toObserved } from '../runtime/views.ts'
+import { hasEnded, toObserved } from '../runtime/views.ts'
 import type { RecordSummary } from './summary.ts'
-import { getRecordRef, getWait, hasEnded, isFinal, WRITE_INTERVAL_MS } from './writer.ts'
+import { getRecordRef, getWait, isFinal, WRITE_INTERVAL_MS } from './writer.ts'
 import type { RecordWriter, WriterContext } from './writer.ts'
 
 /** How long failed writes may delay a deletion. */

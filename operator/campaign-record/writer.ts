@@ -11,7 +11,7 @@ import type { KubeClient } from '../kube/api.ts'
 import type { ReadonlyCache } from '../kube/cache.ts'
 import { equalValues } from '../kube/compare.ts'
 import type { ObjectMeta, ObjectRef, OwnerReference } from '../kube/types.ts'
-import { isConditionTrue } from '../runtime/conditions.ts'
+import { hasEnded } from '../runtime/views.ts'
 import { campaignRecords, edgeModels } from '../runtime/custom-resources.ts'
 import type {
   CampaignRecordResource,
@@ -28,9 +28,6 @@ export interface WriterContext {
   readonly models: ReadonlyCache<EdgeModelResource>
   readonly clock: Clock
 }
-
-export const hasEnded = ({ status }: FederatedRoundResource): boolean =>
-  isConditionTrue(status?.conditions, 'Complete') || isConditionTrue(status?.conditions, 'Failed')
 
 /** A Deleted record is not final: the hub may have further rounds, or a restore may bring back the completed campaign. */
 export const isFinal = ({

@@ -1,8 +1,8 @@
 // The metrics of a FederatedRound. Pure.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { getRounds } from '#crds/federated-round/spec-access.ts'
-import { isConditionTrue } from '../runtime/conditions.ts'
 import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
+import { hasEnded } from '../runtime/views.ts'
 import type { ObjectSample } from './gauges.ts'
 import { findTopReasons, getReadyReason, toUnixSeconds } from './labels.ts'
 import type { Priority } from './select.ts'
@@ -61,9 +61,8 @@ export function findFailureTime(campaign: FederatedRoundResource): number | unde
  */
 function findLastProgress(campaign: FederatedRoundResource): number | undefined {
   const { metadata, spec, status: { conditions = [], history = [] } = {} } = campaign
-  const hasEnded = isConditionTrue(conditions, 'Complete') || isConditionTrue(conditions, 'Failed')
   const isSuspended = spec.suspend || getReadyReason(campaign) === 'Suspended'
-  if (hasEnded || isSuspended || metadata.deletionTimestamp !== undefined) return undefined
+  if (hasEnded(campaign) || isSuspended || metadata.deletionTimestamp !== undefined) return undefined
   const changes = conditions
     .filter(({ type, status }) => status === 'True' && ['Progressing', 'Reconciling'].includes(type))
     .map(({ lastTransitionTime }) => lastTransitionTime)
