@@ -4,7 +4,7 @@ import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Severity } from '../finding.ts'
 import type { Campaign } from '../snapshot.ts'
 import { CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN } from './advice/campaigns.ts'
-import { DESCRIBE_POD, PARTICIPANT_ADVICE, withoutPod } from './advice/nodes.ts'
+import { withoutPod } from './advice/nodes.ts'
 import {
   type Case,
   findOuterCause,
@@ -12,15 +12,14 @@ import {
   isCausedByNodes,
   refineAdvice,
 } from './campaign-causes.ts'
-import { checkProgress, getLastProgress } from './campaign-progress.ts'
+import { listParticipantProblems, rateParticipantProblems } from './campaign-nodes.ts'
+import { checkProgress } from './campaign-progress.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
 import { type Context, createScope } from './context.ts'
-import { listNodeProblems, type NodeProblem } from './node-groups.ts'
+import type { NodeProblem } from './node-groups.ts'
 import { type Problem, type Symptom, toFinding, toSymptom } from './symptom.ts'
 
 const DAY_MS = 86_400_000
-/** Pods normally start and connect within this time. */
-const POD_START_MS = 120_000
 
 /** The conditions that say why a campaign does not run. All others are warnings about its results. */
 const STATE_TYPES = [
@@ -66,10 +65,6 @@ function listConditionProblems({ status }: Campaign): ConditionProblem[] {
   return listProblems(status?.conditions, CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN)
 }
 
-function listParticipantProblems({ status }: Campaign): NodeProblem[] {
-  return listNodeProblems(status?.participants, PARTICIPANT_ADVICE, DESCRIBE_POD)
-}
-
 function withSeverity<P extends Problem>(problem: P, severity: Severity): P {
   return { ...problem, advice: { ...problem.advice, severity } }
 }
@@ -87,13 +82,13 @@ function diagnoseFailure(
     withSeverity({ ...problem, advice: withoutPod(problem.advice) }, 'Critical'),
   )
   const isCurrent = !isOld && !successor
-  const root =
-    isCurrent && (findOuterCause(failure, subject) ?? (likely && findProfileCause(likely, subject)))
+  const nodes = nodeProblems.flatMap((problem) => problem.nodes)
+  const ofProfile = likely && findProfileCause(likely, subject)
+  const root = isCurrent && (findOuterCause(failure, subject) ?? (ofProfile && { ...ofProfile, nodes }))
   if (root) {
     const { effect } = toSymptom(scope, failure)
     return [{ effect: { ...effect, next: RECREATE }, root: { ...root, since: root.since ?? failure.since } }]
   }
-  const nodes = nodeProblems.flatMap((problem) => problem.nodes)
   const own = toFinding(scope, { ...refineAdvice(failure, subject), ...likely, nodes })
   const cause = `The campaign has failed. ${own.cause}`
   if (!successor) {
@@ -112,9 +107,7 @@ function diagnoseUnfinished(subject: Case): Symptom[] {
   const problems = [checkProgress(campaign, context.now) ?? [], selectProblems(campaign, all)].flat()
   // Without the hub, the nodes' reports are stale.
   const isStale = problems.some(({ reason }) => reason === 'HubUnreachable')
-  const nodeProblems = isStale
-    ? []
-    : listParticipantProblems(campaign).map((each) => rateNodes(each, subject))
+  const nodeProblems = isStale ? [] : rateParticipantProblems(campaign, context.now)
   const [likely] = nodeProblems
   const explained = likely && problems.find(isCausedByNodes)
   const symptoms = problems
@@ -134,17 +127,6 @@ function selectProblems(campaign: Campaign, all: ConditionProblem[]): Problem[] 
   return all
     .filter(({ reason }) => !reason.startsWith('WaitingFor') || !all.some(isPrerequisite))
     .map((problem) => (isRunning && isPrerequisite(problem) ? withSeverity(problem, 'Warning') : problem))
-}
-
-/** Raises the severity if the round cannot reach its quorum without these nodes. */
-function rateNodes(problem: NodeProblem, { campaign, context }: Case): NodeProblem {
-  const { wanted = 0, received = 0 } = campaign.status?.updates ?? {}
-  const { minUpdates } = campaign.spec.completion
-  if (wanted === 0 || received >= minUpdates || wanted - problem.nodes[0].nodes.length >= minUpdates)
-    return problem
-  if (problem.advice.severity === 'Warning') return withSeverity(problem, 'Critical')
-  const isOverdue = context.now - Date.parse(getLastProgress(campaign) ?? '') > POD_START_MS
-  return isOverdue ? withSeverity(problem, 'Warning') : problem
 }
 
 /** @param explained the campaign's problem that these nodes cause */

@@ -27,6 +27,7 @@ import {
   systemPod,
 } from '../testing/objects.ts'
 import { diagnose, findingsFor } from './diagnose.ts'
+import { getSystemHealth } from './system.ts'
 
 const NODES = ['a', 'b', 'c']
 const DAY_MS = 86_400_000
@@ -192,6 +193,60 @@ describe('failing nodes', () => {
     expect(diagnose(fleet({ campaigns }))[0]?.next).toContain('/srv/digits.csv')
   })
 
+  const withOffline = (count: number) => [
+    ...NODES.map((name) => aNode(name)),
+    ...Array.from({ length: count }, (_, index) => aNode(`0-${index}`, { ready: 'Unknown' })),
+  ]
+
+  it.each([4, 60])('are blamed before %i offline nodes that were not in the round', (offline) => {
+    const campaigns = [reconciled({ ...inRound(unreadable, short(3)), nodes: withOffline(offline) })]
+    const profiles = [profile({ matchedNodes: 1000, readyNodes: 1000 - offline })]
+    expect(summarize({ campaigns, profiles })).toEqual([
+      'Critical DatasetUnreadable DeviceProfile > digits QuorumNotReached',
+      'Info NodesNotReady DeviceProfile',
+    ])
+  })
+
+  it('do not include offline nodes while the round is healthy', () => {
+    const observed = inRound({}, { deadlineUnixMs: T0 + 600_000 })
+    const campaigns = [reconciled({ ...observed, nodes: withOffline(3) })]
+    const profiles = [profile({ matchedNodes: 1000, readyNodes: 997 })]
+    expect(diagnose(fleet({ campaigns, profiles, now: NOW + 180_000 }))).toMatchObject([{ severity: 'Info' }])
+  })
+
+  it('add up across reasons', () => {
+    const campaigns = [reconciled(inRound({ a: 'DiskUnusable', b: 'TrainingDiverged' }))]
+    expect(diagnose(fleet({ campaigns })).map(({ severity }) => severity)).toEqual(['Critical', 'Critical'])
+  })
+
+  it.each([
+    ['DiskUnusable', 1, 'Warning'],
+    ['DiskUnusable', 2, 'Critical'],
+    ['NotConnected', 1, 'Warning'],
+  ])('that fill the list with %s in attempt %i are rated %s', (reason, attempt, severity) => {
+    const running = reconciled(inRound({}, { attempt, deadlineUnixMs: T0 + 600_000 }))
+    const participants = Array.from({ length: 50 }, (_, index) => ({
+      node: `n${index}`,
+      reason,
+      message: '',
+    }))
+    const status = { ...running.status, participants, updates: { wanted: 1000, received: 0, needed: 2 } }
+    const campaigns = [{ ...running, status }]
+    expect(diagnose(fleet({ campaigns, now: NOW + 180_000 }))).toMatchObject([{ severity }])
+  })
+
+  it('lead to the profile that has the data set', () => {
+    const participants = { profiles: ['cameras', 'gateway'] }
+    const failing = reconciled(inRound(unreadable))
+    const campaigns = [
+      {
+        ...failing,
+        spec: { ...failing.spec, participants: { ...failing.spec.participants, ...participants } },
+      },
+    ]
+    expect(diagnose(fleet({ campaigns }))[0]?.command).toContain('devprof -n city gateway')
+  })
+
   it('prefers one failure to many nodes that were only late', () => {
     const [finding] = diagnose(
       fleet({ campaigns: [reconciled(inRound({ c: 'TrainingDiverged' }, short(3)))] }),
@@ -313,6 +368,10 @@ describe('the operator', () => {
   ])('when %s', (_, state, isDown) => {
     const expected = isDown ? ['Critical OperatorDown Operator > digits StatusStale'] : []
     expect(summarize({ campaigns: [running], profiles: [], system: state })).toEqual(expected)
+  })
+
+  it('is up for a user who may read its pod but not its lease', () => {
+    expect(getSystemHealth(fleet({ system: system({ lease: undefined }) }), []).operator).toBe('Up')
   })
 
   it('is suspected from an ignored object if the lease cannot be read', () => {
@@ -510,6 +569,11 @@ describe('actuators in fail-safe', () => {
         nodes: [{ nodes: ['a'], message: 'signals: 2 devices' }],
       },
     ])
+  })
+
+  it('keep their own advice beside a problem that does not stop predictions', () => {
+    const findings = diagnose(fleet({ profiles: [stopped('DiskFull')] }))
+    expect(findings.map(({ reason }) => reason).sort()).toEqual(['ActuatorInFailSafe', 'DiskFull'])
   })
 
   it('lead to the model that is not served', () => {

@@ -5,7 +5,7 @@ import { WEAK_REASONS } from './advice/nodes.ts'
 import { countOf, type Problem } from './symptom.ts'
 
 /** The length at which the operator cuts off the lists. */
-const MAX_LISTED = 50
+export const MAX_LISTED = 50
 
 export interface NodeProblem extends Problem {
   nodes: [NodeGroup]

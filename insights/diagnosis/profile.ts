@@ -11,17 +11,25 @@ import { countOf, type Problem, type Scope, type Symptom, toFinding, toSymptom }
 
 /** A large fleet always has some nodes offline. */
 const TOLERATED_OFFLINE_SHARE = 0.1
+/** These problems of a collector do not stop its predictions, so they do not explain a fail-safe. */
+const HARMLESS_TO_ACTUATORS = [
+  'CollectorsStarting',
+  'ReadingsDropped',
+  'DiskFull',
+  'StoreFailed',
+  'StoreReplaced',
+]
 
 export function diagnoseProfile(profile: Profile, context: Context): Symptom[] {
-  const { metadata, spec, status } = profile
-  const models = [...(spec.actuators ?? []).map(({ model }) => model), ...listOfferedModels(profile)]
+  const { metadata, status } = profile
+  const models = [...listActuatorModels(profile), ...listOfferedModels(profile)]
   const scope = createScope('DeviceProfile', metadata, context, { model: models[0] })
   const problems = listProblems(status?.conditions, PROFILE_ADVICE, DESCRIBE_PROFILE).map((problem) => ({
     ...problem,
     nodes: listNodes(profile, [problem.reason]),
   }))
   const symptoms = problems.map((problem) => followToModel(scope, problem, models, context))
-  const collecting = symptoms[problems.findIndex(({ type }) => type === 'Collecting')]
+  const collecting = symptoms[problems.findIndex(explainsFailSafe)]
   const offline = checkOfflineNodes(profile)
   const failSafe = checkFailSafe(profile, scope, collecting?.root)
   if (offline) symptoms.push(toSymptom(scope, offline))
@@ -35,6 +43,17 @@ function listNodes({ status }: Profile, reasons: string[]): NodeGroup[] {
   return groupNodes(
     issues?.map((each) => ({ ...each, message: [each.source ?? [], each.message].flat().join(': ') })),
   )
+}
+
+const explainsFailSafe = ({ type, reason }: ConditionProblem): boolean =>
+  type === 'Collecting' && !HARMLESS_TO_ACTUATORS.includes(reason)
+
+/** Those of actuators with a problem come first, because advice names the first model. */
+function listActuatorModels({ spec, status }: Profile): string[] {
+  const troubled = new Set(status?.problemNodes?.map(({ source }) => source))
+  return (spec.actuators ?? [])
+    .toSorted((a, b) => Number(troubled.has(b.name)) - Number(troubled.has(a.name)))
+    .map(({ model }) => model)
 }
 
 const listOfferedModels = ({ spec }: Profile): string[] =>

@@ -80,15 +80,13 @@ function checkOperator(system: SystemState, now: number): Problem | undefined {
   const hasNoPod = system.pods !== undefined && states.every((state) => state !== undefined)
   const isExpired = system.lease !== undefined && silentMs > (leaseDurationSeconds ?? 0) * 1000
   if (!hasNoPod && !isExpired) return undefined
-  const lease = renewTime
-    ? `its lease was last renewed at ${renewTime.replace(/\.\d+/, '')}`
-    : 'it has no lease'
+  const lease = renewTime ? [`its lease was last renewed at ${renewTime.replace(/\.\d+/, '')}`] : []
   const pod = hasNoPod ? [states[0]?.message ?? 'it has no pod'] : []
   const [next, command] = chooseOperatorStep(system, states)
   return {
     reason: 'OperatorDown',
     advice: critical(`The operator is down. ${STALE}`, next, command),
-    message: [...pod, lease].join('; '),
+    message: [...pod, ...lease].join('; '),
     since: renewTime ?? undefined,
   }
 }
@@ -172,6 +170,6 @@ export function getSystemHealth(
   }
   return {
     hub: rate('HubUnreachable', listPods(system, 'hub').length > 0),
-    operator: rate('OperatorDown', system.lease !== undefined),
+    operator: rate('OperatorDown', system.lease !== undefined || listPods(system, 'operator').length > 0),
   }
 }
