@@ -119,18 +119,13 @@ export interface ModelRow extends Ref {
   metric?: string | undefined
   step?: string | undefined
   candidateVersion?: number | undefined
-  paused: boolean
-  createdAt?: string | undefined
 }
 
 export interface ProfileRow extends Ref {
   matchedNodes: number
   readyNodes: number
-  collectors: number
   devices: number
   failSafeDevices: number
-  /** Dropped messages, readings and values. */
-  skipped: number
   /** Lengths of the spec's lists. */
   datasets: number
   sensors: number

@@ -1,6 +1,7 @@
 // Reduces objects to the rows of the overview, whose size then depends on neither rounds nor nodes.
 import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
 import type { CampaignSource } from '#insights/campaign-source.ts'
+import { getMetric } from '#insights/curve.ts'
 import type { Campaign, Metadata, Model, Profile } from '#insights/snapshot.ts'
 import type { CampaignRow, ModelRow, ProfileRow, Ref } from '../../api.ts'
 
@@ -55,18 +56,34 @@ function toLiveRow({ metadata, spec, status = {} }: Campaign): CampaignRow {
   }
 }
 
+interface Measured {
+  round: number
+  metrics: Record<string, number>
+}
+
+interface Results {
+  metric?: string | undefined
+  metricName?: string | undefined
+  best?: Measured | undefined
+  publishedRound?: number | undefined
+}
+
 function describeMetric(
-  { metric, metricName: name = '' }: { metric?: string | undefined; metricName?: string | undefined },
-  rounds: readonly { metrics: Record<string, number> }[],
+  { metric, metricName: name = '', best, publishedRound }: Results,
+  rounds: readonly Measured[],
 ): Pick<CampaignRow, 'metric' | 'trend'> {
-  const value = Number.parseFloat(metric ?? '')
+  // The METRIC column has three decimals, which would show a small loss as 0.
+  const exact = [best?.round === publishedRound ? best : undefined, rounds.at(-1)]
+    .map((round) => round && getMetric(round, name))
+    .find((each) => each?.toFixed(3) === metric)
+  const value = exact ?? Number.parseFloat(metric ?? '')
   return {
     metric: Number.isFinite(value) ? { name, value } : undefined,
-    trend: rounds.flatMap(({ metrics }) => (Object.hasOwn(metrics, name) ? (metrics[name] ?? []) : [])),
+    trend: rounds.flatMap((round) => getMetric(round, name) ?? []),
   }
 }
 
-export function toModelRow({ metadata, spec, status = {} }: Model): ModelRow {
+export function toModelRow({ metadata, status = {} }: Model): ModelRow {
   return {
     ...toRef(metadata),
     phase: status.phase ?? 'Pending',
@@ -75,18 +92,15 @@ export function toModelRow({ metadata, spec, status = {} }: Model): ModelRow {
     metric: status.metric,
     step: status.rollout?.step,
     candidateVersion: status.rollout?.candidateVersion,
-    paused: spec.rollout?.paused ?? false,
-    createdAt: metadata.creationTimestamp,
   }
 }
 
 export function toProfileRow({ metadata, spec, status = {} }: Profile): ProfileRow {
-  const { matchedNodes = 0, readyNodes = 0, collectors = 0, devices = 0, failSafeDevices = 0 } = status
+  const { matchedNodes = 0, readyNodes = 0, devices = 0, failSafeDevices = 0 } = status
   const { datasets, sensors = [], actuators = [] } = spec
   return {
     ...toRef(metadata),
-    ...{ matchedNodes, readyNodes, collectors, devices, failSafeDevices },
-    skipped: Object.values(status.skipped ?? {}).reduce((sum, count) => sum + count, 0),
+    ...{ matchedNodes, readyNodes, devices, failSafeDevices },
     ...{ datasets: datasets.length, sensors: sensors.length, actuators: actuators.length },
   }
 }
