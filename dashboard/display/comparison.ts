@@ -63,7 +63,10 @@ export function createComparisonTables({ campaigns, metrics, settings }: Compari
         title: path,
         cells: values.map((value) => ({ text: value ?? 'not set' })),
       })),
-      empty: campaigns.length > 1 ? 'All settings are equal.' : 'Add another campaign to see differences.',
+      empty:
+        campaigns.length > 1
+          ? 'All compared settings are equal.'
+          : 'Add another campaign to see differences.',
     },
     {
       title: 'Summary',

@@ -13,15 +13,13 @@ export function listNotes(
     specs.map(({ spec }) => `${spec.dataset ?? ''} ${spec.training?.loss?.type ?? ''}`),
   )
   const omitted = [...new Set(specs.flatMap(({ omittedFields = [] }) => omittedFields))].sort()
-  // Every campaign has default tolerations, so that field alone is not worth a note.
-  const isNotable = omitted.some((field) => field !== 'template.tolerations')
   return [
     differ(tasks) ? `The tasks differ: ${[...new Set(tasks)].join(', ')}.` : [],
     isMeasuredAlike
       ? []
       : 'The data sets or losses differ, so equal metric names may not measure the same thing.',
     campaigns.flatMap((campaign, index) => describeGaps(campaign, metrics, index)),
-    isNotable ? `Not compared, because records omit them: ${omitted.join(', ')}.` : [],
+    omitted.length > 0 ? `Not compared, because records omit them: ${omitted.join(', ')}.` : [],
   ].flat()
 }
 
