@@ -1,4 +1,5 @@
 // Finds campaigns by name, including those of which only the CampaignRecord is left.
+import { shortenUid } from '#crds/campaign-record/identity.ts'
 import { GROUP } from '#crds/common/names.ts'
 import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
 import { federatedRounds } from '#operator/runtime/custom-resources.ts'
@@ -12,7 +13,7 @@ const REFERENCE = /^(?:([^/@]+)\/)?([^/@]+)(?:@([^/@]+))?$/
 interface Reference {
   namespace: string
   name: string
-  /** The start of the UID. */
+  /** The start of the UID, or its short form as in the record's name. */
   uid: string | undefined
 }
 
@@ -78,7 +79,8 @@ function selectCampaign({ sources, names }: Candidates, { namespace, name, uid }
     throw new Error(
       `no campaign or CampaignRecord ${name} in namespace ${namespace}${suggestNames(name, names)}`,
     )
-  const [first, ...others] = named.filter((source) => identifyCampaign(source).uid.startsWith(uid ?? ''))
+  const matches = (whole: string): boolean => whole.startsWith(uid ?? '') || shortenUid(whole) === uid
+  const [first, ...others] = named.filter((source) => matches(identifyCampaign(source).uid))
   if (!first || (uid !== undefined && others.length > 0))
     throw new Error(`${name}@${uid ?? ''} does not name one campaign; choose from ${formatRuns(named)}`)
   if (others.length > 0)
@@ -98,7 +100,7 @@ export function listNamed(sources: readonly CampaignSource[], name: string): Cam
 function formatRuns(sources: readonly CampaignSource[]): string {
   const runs = sources.slice(0, 5).map((source) => {
     const { name, uid, createdAt } = identifyCampaign(source)
-    return `${name}@${uid.slice(0, 8)} (${createdAt})`
+    return `${name}@${shortenUid(uid)} (${createdAt})`
   })
   return runs.join(', ') + (sources.length > runs.length ? ` and ${sources.length - runs.length} more` : '')
 }

@@ -10,7 +10,11 @@ interface Campaign {
  * campaign has a new UID, and its status names the record of the original.
  */
 export function getRecordName({ metadata: { name, uid = '' }, status }: Campaign): string {
-  return status?.record ?? `${name}-${uid.replaceAll('-', '').slice(-8)}`
+  return status?.record ?? `${name}-${shortenUid(uid)}`
+}
+
+export function shortenUid(uid: string): string {
+  return uid.replaceAll('-', '').slice(-8)
 }
 
 /** The inverse of `getRecordName`, for callers that list only the names of records. */

@@ -56,9 +56,9 @@ it('pairs a record only with the campaign that it belongs to', () => {
   const sources = pairCampaigns([reused, elsewhere], [kept])
   expect(sources).toEqual([{ campaign: reused }, { campaign: elsewhere }, { record: kept }])
   expect(compareCampaigns(sources).campaigns.map(({ label, deleted }) => [label, deleted])).toEqual([
-    ['city/digits@bbbbbbbb', false],
+    ['city/digits@bbbbbbb2', false],
     ['plant/digits', false],
-    ['city/digits@aaaaaaaa', true],
+    ['city/digits@aaaaaaa1', true],
   ])
 })
 

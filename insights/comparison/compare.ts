@@ -1,4 +1,5 @@
 // Compares campaigns: their curves, their results and the settings that differ. Pure.
+import { shortenUid } from '#crds/campaign-record/identity.ts'
 import { RECORD_FORMAT_VERSION } from '#crds/campaign-record/limits.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import { getRounds, getTaskType } from '#crds/federated-round/spec-access.ts'
@@ -67,8 +68,8 @@ function getFinalPhase(record: CampaignSource['record']): string {
 function toLabel({ namespace, name, uid }: CampaignIdentity, all: readonly CampaignIdentity[]): string {
   const prefix = all.some((other) => other.namespace !== namespace) ? `${namespace}/` : ''
   const namesakes = all.filter((other) => other.namespace === namespace && other.name === name)
-  const isShortUnique = namesakes.filter((other) => other.uid.startsWith(uid.slice(0, 8))).length === 1
-  return `${prefix}${name}${namesakes.length > 1 ? `@${isShortUnique ? uid.slice(0, 8) : uid}` : ''}`
+  const isShortUnique = namesakes.filter((other) => shortenUid(other.uid) === shortenUid(uid)).length === 1
+  return `${prefix}${name}${namesakes.length > 1 ? `@${isShortUnique ? shortenUid(uid) : uid}` : ''}`
 }
 
 /** Metrics that more campaigns have come first, and among those the ones that the METRIC column shows. */

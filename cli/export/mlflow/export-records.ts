@@ -1,4 +1,5 @@
 // Exports records one after the other and reports each. A record that MLflow rejects does not stop the others.
+import { shortenUid } from '#crds/campaign-record/identity.ts'
 import { RECORD_FORMAT_VERSION } from '#crds/campaign-record/limits.ts'
 import type { CampaignRecord } from '#insights/campaign-source.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'
@@ -36,7 +37,7 @@ export async function exportRecords(
   }
   for (const { metadata, spec } of records) {
     const { namespace = '' } = metadata
-    const label = `${namespace}/${spec.campaign.name}@${spec.campaign.uid.slice(0, 8)}`
+    const label = `${namespace}/${spec.campaign.name}@${shortenUid(spec.campaign.uid)}`
     try {
       if (spec.formatVersion > RECORD_FORMAT_VERSION)
         throw new MlflowError('Rejected', describeNewerFormat(spec.formatVersion, RECORD_FORMAT_VERSION))
