@@ -37,7 +37,8 @@ async function bundlePages(): Promise<{ outputFiles: OutputFile[]; metafile: Met
     metafile: true,
     bundle: true,
     format: 'iife',
-    target: ['chrome120', 'firefox121', 'safari17'],
+    // The first releases with AbortSignal.any and Object.groupBy. esbuild adds no polyfills.
+    target: ['chrome120', 'firefox124', 'safari17.4'],
     jsx: 'automatic',
     minify: true,
     // A comparison report is passed on without LICENSES.txt.
