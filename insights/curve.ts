@@ -28,6 +28,8 @@ export interface Curve {
   rounds: number
   /** Finished rounds without a point: the record is thinned, or there is no record. */
   omitted: number
+  /** Those among them that the record's next write will add. */
+  pending: number
   /** The metrics before round 1. */
   initial?: Record<string, number> | undefined
 }
@@ -42,7 +44,9 @@ export function buildCurve(source: CampaignSource): Curve {
     .map((round) => toPoint(round, startMs))
   const rounds = points.at(-1)?.round ?? 0
   const initial = (campaign?.status?.initial ?? record?.spec.initial)?.metrics
-  return { points, rounds, omitted: rounds - points.length, initial }
+  const recorded = record?.spec.outcome === 'Running' ? record.spec.roundCounts.finished : rounds
+  const pending = Math.max(0, rounds - recorded) - points.filter(({ round }) => round > recorded).length
+  return { points, rounds, omitted: rounds - points.length, pending, initial }
 }
 
 /** The start of round 1. Without a record, the campaign's creation. */

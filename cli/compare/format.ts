@@ -1,20 +1,20 @@
 // Formats a comparison as tables with one column per campaign.
 import { type ComparisonTable, createComparisonTables } from '#dashboard/display/comparison.ts'
+import { type AxisName, listMetricPoints } from '#dashboard/display/curves.ts'
 import { formatBytes, formatDuration, formatNumber, NONE } from '#dashboard/display/format.ts'
 import type { Comparison } from '#insights/comparison/comparison.ts'
-import { type CurvePoint, getMetric } from '#insights/curve.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { alignColumns } from '../output/table.ts'
 
 export interface CurveChoice {
   metric?: string | undefined
-  by?: keyof typeof AXES | undefined
+  by?: AxisName | undefined
 }
 
-const AXES = {
-  round: { read: ({ round }: CurvePoint) => round, format: String },
-  time: { read: ({ seconds }: CurvePoint) => seconds, format: (seconds: number) => formatDuration(seconds) },
-  bytes: { read: ({ totalBytes }: CurvePoint) => totalBytes, format: formatBytes },
+const FORMATS: Record<AxisName, (value: number) => string> = {
+  round: String,
+  time: (seconds) => formatDuration(seconds),
+  bytes: formatBytes,
 }
 
 const MAX_CURVE_ROWS = 10
@@ -65,13 +65,8 @@ function formatCurves(
     throw new Error(
       `--metric ${metric}: no campaign has this metric; they have ${names.join(', ') || 'none'}`,
     )
-  const { read, format } = AXES[by]
-  const series = campaigns.map(({ curve }) =>
-    curve.points.flatMap((point) => {
-      const [x, y] = [read(point), getMetric(point, metric)]
-      return x === undefined || y === undefined ? [] : { x, y }
-    }),
-  )
+  const format = FORMATS[by]
+  const series = campaigns.map(({ curve }) => listMetricPoints(curve, metric, by))
   const all = [...new Set(series.flat().map(({ x }) => x))].sort((a, b) => a - b)
   if (all.length === 0) return `No campaign has a curve by ${by}.`
   const steps = selectEvenly(all)

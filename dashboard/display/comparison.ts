@@ -40,7 +40,9 @@ export interface ComparisonTable {
 const FACTS: Record<string, (campaign: ComparedCampaign) => string> = {
   Phase: ({ phase, deleted }) => `${toWords(phase)}${deleted && phase !== 'Deleted' ? ' (deleted)' : ''}`,
   Task: ({ task }) => task,
-  Model: ({ model, modelVersion }) => [model ?? NONE, modelVersion ?? ''].join(' ').trim(),
+  Model: ({ model }) => model ?? NONE,
+  'Base version': ({ baseVersion }) => (baseVersion ? `v${baseVersion}` : NONE),
+  Published: ({ modelVersion }) => modelVersion ?? NONE,
   Started: ({ startedAt }) => (startedAt ? `${startedAt.slice(0, 16).replace('T', ' ')} UTC` : NONE),
   Rounds: ({ curve, plannedRounds }) => `${formatCount(curve.rounds)} of ${formatCount(plannedRounds)}`,
   Duration: ({ seconds }) => formatDuration(seconds),

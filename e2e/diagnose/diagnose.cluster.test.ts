@@ -239,11 +239,11 @@ describe('compare', () => {
     const { campaigns, settings } = JSON.parse(out) as Comparison
     expect(campaigns.map(({ label, deleted, curve }) => [label, deleted, curve.rounds])).toEqual([
       [expect.stringMatching(/^city\/traffic@\w{8}$/), false, 3],
-      ['city/traffic@aaaaaaaa', true, 3],
+      ['city/traffic@aaaaaaa1', true, 3],
       ['plant/gone', true, 3],
     ])
     expect(settings).toEqual([{ path: 'rounds', values: ['3', '5', '5'] }])
-    expect(errors).toContain('note: using the newest campaign named traffic; earlier ones: traffic@aaaaaaaa')
+    expect(errors).toContain('note: using the newest campaign named traffic; earlier ones: traffic@aaaaaaa1')
   })
 
   it('downloads only the records that it needs', async () => {
@@ -263,7 +263,7 @@ describe('compare', () => {
   it.each([
     [['gone', 'secnod'], 'did you mean second?'],
     [['gone', 'gone-ccccccc3'], 'gone-ccccccc3 names a campaign that is already in the list'],
-    [['gone@0'], 'choose from gone@cccccccc'],
+    [['gone@0'], 'choose from gone@ccccccc3'],
     [['gone', 'city/traffic'], 'role view in namespace city'],
     [['a/b/c'], 'expected NAME, NAMESPACE/NAME or NAME@UID'],
     [Array.from('abcdefghijk'), 'got 11 campaigns; compare at most 10'],

@@ -63,6 +63,20 @@ it('pairs a record only with the campaign that it belongs to', () => {
 })
 
 describe('a comparison', () => {
+  it('warns if campaigns of one model started from different versions', () => {
+    const sources = [1, 2].map((baseVersion) => recorded(campaign({ baseVersion }, {}, `try-${baseVersion}`)))
+    expect(compareCampaigns(sources).notes).toEqual([
+      expect.stringMatching(/try-1 from v1, try-2 from v2\.$/),
+    ])
+  })
+
+  it('does not call rounds lost that only the next write of the record has', () => {
+    const source = { campaign: campaign(inStatus(6, 5)), record: record(campaign(), rounds(3)) }
+    expect(compareCampaigns([source]).notes[0]).toContain(
+      '5 of 6 rounds; the others are not in its record yet',
+    )
+  })
+
   it('lists only the settings that differ, also between a campaign and a record', () => {
     const deleted = {
       record: record(
@@ -157,8 +171,8 @@ describe('CSV', () => {
 
   it('has one row per round, in which a negative metric is a number', () => {
     expect(comparisonToCsv(comparison).split('\r\n')).toEqual([
-      'namespace,campaign,uid,round,completedAt,seconds,bytes,totalBytes,updates,wanted,samples,trainingLoss,metrics.r2',
-      `city,digits,uid-digits,1,${at(10)},10,3000,3000,3,3,300,,-0.25`,
+      'namespace,campaign,uid,round,completedAt,seconds,bytes,totalBytes,updates,wanted,samples,trainingLoss,baseVersion,metrics.r2',
+      `city,digits,uid-digits,1,${at(10)},10,3000,3000,3,3,300,,,-0.25`,
       '',
     ])
   })

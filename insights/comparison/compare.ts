@@ -51,10 +51,11 @@ function describeCampaign(
 function describeState({
   campaign,
   record,
-}: CampaignSource): Pick<ComparedCampaign, 'phase' | 'modelVersion' | 'baseline'> {
-  const { phase, modelVersion, evaluation } = campaign?.status ?? {}
+}: CampaignSource): Pick<ComparedCampaign, 'phase' | 'baseVersion' | 'modelVersion' | 'baseline'> {
+  const { phase, baseVersion, modelVersion, evaluation } = campaign?.status ?? {}
   return {
     phase: campaign ? (phase ?? 'Pending') : getFinalPhase(record),
+    baseVersion: baseVersion ?? record?.spec.baseVersion,
     modelVersion: modelVersion ?? record?.spec.modelVersion,
     baseline: evaluation?.baseline ?? record?.spec.baseline,
   }

@@ -14,7 +14,9 @@ export interface ComparedCampaign {
   task: string
   phase: string
   model?: string | undefined
-  /** Such as v4. */
+  /** The version that it started from, or that it evaluated. */
+  baseVersion?: number | undefined
+  /** The version that it published, such as v4. */
   modelVersion?: string | undefined
   /** RFC 3339. */
   startedAt?: string | undefined

@@ -1,4 +1,5 @@
 // Says what limits a comparison, so that nobody draws a conclusion from curves that do not measure the same thing.
+import type { Curve } from '../curve.ts'
 import type { ComparedCampaign, ComparedMetric } from './comparison.ts'
 import type { ComparableSpec } from './settings.ts'
 
@@ -18,9 +19,22 @@ export function listNotes(
     isMeasuredAlike
       ? []
       : 'The data sets or losses differ, so equal metric names may not measure the same thing.',
+    describeStarts(campaigns),
     campaigns.flatMap((campaign, index) => describeGaps(campaign, metrics, index)),
     omitted.length > 0 ? `Not compared, because records omit them: ${omitted.join(', ')}.` : [],
   ].flat()
+}
+
+/** By default a campaign continues from the last published version, which makes a second attempt look better. */
+function describeStarts(campaigns: readonly ComparedCampaign[]): string[] {
+  const trained = campaigns.filter(({ task, baseVersion }) => task === 'Training' && baseVersion)
+  return [...Map.groupBy(trained, ({ namespace, model = '' }) => `${namespace}/${model}`).values()]
+    .filter((group) => new Set(group.map(({ baseVersion }) => baseVersion)).size > 1)
+    .map((group) => group.map(({ label, baseVersion = 0 }) => `${label} from v${baseVersion}`).join(', '))
+    .map(
+      (starts) =>
+        `The campaigns started from different versions, so settings alone do not explain their results: ${starts}.`,
+    )
 }
 
 function describeGaps(
@@ -33,16 +47,19 @@ function describeGaps(
   if (points.length === 0) return [`${label} has not finished a round.`]
   const lacking = metrics.filter(({ values }) => values[index] === null).map(({ name }) => name)
   const ended = metrics.filter(({ values }) => values[index]?.lastRound).map(({ name }) => name)
-  const which =
-    points[0]?.round === 1 ? 'the others were thinned out or lost' : 'no record has the earlier ones'
   return [
     lacking.length > 0 ? `${label} has no ${lacking.join(', ')}.` : [],
     ended.length > 0
       ? `The later rounds of ${label} lack ${ended.join(', ')}: it was not evaluated, or not finite.`
       : [],
-    omitted > 0 ? `${label} shows ${points.length} of ${rounds} rounds; ${which}.` : [],
+    omitted > 0 ? `${label} shows ${points.length} of ${rounds} rounds; ${explainOmitted(curve)}.` : [],
     describeBytes(campaign) ?? [],
   ].flat()
+}
+
+function explainOmitted({ points, omitted, pending }: Curve): string {
+  if (omitted === pending) return 'the others are not in its record yet'
+  return points[0]?.round === 1 ? 'the others were thinned out or lost' : 'no record has the earlier ones'
 }
 
 function describeBytes({ label, curve: { points, rounds } }: ComparedCampaign): string | undefined {

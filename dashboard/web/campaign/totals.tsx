@@ -61,6 +61,10 @@ function Version({ page: { row, campaign, record } }: { page: CampaignPage }): R
   const { baseVersion, publishedRound } = campaign?.status ?? record?.spec ?? {}
   const base = baseVersion ? `v${baseVersion}` : undefined
   if (row.task !== 'Training') return <Stat label="Evaluated version" value={base ?? NONE} />
-  const note = publishedRound ? `From round ${formatCount(publishedRound)}` : base && `Started from ${base}`
+  const notes = [
+    publishedRound && `From round ${formatCount(publishedRound)}`,
+    base && `Started from ${base}`,
+  ]
+  const note = notes.filter(Boolean).join('. ')
   return <Stat label="Published" value={row.modelVersion ?? NONE} note={note} />
 }
