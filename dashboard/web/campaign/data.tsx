@@ -18,7 +18,7 @@ export function Data({ data }: { data: FederatedRoundStatus['data'] }): ReactNod
   return (
     <Card
       title="Skipped rows"
-      description={`${pluralize(nodes, 'node')} read ${pluralize(rows, 'row')} and built ${pluralize(samples, 'sample')}.`}
+      description={`${pluralize(nodes, 'node')} built ${pluralize(samples, 'sample')} from ${pluralize(rows, 'row')}.`}
     >
       <Reasons label="Skipped rows" counts={skipped} empty="Nothing was skipped." />
       <Notes
