@@ -11,7 +11,7 @@ const POD_START_MS = 120_000
 /** Nodes are listed with these reasons whether or not they take part in the round. */
 const UNSELECTED_REASONS = ['NodeUnreachable', 'NodeNotReady', 'TrainerNotAllowed']
 
-const isSelected = ({ reason }: NodeProblem): boolean => !UNSELECTED_REASONS.includes(reason)
+export const isSelected = ({ reason }: NodeProblem): boolean => !UNSELECTED_REASONS.includes(reason)
 const countNodes = (problems: readonly NodeProblem[]): number =>
   problems.reduce((sum, { nodes }) => sum + nodes[0].nodes.length, 0)
 

@@ -12,7 +12,7 @@ import {
   isCausedByNodes,
   refineAdvice,
 } from './campaign-causes.ts'
-import { listParticipantProblems, rateParticipantProblems } from './campaign-nodes.ts'
+import { isSelected, listParticipantProblems, rateParticipantProblems } from './campaign-nodes.ts'
 import { checkProgress } from './campaign-progress.ts'
 import { type ConditionProblem, listProblems } from './conditions.ts'
 import { type Context, createScope } from './context.ts'
@@ -105,9 +105,11 @@ function diagnoseUnfinished(subject: Case): Symptom[] {
   const idle = all.find(({ reason }) => ['Suspended', 'AwaitingPods', 'PodsGivenUp'].includes(reason))
   if (idle) return [toSymptom(scope, idle)]
   const problems = [checkProgress(campaign, context.now) ?? [], selectProblems(campaign, all)].flat()
-  // Without the hub, the nodes' reports are stale.
+  // Without the hub, the nodes' reports are stale, but Kubernetes still knows which nodes are offline.
   const isStale = problems.some(({ reason }) => reason === 'HubUnreachable')
-  const nodeProblems = isStale ? [] : rateParticipantProblems(campaign, context.now)
+  const nodeProblems = rateParticipantProblems(campaign, context.now).filter(
+    (problem) => !isStale || !isSelected(problem),
+  )
   const [likely] = nodeProblems
   const explained = likely && problems.find(isCausedByNodes)
   const symptoms = problems

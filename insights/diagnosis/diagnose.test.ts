@@ -326,6 +326,20 @@ describe('the hub', () => {
     ])
   })
 
+  it('is known to have no pod if the operator has none either', () => {
+    const findings = diagnose(fleet({ models: [away], system: system({ pods: [] }, -60) }))
+    expect(findings.find(({ object }) => object.kind === 'Hub')?.command).toContain('describe statefulset')
+  })
+
+  it('does not hide offline nodes as the cause of a waiting campaign', () => {
+    const nodes = [aNode('a'), aNode('b', { ready: 'Unknown' }), aNode('c', { ready: 'Unknown' })]
+    const changes = {
+      campaigns: [reconciled({ ...HUB_AWAY, nodes })],
+      profiles: [profile({ readyNodes: 1 })],
+    }
+    expect(summarize(changes)).toContain('Critical NodesNotReady DeviceProfile > digits NotEnoughNodes')
+  })
+
   it('is known to be down before any status says so', () => {
     const pods = [crashed('Error'), systemPod('operator')]
     expect(summarize({ models: [model(HEALTHY)], system: system({ pods }) })).toEqual([

@@ -38,7 +38,7 @@ export function diagnoseSystem({ now, system = {} }: FleetSnapshot): SystemDiagn
   })
   const [hub, operator] = [scopeOf('Hub'), scopeOf('Operator')]
   const operatorProblem = checkOperator(system, system.readAt ?? now)
-  const hubProblem = checkHub(system)
+  const hubProblem = checkHub(system, operatorProblem !== undefined)
   const hubDown = hubProblem && toFinding(hub, hubProblem)
   return {
     namespace,
@@ -102,7 +102,7 @@ function chooseOperatorStep({ pods }: SystemState, states: (PodState | undefined
     : ["Check the operator's pod.", DESCRIBE_OPERATOR]
 }
 
-function checkHub(system: SystemState): Problem | undefined {
+function checkHub(system: SystemState, isOperatorDown: boolean): Problem | undefined {
   const [pod] = listPods(system, 'hub')
   const base = HUB_ADVICE.HubUnreachable
   const cause = base.cause.replace('unreachable', 'down')
@@ -112,8 +112,8 @@ function checkHub(system: SystemState): Problem | undefined {
       state && { reason: 'HubUnreachable', ...state, advice: { ...base, ...chooseHubStep(state), cause } }
     )
   }
-  // Without any pod, both programs may be running outside the cluster.
-  if (listPods(system, 'operator').length === 0) return undefined
+  // If an operator leads without a pod, both programs may be running outside the cluster.
+  if (!system.pods || (!isOperatorDown && listPods(system, 'operator').length === 0)) return undefined
   const next = "Check the replicas and events of the hub's StatefulSet."
   const advice = critical(cause, next, 'kubectl describe statefulset -n {system} tributary-hub')
   return { reason: 'HubUnreachable', advice, message: 'the hub has no pod' }
