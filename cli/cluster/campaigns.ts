@@ -7,6 +7,7 @@ import { printNote } from '../output/print.ts'
 import { suggestNames } from './close-matches.ts'
 import type { ClusterReader } from './reader.ts'
 import { readRecords } from './records.ts'
+import { findKind } from './target.ts'
 
 const REFERENCE = /^(?:([^/@]+)\/)?([^/@]+)(?:@([^/@]+))?$/
 
@@ -75,10 +76,10 @@ function parseReference(text: string, defaultNamespace: string): Reference {
 /** A reused name means its newest campaign. */
 function selectCampaign({ sources, names }: Candidates, { namespace, name, uid }: Reference): CampaignSource {
   const named = listNamed(sources, name)
-  if (named.length === 0)
-    throw new Error(
-      `no campaign or CampaignRecord ${name} in namespace ${namespace}${suggestNames(name, names)}`,
-    )
+  if (named.length === 0) {
+    const hint = findKind(namespace) ? `; write ${name} without a kind` : suggestNames(name, names)
+    throw new Error(`no campaign or CampaignRecord ${name} in namespace ${namespace}${hint}`)
+  }
   const matches = (whole: string): boolean => whole.startsWith(uid ?? '') || shortenUid(whole) === uid
   const [first, ...others] = named.filter((source) => matches(identifyCampaign(source).uid))
   if (!first || (uid !== undefined && others.length > 0))

@@ -10,7 +10,7 @@ import {
 } from '#operator/runtime/custom-resources.ts'
 import { type ConnectionFlags, loadConnection } from '../cluster/connection.ts'
 import { ClusterReader } from '../cluster/reader.ts'
-import { findKind } from '../why/target.ts'
+import { findKind } from '../cluster/target.ts'
 import type { Position } from './position.ts'
 
 export type NameSource = 'contexts' | 'namespaces' | 'rounds' | 'models' | 'campaigns' | 'objects'

@@ -7,7 +7,7 @@ import { countOf } from '#insights/diagnosis/symptom.ts'
 import { getSystemHealth } from '#insights/diagnosis/system.ts'
 import { type Finding, type ObjectKind, type Subject, toSubjectKey } from '#insights/finding.ts'
 import type { Fleet } from '../cluster/fleet.ts'
-import type { Target } from './target.ts'
+import type { Target } from '../cluster/target.ts'
 
 export interface ExplainedObject extends Subject {
   uid?: string | undefined

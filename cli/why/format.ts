@@ -20,7 +20,7 @@ export function formatExplanation({ objects, findings, events }: Explanation, vi
   const sections = [
     [
       ...objects.map((object) => sanitize(`${formatSubject(object, view)}: ${object.state}`)),
-      ...(isHealthy ? ['Nothing needs attention.'] : []),
+      ...(isHealthy ? [`Nothing needs attention.${findings.length > 0 ? ' For information:' : ''}`] : []),
     ],
     ...findings.map((finding) => formatFinding(finding, asked, view)),
     ...(events.length > 0

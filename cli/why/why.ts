@@ -3,6 +3,7 @@ import { pairCampaigns } from '#insights/campaign-source.ts'
 import { diagnose } from '#insights/diagnosis/diagnose.ts'
 import type { Finding } from '#insights/finding.ts'
 import { toSafeJson } from '#insights/sanitize.ts'
+import { nodes } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { listNamed } from '../cluster/campaigns.ts'
@@ -10,13 +11,13 @@ import { suggestNames } from '../cluster/close-matches.ts'
 import { type Fleet, readFleet } from '../cluster/fleet.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
 import { type NamedRecords, readRecords } from '../cluster/records.ts'
+import { parseTarget, type Target } from '../cluster/target.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { type FailOn, formatList, formatSubject, getOutputWidth, setExitStatus } from '../output/findings.ts'
 import { print } from '../output/print.ts'
 import { readWarnings } from './events.ts'
 import { explainDeleted, explainObjects, type Explanation, listObjects } from './explanation.ts'
 import { formatExplanation } from './format.ts'
-import { parseTarget, type Target } from './target.ts'
 
 export interface WhyFlags extends ReaderFlags {
   output?: 'json'
@@ -63,11 +64,16 @@ async function explainRecord(
   const hint =
     otherKinds.length > 0
       ? `; did you mean ${otherKinds.join(' or ')}?`
-      : (await findNamespaces(reader, name)) || suggestNames(name, names)
+      : (await findNamespaces(reader, name)) || (await explainNode(reader, name)) || suggestNames(name, names)
   const unread = problem === undefined ? '' : ` (deleted campaigns were not searched: ${problem})`
   throw new Error(
     `no ${kind ?? 'campaign, model or profile'} ${name} in namespace ${namespace}${hint}${unread}`,
   )
+}
+
+async function explainNode(reader: ClusterReader, name: string): Promise<string> {
+  const { items } = await reader.listIfAvailable(nodes, { fieldSelector: `metadata.name=${name}` })
+  return items.length === 0 ? '' : `; ${name} is a node, and status -A names the nodes that have problems`
 }
 
 /** Returns a suffix for the error message; empty also if the user may read only this namespace. */

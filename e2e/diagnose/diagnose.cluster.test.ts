@@ -15,7 +15,7 @@ import type { Comparison } from '#insights/comparison/comparison.ts'
 import { campaign, condition, metadata, record, rounds } from '#insights/testing/objects.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { campaignRecords, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
-import { events, leases, namespaces } from '#operator/kube/resources.ts'
+import { events, leases, namespaces, nodes } from '#operator/kube/resources.ts'
 import { ClusterReader } from '#cli/cluster/reader.ts'
 import { readRecords } from '#cli/cluster/records.ts'
 import { complete } from '#cli/completion/complete.ts'
@@ -222,6 +222,11 @@ describe('why', () => {
     expect(await tributary('why', ...args)).toEqual({ status: 1, out: '', errors: `tributary: ${message}\n` })
   })
 
+  it('points from the name of a node to status', async () => {
+    await reader.client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'edge-1' } })
+    expect((await tributary('why', 'edge-1')).errors).toContain('edge-1 is a node, and status -A names')
+  })
+
   it('finds the expired lease in any namespace', async () => {
     await renewLease(700_000)
     const { out, status } = await tributary('why', 'operator', '--fail-on=critical')
@@ -258,6 +263,10 @@ describe('compare', () => {
     ['html', /^<!doctype html>.*plant\/gone/s],
   ])('writes %s', async (format, expected) => {
     expect((await tributary('compare', ...NAMES, '-o', format)).out).toMatch(expected)
+  })
+
+  it('says that a kind is not a namespace', async () => {
+    expect((await tributary('compare', 'fr/gone', 'second')).errors).toContain('write gone without a kind')
   })
 
   it.each([
