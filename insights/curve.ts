@@ -9,6 +9,8 @@ export interface CurvePoint {
   updates: number
   wanted: number
   samples: number
+  /** Nodes whose evaluation is in the metrics. */
+  evaluations: number
   /** RFC 3339. */
   completedAt: string
   /** Seconds from the campaign's start to the end of this round. */
@@ -58,6 +60,7 @@ function toPoint(recorded: RecordedRound, startMs: number): CurvePoint {
   const { round, metrics, trainingLoss, updates, wanted, samples, completedAt, partialTotals } = recorded
   return {
     ...{ round, metrics, trainingLoss, updates, wanted, samples, completedAt, partialTotals },
+    evaluations: recorded.evaluations,
     seconds: Math.max(0, (Date.parse(completedAt) - startMs) / 1000) || 0,
     bytes: addKnown(recorded.bytesUp, recorded.bytesDown),
     totalBytes: addKnown(recorded.totalBytesUp, recorded.totalBytesDown),

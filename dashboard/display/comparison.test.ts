@@ -5,7 +5,7 @@ import { createComparisonChart, createComparisonTables } from './comparison.ts'
 import { parseAxis } from './curves.ts'
 
 function createCampaign(label: string, baseline?: number): ComparedCampaign {
-  const point = { updates: 1, wanted: 1, samples: 1, completedAt: '' }
+  const point = { updates: 1, wanted: 1, samples: 1, evaluations: 3, completedAt: '' }
   const points = [
     { ...point, round: 1, seconds: 30, totalBytes: 500, metrics: { accuracy: 0.6 } },
     { ...point, round: 4, seconds: 90, metrics: { accuracy: 0.8 } },
@@ -21,7 +21,7 @@ function createCampaign(label: string, baseline?: number): ComparedCampaign {
       phase: 'Completed',
     },
     plannedRounds: 4,
-    curve: { points, rounds: 4, omitted: 2, initial: { accuracy: 0.1 } },
+    curve: { points, rounds: 4, omitted: 2, pending: 0, initial: { accuracy: 0.1 } },
     baseline: baseline === undefined ? undefined : { type: 'Mean', metrics: { accuracy: baseline } },
   }
 }

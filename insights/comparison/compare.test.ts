@@ -70,6 +70,13 @@ describe('a comparison', () => {
     ])
   })
 
+  it('warns if fewer nodes evaluated the last round', () => {
+    const logged = [...rounds(2), { ...round(3), evaluations: 1 }]
+    expect(compareCampaigns([recorded(campaign(), logged)]).notes).toEqual([
+      expect.stringContaining('Only 1 of 3 nodes evaluated round 3 of digits'),
+    ])
+  })
+
   it('does not call rounds lost that only the next write of the record has', () => {
     const source = { campaign: campaign(inStatus(6, 5)), record: record(campaign(), rounds(3)) }
     expect(compareCampaigns([source]).notes[0]).toContain(
@@ -171,8 +178,8 @@ describe('CSV', () => {
 
   it('has one row per round, in which a negative metric is a number', () => {
     expect(comparisonToCsv(comparison).split('\r\n')).toEqual([
-      'namespace,campaign,uid,round,completedAt,seconds,bytes,totalBytes,updates,wanted,samples,trainingLoss,baseVersion,metrics.r2',
-      `city,digits,uid-digits,1,${at(10)},10,3000,3000,3,3,300,,,-0.25`,
+      'namespace,campaign,uid,round,completedAt,seconds,bytes,totalBytes,updates,wanted,samples,evaluations,trainingLoss,baseVersion,metrics.r2',
+      `city,digits,uid-digits,1,${at(10)},10,3000,3000,3,3,300,3,,,-0.25`,
       '',
     ])
   })

@@ -7,7 +7,7 @@ type Cell = string | number | undefined
 
 const COLUMNS = [
   ...['namespace', 'campaign', 'uid', 'round', 'completedAt', 'seconds', 'bytes', 'totalBytes'],
-  ...['updates', 'wanted', 'samples', 'trainingLoss', 'baseVersion'],
+  ...['updates', 'wanted', 'samples', 'evaluations', 'trainingLoss', 'baseVersion'],
 ]
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?$/
 
@@ -20,7 +20,7 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
   const rows = campaigns.flatMap(({ namespace, name, uid, curve, baseVersion }, index) =>
     curve.points.map((point): Cell[] => [
       ...[namespace, name, uid, point.round, point.completedAt, point.seconds, point.bytes, point.totalBytes],
-      ...[point.updates, point.wanted, point.samples, point.trainingLoss, baseVersion],
+      ...[point.updates, point.wanted, point.samples, point.evaluations, point.trainingLoss, baseVersion],
       ...metrics.map((metric) => getMetric(point, metric.name)),
       ...settings.map(({ values }) => values[index] ?? undefined),
     ]),

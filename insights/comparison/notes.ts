@@ -3,6 +3,9 @@ import type { Curve } from '../curve.ts'
 import type { ComparedCampaign, ComparedMetric } from './comparison.ts'
 import type { ComparableSpec } from './settings.ts'
 
+/** In a large fleet, a few nodes are missing from every round. */
+const COMPARABLE_SHARE = 0.9
+
 export function listNotes(
   campaigns: readonly ComparedCampaign[],
   metrics: readonly ComparedMetric[],
@@ -53,8 +56,17 @@ function describeGaps(
       ? `The later rounds of ${label} lack ${ended.join(', ')}: it was not evaluated, or not finite.`
       : [],
     omitted > 0 ? `${label} shows ${points.length} of ${rounds} rounds; ${explainOmitted(curve)}.` : [],
+    describeEvaluations(campaign) ?? [],
     describeBytes(campaign) ?? [],
   ].flat()
+}
+
+/** The last round is the campaign's result, and its metrics change if nodes are missing from it. */
+function describeEvaluations({ label, curve: { points } }: ComparedCampaign): string | undefined {
+  const last = points.at(-1)
+  const most = Math.max(...points.map(({ evaluations }) => evaluations))
+  if (!last?.evaluations || last.evaluations >= most * COMPARABLE_SHARE) return undefined
+  return `Only ${last.evaluations} of ${most} nodes evaluated round ${last.round} of ${label}, so its last values cover other data.`
 }
 
 function explainOmitted({ points, omitted, pending }: Curve): string {

@@ -4,8 +4,21 @@ import { createUpdatesChart } from './charts.ts'
 import { createHistogram } from './histogram.ts'
 
 function createCurve(rounds: number[]): Curve {
-  const point = { metrics: {}, updates: 3, wanted: 4, samples: 1, completedAt: '', seconds: 0 }
-  return { points: rounds.map((round) => ({ ...point, round })), rounds: rounds.length, omitted: 0 }
+  const point = {
+    metrics: {},
+    updates: 3,
+    wanted: 4,
+    samples: 1,
+    evaluations: 3,
+    completedAt: '',
+    seconds: 0,
+  }
+  return {
+    points: rounds.map((round) => ({ ...point, round })),
+    rounds: rounds.length,
+    omitted: 0,
+    pending: 0,
+  }
 }
 
 it.each([

@@ -2,7 +2,7 @@
 import type { CSSProperties, ReactNode } from 'react'
 import type { CampaignPage } from '#dashboard/api.ts'
 import { readMetric } from '#dashboard/display/curves.ts'
-import { formatCount, formatNumber, formatShare, sum, toWords } from '#dashboard/display/format.ts'
+import { formatCount, formatNumber, formatShare, pluralize, sum, toWords } from '#dashboard/display/format.ts'
 import { type Column, DataTable, Scroller } from '../components/data-table.tsx'
 import { Card, Columns, Disclosure, Empty, Lines, Notes } from '../components/layout.tsx'
 import { describeCounts } from '../components/reasons.tsx'
@@ -20,7 +20,11 @@ export function EvaluationCards({ page }: { page: CampaignPage }): ReactNode {
       )
     )
   }
-  const round = isTraining ? `Round ${formatCount(evaluation.round)}. ` : ''
+  const point = page.curve.points.find((each) => each.round === evaluation.round)
+  const nodes = point
+    ? `Evaluated by ${formatCount(point.evaluations)} of ${pluralize(point.wanted, 'node')}. `
+    : ''
+  const round = (isTraining ? `Round ${formatCount(evaluation.round)}. ` : '') + nodes
   return (
     <Columns>
       <Metrics evaluation={evaluation} round={round} />

@@ -21,7 +21,13 @@ export function Nodes({ campaign, metric }: { campaign: Campaign; metric: string
         metric !== undefined && {
           title: metric,
           cell: ({ evaluation }) => (
-            <Lines note={evaluation?.withheld}>{formatNumber(readMetric(evaluation?.metrics, metric))}</Lines>
+            <Lines
+              note={
+                evaluation?.withheld ?? (isTraining && evaluation && `round ${formatCount(evaluation.round)}`)
+              }
+            >
+              {formatNumber(readMetric(evaluation?.metrics, metric))}
+            </Lines>
           ),
         },
         { title: 'Samples', cell: ({ data, update }) => formatCount(data?.samples ?? update?.samples) },
