@@ -507,6 +507,11 @@ describe('a rollout', () => {
     ])
   })
 
+  it('offers only a read-only command for a rollback, and does not date it by the start of the rollout', () => {
+    const [finding] = diagnose(fleet({ models: [model([condition('RolledOut', 'False', 'RolledBack')])] }))
+    expect([finding?.command, finding?.since]).toEqual([expect.stringContaining('rollout status'), undefined])
+  })
+
   it('says what a stuck step waits for', () => {
     const conditions = [
       condition('RolledOut', 'False', 'ProgressDeadlineExceeded'),
@@ -585,9 +590,9 @@ describe('actuators in fail-safe', () => {
     ])
   })
 
-  it('keep their own advice beside a problem that does not stop predictions', () => {
-    const findings = diagnose(fleet({ profiles: [stopped('DiskFull')] }))
-    expect(findings.map(({ reason }) => reason).sort()).toEqual(['ActuatorInFailSafe', 'DiskFull'])
+  it.each(['DiskFull', 'ReadingsDropped'])('keep their own advice beside %s', (other) => {
+    const findings = diagnose(fleet({ profiles: [stopped(other)] }))
+    expect(findings.map(({ reason }) => reason).sort()).toEqual(['ActuatorInFailSafe', other])
   })
 
   it('lead to the model that is not served', () => {

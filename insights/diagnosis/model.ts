@@ -32,12 +32,19 @@ function combineRollout(model: Model, problems: ConditionProblem[]): Problem[] {
   const refined = problems
     .filter((problem) => problem !== gates)
     .map((problem) =>
-      problem === rolledOut ? { ...problem, advice: refineRollout(model, problem, gates) } : problem,
+      problem === rolledOut
+        ? { ...withOwnTime(problem), advice: refineRollout(model, problem, gates) }
+        : problem,
     )
   // Ready has a reason of its own only if it is about agents.
   const ofAgents =
     refined.find(({ type }) => type === 'Ready') ?? refined.find(({ type }) => type === 'RolledOut')
   return [...combineAgents(model, ofAgents), ...refined.filter((problem) => problem !== ofAgents)]
+}
+
+/** The condition has been False since the rollout began, which is not the time of a rollback. */
+function withOwnTime(problem: ConditionProblem): ConditionProblem {
+  return ['RollingBack', 'RolledBack'].includes(problem.reason) ? { ...problem, since: undefined } : problem
 }
 
 function combineAgents({ status }: Model, rollout: Problem | undefined): Problem[] {
@@ -74,7 +81,7 @@ function explainRollback({ status }: Model, { reason, advice, message = '' }: Pr
   if (event.startsWith('was'))
     return info(
       `Version ${version} ${event} on request. ${outcome}`,
-      'Publish the next version, or retry this one.',
+      'Publish the next version, or use rollout retry for this one.',
       MODEL_ADVICE.RolledBack?.command,
     )
   const what =

@@ -7,6 +7,8 @@ export const DESCRIBE_MODEL = 'kubectl describe em -n {namespace} {name}'
 const EDIT = 'kubectl edit em -n {namespace} {name}'
 const VERSIONS = 'kubectl tributary versions -n {namespace} {name}'
 const rollout = (action: string): string => `kubectl tributary rollout ${action} -n {namespace} {name}`
+/** A command that changes something is offered only where the next step has no condition. */
+const SHOW_ROLLOUT = rollout('status --watch=false')
 const FOLLOW = ['No action is needed. Follow the rollout.', rollout('status')] as const
 const CHECK_SOURCE = 'Check spec.source.storageUri, its credentials, and that the hub can reach it.'
 
@@ -83,8 +85,8 @@ export const MODEL_ADVICE: AdviceTable<keyof typeof REASONS.EdgeModel> = {
   ),
   CanariesLost: critical(
     'Nodes disconnected soon after they received the version, which may have crashed them. The rollout waits.',
-    'Check these nodes. If the version is the cause, abort the rollout; otherwise promote it.',
-    rollout('abort'),
+    'Check these nodes. If the version is the cause, use rollout abort; otherwise rollout promote.',
+    SHOW_ROLLOUT,
   ),
   Soaking: info("The step's nodes serve the version, and wait for minReadySeconds.", ...FOLLOW),
   Measuring: info('The gates are measuring the version.', ...FOLLOW),
@@ -102,13 +104,13 @@ export const MODEL_ADVICE: AdviceTable<keyof typeof REASONS.EdgeModel> = {
   ProgressDeadlineExceeded: warning(
     'The rollout is stuck: its step has taken longer than spec.rollout.progressDeadlineSeconds.',
     'See what the step waits for, then abort or promote it.',
-    rollout('status --watch=false'),
+    SHOW_ROLLOUT,
   ),
   RollingBack: warning('The version failed, and its nodes are rolling back.', ...FOLLOW),
   RolledBack: warning(
     'The version failed and was rolled back.',
-    'Publish a corrected version. If the version was not at fault, retry it.',
-    rollout('retry'),
+    'Publish a corrected version. If the version was not at fault, use rollout retry.',
+    SHOW_ROLLOUT,
   ),
   InternalError: critical('The hub cannot continue the rollout. It retries.', "Read the hub's log.", HUB_LOG),
   VersionNotFound: critical(

@@ -135,8 +135,8 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
 }
 
 const BAD_VERSION = [
-  "Check the chart's agent.resources.limits.memory, or return to the previous version.",
-  'kubectl tributary rollout undo -n {namespace} {name}',
+  "Check the chart's agent.resources.limits.memory, or return to the previous version with rollout undo.",
+  'kubectl tributary versions -n {namespace} {name}',
 ] as const
 const agentProblem = (cause: string): Advice => warning(cause, "Read the agent's log.", AGENT_LOG)
 
