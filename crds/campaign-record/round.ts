@@ -44,7 +44,9 @@ export const RecordedRound = z.object({
   startedAt: z.iso.datetime().optional().describe("Start of the round's first attempt."),
   completedAt: z.iso.datetime().describe('Time the round completed.'),
   bytesUp: count('Size of the merged updates as the hub received them. A zone sum counts once.').optional(),
-  bytesDown: count("Bytes that the hub sent to the campaign's pods since the previous round.").optional(),
+  bytesDown: count(
+    "Bytes that the hub sent to the campaign's pods since the previous round. Unset if the hub restarted meanwhile.",
+  ).optional(),
   totalBytesUp: count('Sum of bytesUp over all rounds so far, including thinned ones.').optional(),
   totalBytesDown: count('Sum of bytesDown over all rounds so far, including thinned ones.').optional(),
   totalSeconds: z

@@ -314,7 +314,8 @@ spec:
                       bytesDown:
                         type: integer
                         minimum: 0
-                        description: Bytes that the hub sent to the campaign's pods since the previous round.
+                        description: Bytes that the hub sent to the campaign's pods since the previous round. Unset if the hub
+                          restarted meanwhile.
                       totalBytesUp:
                         type: integer
                         minimum: 0

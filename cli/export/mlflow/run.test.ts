@@ -37,3 +37,9 @@ it('exports the columns of a Statistics task, without the values that were withh
   })
   expect(values).not.toHaveProperty(['_columns/age/deviation'])
 })
+
+it('marks totals that are lower bounds', () => {
+  const rounds = [loggedRound(1, { partialTotals: true })]
+  const { run } = planRun('city', buildRecord(recordedCampaign(), { nowMs: FIRST_ROUND_MS, rounds }))
+  expect(run.tags).toContainEqual({ key: 'tributary.partialTotals', value: 'true' })
+})

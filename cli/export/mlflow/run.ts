@@ -76,6 +76,7 @@ function describeTags(namespace: string, record: CampaignRecordSpec): object {
     rounds: { finished: roundCounts.finished, thinned: roundCounts.thinned, missing: roundCounts.missing },
     best: best && { round: best.round, metric: best.metricName },
     baseline: baseline?.type,
+    partialTotals: record.rounds.at(-1)?.partialTotals,
   }
 }
 

@@ -88,6 +88,7 @@ it('rewrites the same summary if a crash tore its line, and marks the totals aft
     { round: 3, totalBytesUp: 48, partialTotals: true },
     { round: 4, totalBytesUp: 64, partialTotals: true },
   ])
+  expect(after.map(({ bytesDown }) => bytesDown !== undefined)).toEqual([true, true, false, true])
 })
 
 it('starts with the retained rounds on a volume that has no log, as after an upgrade', async () => {

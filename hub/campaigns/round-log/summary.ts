@@ -70,7 +70,7 @@ function measureCost(campaign: Campaign, round: Round, previous: LoggedRound | u
     startedAt: new Date(startedMs).toISOString(),
     completedAt: new Date(closedMs).toISOString(),
     bytesUp,
-    ...(sent && { bytesDown: sent.bytes }),
+    ...(sent && !sent.isPartial && { bytesDown: sent.bytes }),
     totalBytesUp: totalBytesUp + bytesUp,
     totalBytesDown: totalBytesDown + (sent?.bytes ?? 0),
     // The clock may have been set back.
