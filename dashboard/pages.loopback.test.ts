@@ -251,6 +251,7 @@ describe('an action', () => {
     await button(tab.page, 'Resume').waitFor()
     await button(dialog, 'Promote').click()
     expect(await dialog.getByRole('alert').innerText()).toContain('nothing was done')
+    expect(await button(dialog, 'Promote').isDisabled()).toBe(true)
     expect((await readRollout())?.promote).toBeUndefined()
   })
 

@@ -1,6 +1,6 @@
 // The buttons that control a rollout. Nothing is sent until the user has confirmed the sentence that the server offered.
 import { Button, Modal } from '@mantine/core'
-import { type ReactNode, use, useRef, useState } from 'react'
+import { type ReactNode, use, useEffect, useRef, useState } from 'react'
 import {
   type ActionName,
   type ActionOffer,
@@ -21,6 +21,8 @@ const LABELS: Record<ActionName, string> = {
   rollback: 'Roll back',
 }
 const DESTRUCTIVE: ReadonlySet<ActionName> = new Set(['abort', 'rollback'])
+/** A result that stayed would soon contradict the rollout's state. */
+const RESULT_MS = 15_000
 
 interface Props {
   target: Ref
@@ -33,6 +35,10 @@ export function Actions({ target, offers }: Props): ReactNode {
   const [result, setResult] = useState('')
   const opener = useRef<HTMLElement>(undefined)
   const group = useRef<HTMLDivElement>(null)
+  useEffect(() => {
+    const timer = setTimeout(() => setResult(''), RESULT_MS)
+    return () => clearTimeout(timer)
+  }, [result])
   const close = (message?: string): void => {
     setOffer(undefined)
     setResult(message ?? '')
@@ -82,8 +88,9 @@ function Confirmation({
   const [isSending, setSending] = useState(false)
   const [problem, setProblem] = useState<Problem>()
   const { action, state, effect } = offer
+  const canSend = !isSending && problem?.reason !== 'Changed'
   const send = async (): Promise<void> => {
-    if (isSending) return
+    if (!canSend) return
     setSending(true)
     const reply = await client<ActionResult>(ROUTES.action(target), {
       body: { action, state } satisfies ActionRequest,
@@ -111,7 +118,7 @@ function Confirmation({
             </Button>
             <Button
               color={DESTRUCTIVE.has(action) ? 'red' : 'blue'}
-              aria-disabled={isSending}
+              aria-disabled={!canSend}
               onClick={() => {
                 send().catch(reportError)
               }}
