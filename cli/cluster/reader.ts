@@ -109,7 +109,7 @@ export class ClusterReader implements Disposable {
       case 403:
         return namespace === undefined
           ? `${detail}; to read one namespace, use --namespace`
-          : `${detail}; ask for the role view in namespace ${namespace}, or use --namespace`
+          : `${detail}; ask for the role view in namespace ${namespace}, or choose another with --namespace`
       case 404:
         return `the cluster has no kind ${kind}; install or upgrade Tributary's chart, or check --context`
       default:

@@ -160,7 +160,7 @@ describe('a comparison', () => {
       'The tasks differ: Training, Statistics.',
       'The data sets or losses differ, so equal metric names may not measure the same thing.',
       'digits shows 2 of 12 rounds; no record has the earlier ones.',
-      'digits has no byte counts, which only a CampaignRecord holds.',
+      'digits has no byte counts and no start time, which only a CampaignRecord holds: its time counts from its creation.',
       'counts has not finished a round.',
       'restarted has no accuracy.',
       'The bytes of restarted are a lower bound: the hub did not count all rounds.',

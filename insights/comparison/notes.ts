@@ -76,7 +76,8 @@ function explainOmitted({ points, omitted, pending }: Curve): string {
 
 function describeBytes({ label, curve: { points, rounds } }: ComparedCampaign): string | undefined {
   const last = points.findLast(({ totalBytes }) => totalBytes !== undefined)
-  if (!last) return `${label} has no byte counts, which only a CampaignRecord holds.`
+  if (!last)
+    return `${label} has no byte counts and no start time, which only a CampaignRecord holds: its time counts from its creation.`
   if (last.partialTotals) return `The bytes of ${label} are a lower bound: the hub did not count all rounds.`
   return last.round < rounds ? `The bytes of ${label} are known up to round ${last.round}.` : undefined
 }
