@@ -3,6 +3,7 @@ import { findCondition } from '#crds/common/find-condition.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Severity } from '../finding.ts'
 import type { Campaign } from '../snapshot.ts'
+import { warning } from './advice/advice.ts'
 import { CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN } from './advice/campaigns.ts'
 import { withoutPod } from './advice/nodes.ts'
 import {
@@ -28,6 +29,14 @@ const STATE_TYPES = [
 ]
 const RECREATE = 'A failed campaign does not restart: delete the FederatedRound and apply it again.'
 
+/** The operator retries a rejected record every minute. */
+const RECORD_DUE_MS = 120_000
+const RECORD_NOT_WRITTEN = warning(
+  'The campaign has ended, but its CampaignRecord is not final. Deleting the campaign would lose rounds.',
+  'Read its event RecordNotWritten, and check that the hub is up (docs/guides/history.md).',
+  DESCRIBE_CAMPAIGN,
+)
+
 export function findOutcome(campaign: Campaign): Condition | undefined {
   return campaign.status?.conditions?.find(
     ({ type, status }) => status === 'True' && (type === 'Complete' || type === 'Failed'),
@@ -51,14 +60,21 @@ export function diagnoseCampaign(campaign: Campaign, context: Context, successor
   const isOld = context.now - endedMs > DAY_MS
   const warnings = listConditionProblems(campaign).filter(({ type }) => !STATE_TYPES.includes(type))
   const isCurrent = outcome.type === 'Complete' && !isSuperseded && !isOld
-  const symptoms = warnings.map((each) =>
-    toSymptom(subject.scope, isCurrent ? each : withSeverity(each, 'Info')),
-  )
+  const symptoms = [
+    ...warnings.map((each) => (isCurrent ? each : withSeverity(each, 'Info'))),
+    ...checkRecord(campaign, context.now - endedMs),
+  ].map((problem) => toSymptom(subject.scope, problem))
   if (outcome.type === 'Complete') return symptoms
   return [
     ...diagnoseFailure(subject, outcome, { isOld, successor: isSuperseded ? successor : undefined }),
     ...symptoms,
   ]
+}
+
+/** Only for a day, because campaigns that an older operator finished have no record until the upgrade. */
+function checkRecord({ status }: Campaign, sinceEndMs: number): Problem[] {
+  const isMissing = status?.record === undefined && sinceEndMs > RECORD_DUE_MS && sinceEndMs <= DAY_MS
+  return isMissing ? [{ reason: 'RecordNotWritten', advice: RECORD_NOT_WRITTEN }] : []
 }
 
 function listConditionProblems({ status }: Campaign): ConditionProblem[] {

@@ -478,6 +478,15 @@ describe('old failures', () => {
   })
 })
 
+it.each([
+  [undefined, NOW, []],
+  [undefined, NOW + 300_000, ['Warning RecordNotWritten FederatedRound']],
+  ['digits-1', NOW + 300_000, []],
+])('checks that an ended campaign has the record %s in time', (record, now, expected) => {
+  const campaigns = [campaign({ record, conditions: [condition('Complete', 'True', 'RoundsDone')] })]
+  expect(summarize({ campaigns, now })).toEqual(expected)
+})
+
 describe('a rollout', () => {
   const rollout = { stableVersion: 1, heldNodes: 0 }
   const gateFailed = condition('GatesPassed', 'False', 'GateFailed')

@@ -6,6 +6,7 @@ import { KINDS, openApiSchema } from '#crds/definition.ts'
 import { REASONS, type Row } from '#crds/reasons.ts'
 import { type Advice, type AdviceTable, fillCommand, fillText } from './advice.ts'
 import { CAMPAIGN_ADVICE } from './campaigns.ts'
+import { IMMUTABLE_FIELDS, withImmutableNote } from './immutable.ts'
 import { MODEL_ADVICE } from './models.ts'
 import { AGENT_ADVICE, PARTICIPANT_ADVICE } from './nodes.ts'
 import { PROFILE_ADVICE } from './profiles.ts'
@@ -65,6 +66,20 @@ it('names only fields that exist', () => {
   const unknown = fields.filter((field) => !roots.some((root) => has(root, field.split('.'))))
   // The field selector of pods.
   expect([...new Set(unknown)]).toEqual(['spec.nodeName'])
+})
+
+it.each(Object.entries(IMMUTABLE_FIELDS))('knows which fields of %s cannot be edited', (kind, fields) => {
+  const crd = read(`crds/yaml/tributary.dev_${kind.toLowerCase()}s.yaml`)
+  const immutable = crd.match(/(?<![.\w])\w+(?= cannot be changed: )/g)
+  expect([...new Set(immutable)].sort()).toEqual(fields)
+})
+
+it.each([
+  ['Lower spec.training.epochs.', ' To change spec.training, create another FederatedRound.'],
+  ["Correct the profile's spec.datasets, or raise spec.rounds.", ''],
+  ['Recreate the campaign with the right spec.dataset.', ''],
+])('adds to "%s" how to change an immutable field', (next, note) => {
+  expect(withImmutableNote(next)).toBe(next + note)
 })
 
 it('names only chart values and pages that exist', () => {
