@@ -6,6 +6,7 @@ import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.t
 import { createKubectl, installCrds } from '#crds/testing/cluster.ts'
 import { containerRound, minimalRound } from '#crds/testing/manifests.ts'
 import { endedWith, FIRST_ROUND_MS, loggedRound, range, recordedCampaign } from '#crds/testing/records.ts'
+import { createCampaignStatus } from '#dashboard/server/testing/objects.ts'
 import { type ApiServer, startApiServer } from '#e2e/cluster/api-server.ts'
 import { startMlflowServer, type TestMlflowServer } from '#e2e/mlflow/server.ts'
 import { createSend, type Send } from '#federation/storage/http/client.ts'
@@ -87,7 +88,7 @@ describe('the command', () => {
       errors:
         'note: skipping 1 campaign without a CampaignRecord, which appears after round 1: default/new\n',
     })
-    expect(output).toMatch(/^default\/c0@uid-1: created run \w{32}: 3 rounds, \d+ new values\n/)
+    expect(output).toMatch(/^default\/c0@uid1: created run \w{32}: 3 rounds, \d+ new values\n/)
     expect(output).toContain(
       `10 created, 0 updated, 0 unchanged, 0 skipped\ntributary/default: ${mlflow.url}/#/`,
     )
@@ -138,6 +139,16 @@ describe('the command', () => {
       errors: 'tributary: failed to export 2 of 2 campaigns\n',
     })
     expect(output).toContain('is deleted in MLflow: run "mlflow experiments restore --experiment-id ')
+  })
+
+  it('fails if a campaign has rounds but no record', async () => {
+    const kubectl = createKubectl(server)
+    const namespace = '--namespace=kube-system'
+    await kubectl(['create', namespace, '--filename=-'], { ...minimalRound(), metadata: { name: 'lost' } })
+    const patch = `--patch=${JSON.stringify({ status: createCampaignStatus(3) })}`
+    await kubectl(['patch', 'federatedround/lost', namespace, '--subresource=status', '--type=merge', patch])
+    const { status, errors } = await run(namespace)
+    expect([status, errors]).toEqual([1, expect.stringContaining('the operator has not written')])
   })
 })
 

@@ -42,15 +42,10 @@ export async function runExport(
   const connection = await readConnection(flags.mlflow, environment)
   for (const warning of connection.warnings) printNote(warning)
   const sources = await readCampaigns(names, flags)
-  const unrecorded = sources.filter(({ record }) => !record).map(identifyCampaign)
-  if (unrecorded.length > 0) {
-    const examples = listExamples(unrecorded.map(({ namespace, name }) => `${namespace}/${name}`))
-    const message = `${countOf(unrecorded.length, 'campaign')} without a CampaignRecord, which appears after round 1: ${examples}`
-    if (names.length > 0) throw new Error(`cannot export ${message}`)
-    printNote(`skipping ${message}`)
-  }
+  const unwritten = reportUnrecorded(sources, names.length > 0)
   const records = sources.flatMap(({ record }) => record ?? [])
   if (records.length === 0) {
+    if (unwritten) throw unwritten
     printNote(`nothing to export${flags.allNamespaces ? '' : '; check --namespace, or use --all-namespaces'}`)
     return
   }
@@ -60,6 +55,36 @@ export async function runExport(
     await exportRecords(records, { call, experiment, random, sleep: setTimeout, ...output }),
     connection.url,
   )
+  if (unwritten) throw unwritten
+}
+
+const WHY_UNRECORDED = {
+  early: 'without a CampaignRecord, which appears after round 1',
+  pruned: 'whose CampaignRecord was pruned or deleted',
+  unwritten: 'whose CampaignRecord the operator has not written (see tributary why)',
+}
+
+function classify({ campaign }: CampaignSource): keyof typeof WHY_UNRECORDED {
+  if (campaign?.status?.record !== undefined) return 'pruned'
+  return (campaign?.status?.history?.length ?? 0) > 1 ? 'unwritten' : 'early'
+}
+
+/** Returns the error with which to end, after the other campaigns are exported, if history is being lost. */
+function reportUnrecorded(sources: readonly CampaignSource[], areNamed: boolean): Error | undefined {
+  let unwritten: Error | undefined
+  for (const [cause, group] of Map.groupBy(
+    sources.filter(({ record }) => !record),
+    classify,
+  )) {
+    const examples = listExamples(
+      group.map(identifyCampaign).map(({ namespace, name }) => `${namespace}/${name}`),
+    )
+    const message = `${countOf(group.length, 'campaign')} ${WHY_UNRECORDED[cause]}: ${examples}`
+    if (areNamed) throw new Error(`cannot export ${message}`)
+    if (cause === 'unwritten') unwritten = new Error(`cannot export ${message}`)
+    else printNote(`skipping ${message}`)
+  }
+  return unwritten
 }
 
 const printLine = async (line: string): Promise<void> => print(`${sanitize(line)}\n`)
