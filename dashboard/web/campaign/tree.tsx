@@ -24,7 +24,7 @@ export function Tree({ campaign }: { campaign: Campaign }): ReactNode {
   if (unavailable !== undefined) return <StatusTree campaign={campaign} />
   return (
     <Card title="Topology" description="Zones and nodes with problems come first.">
-      {data ? <HubTree page={data} /> : <Loading height={120} />}
+      {data ? <HubTree page={data} direct={describeDirectRoute(campaign)} /> : <Loading height={120} />}
     </Card>
   )
 }
@@ -54,7 +54,13 @@ function Branches<Zone>({
   )
 }
 
-function HubTree({ page }: { page: CampaignNodePage }): ReactNode {
+/** For a zone without an edge controller. Controllers are removed when their campaign ends. */
+function describeDirectRoute({ spec, status }: Campaign): string {
+  const hasEnded = ['Completed', 'Failed'].includes(status?.phase ?? '')
+  return hasEnded && spec.hierarchy.type === 'Zones' ? 'edge controllers have ended' : 'directly to the hub'
+}
+
+function HubTree({ page, direct }: { page: CampaignNodePage; direct: string }): ReactNode {
   const byZone = Map.groupBy(page.items, ({ zone }) => zone)
   return (
     <>
@@ -67,7 +73,7 @@ function HubTree({ page }: { page: CampaignNodePage }): ReactNode {
                 {controller ? (
                   <State state={controller.connected ? 'Connected' : 'Unreachable'} />
                 ) : (
-                  <span className="muted small">directly to the hub</span>
+                  <span className="muted small">{direct}</span>
                 )}
               </div>
               {controller && <Controller controller={controller} />}

@@ -44,7 +44,9 @@ export function listCampaignNodes(
   const describe = (entry: NodeEntry): CampaignNode => {
     const { isConnected, lastSeenMs } = activity.getConnection(entry.name)
     return {
-      ...{ ...entry, connected: isConnected, lastContact: formatTime(lastSeenMs, nowMs) },
+      ...{ ...entry, connected: isConnected },
+      // What edge controllers reported about their nodes is gone with them.
+      ...(!hasEnded && { lastContact: formatTime(lastSeenMs, nowMs) }),
       selected: campaign.current?.isChosen(entry.name) ?? false,
       uploaded: activity.hasUploaded(entry.name),
       ...(!hasEnded && describeWork(campaign, entry.name)),

@@ -119,6 +119,7 @@ describe('the nodes of a campaign', () => {
     roster = { groups: [{ zone: 'north', nodes: ['a', 'new'], cause: LOST }], hasEnded: true, notes: [] }
     await expectStates('federatedrounds', 'a Finished DataDropped', 'b Finished')
     const { items, notes } = await list('federatedrounds')
+    expect(items.filter(({ lastContact }) => lastContact)).toEqual([])
     expect(items.map(({ update, evaluation, data }) => ({ update, evaluation, data }))).toEqual([
       {
         update: { round: 1, samples: 80, loss: 0.5 },
