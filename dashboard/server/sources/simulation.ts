@@ -47,7 +47,9 @@ export class SimulationSource implements Source {
   }
 
   describe(): ReturnType<Source['describe']> {
-    const virtualNow = [...this.#started.values()].at(-1)?.now()
+    // The latest of the campaigns' clocks, so that no event lies in the future.
+    const times = [...this.#started.values()].map(({ now }) => now())
+    const virtualNow = times.length > 0 ? Math.max(...times) : undefined
     return { mode: 'simulation', title: this.#folder.title, notices: [NOTICE], virtualNow }
   }
 

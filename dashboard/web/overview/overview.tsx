@@ -116,9 +116,13 @@ function Totals({ page: { findings, campaigns, models, profiles } }: { page: Ove
       <Stat
         label="Ready nodes"
         value={
-          <>
-            {formatCount(ready)} <small>of {formatCount(matched)}</small>
-          </>
+          matched === 0 ? (
+            NONE
+          ) : (
+            <>
+              {formatCount(ready)} <small>of {formatCount(matched)}</small>
+            </>
+          )
         }
         note={profiles.length > 1 && 'Counted once per profile'}
       />
@@ -191,7 +195,8 @@ const PROFILE_COLUMNS: Column<ProfileRow>[] = [
   {
     title: 'Ready nodes',
     isNumeric: true,
-    cell: ({ readyNodes, matchedNodes }) => `${formatCount(readyNodes)} of ${formatCount(matchedNodes)}`,
+    cell: ({ readyNodes, matchedNodes }) =>
+      matchedNodes === 0 ? NONE : `${formatCount(readyNodes)} of ${formatCount(matchedNodes)}`,
   },
   { title: 'Data sets', isNumeric: true, cell: ({ datasets }) => formatCount(datasets) },
   {
