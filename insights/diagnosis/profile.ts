@@ -74,7 +74,7 @@ function checkOfflineNodes(profile: Profile): Problem | undefined {
   const offline = matchedNodes - readyNodes
   if (offline <= 0) return undefined
   const advice = info(
-    `${offline} of the ${countOf(matchedNodes, 'node')} of DeviceProfile {name} ${offline === 1 ? 'is' : 'are'} unreachable or not Ready.`,
+    `${offline} of the ${countOf(matchedNodes, 'node')} of DeviceProfile {name} ${offline === 1 ? 'is' : 'are'} unreachable, not Ready or cordoned.`,
     'Check power, network and kubelet there. Nodes rejoin by themselves.',
     'kubectl get nodes',
   )

@@ -10,6 +10,14 @@ const MAX_MESSAGE_LENGTH = 512
 
 type ProblemNode = NonNullable<DeviceProfileStatus['problemNodes']>[number]
 
+/** For a profile without collectors, whose nodes can have no other problem. */
+export function buildOfflineStatus(nodes: readonly NodeView[]): DeviceProfileStatus {
+  const problemNodes = nodes.filter(isOffline).slice(0, MAX_PROBLEM_NODES).map(describeUnready)
+  return problemNodes.length > 0 ? { problemNodes } : {}
+}
+
+const isOffline = ({ ready }: NodeView): boolean => ready !== 'True'
+
 /** Keeps what the collectors last reported while the hub is unreachable. */
 export function buildCollectorStatus(
   profile: DeviceProfile,
@@ -69,7 +77,7 @@ function listProblemNodes(
   const all: ProblemNode[] = [
     ...reported.filter(({ source }) => source !== undefined),
     ...pods.map(({ node, reason, message }) => ({ node, reason: truncate(reason, 64), message })),
-    ...nodes.filter(({ ready }) => ready !== 'True').map(describeUnready),
+    ...nodes.filter(isOffline).map(describeUnready),
   ]
   return [...Map.groupBy(all, ({ node }) => node).values()]
     .slice(0, MAX_PROBLEM_NODES)

@@ -19,6 +19,7 @@ describe('decide() for a DeviceProfile', () => {
     ]
     const { status } = decide({ now: T0, profile: aProfile(), nodes })
     expect(status).toMatchObject({ matchedNodes: 3, readyNodes: 1 })
+    expect(status.problemNodes).toMatchObject([{ node: 'b', reason: 'NodeUnreachable' }])
     expect(status.conditions).toMatchObject([{ type: 'Ready', status: 'True', reason: 'NodesMatched' }])
   })
 

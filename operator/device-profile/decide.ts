@@ -12,7 +12,7 @@ import type { DeviceProfile, NodeView } from '../runtime/types.ts'
 import { callsAgent } from './agent-access.ts'
 import { evaluateCollecting } from './collecting-condition.ts'
 import { findConfigError, buildCollectorConfig, needsCollectors } from './collector-config.ts'
-import { buildCollectorStatus } from './collector-status.ts'
+import { buildCollectorStatus, buildOfflineStatus } from './collector-status.ts'
 import { buildDaemonSet } from './daemon-set.ts'
 import type { CollectionView, Observation } from './observe.ts'
 import { buildOffersStatus, evaluateOffers } from './offers-condition.ts'
@@ -44,10 +44,12 @@ export function decide(observed: Observation): Decision {
       ...buildCommonStatus(profile, conditions, now),
       matchedNodes: matching.length,
       readyNodes: matching.filter(isReady).length,
-      ...(desired && {
-        ...buildCollectorStatus(profile, matching, desired),
-        ...buildOffersStatus(profile, desired),
-      }),
+      ...(desired
+        ? {
+            ...buildCollectorStatus(profile, matching, desired),
+            ...buildOffersStatus(profile, desired),
+          }
+        : buildOfflineStatus(matching)),
     },
     // Sync the Secret first, so that new pods start with it.
     actions: isProtected ? [{ kind: 'syncAgentAccess' }, ...planActions(observed)] : planActions(observed),
