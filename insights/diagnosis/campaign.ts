@@ -123,9 +123,10 @@ function diagnoseUnfinished(subject: Case): Symptom[] {
   const problems = [checkProgress(campaign, context.now) ?? [], selectProblems(campaign, all)].flat()
   // Without the hub, the nodes' reports are stale, but Kubernetes still knows which nodes are offline.
   const isStale = problems.some(({ reason }) => reason === 'HubUnreachable')
-  const nodeProblems = rateParticipantProblems(campaign, context.now).filter(
-    (problem) => !isStale || !isSelected(problem),
-  )
+  const isRejected = problems.some(({ reason }) => reason === 'PodsRejected')
+  const nodeProblems = rateParticipantProblems(campaign, context.now)
+    .filter((problem) => !isStale || !isSelected(problem))
+    .filter(({ reason }) => !isRejected || reason !== 'PodPending')
   const [likely] = nodeProblems
   const explained = likely && problems.find(isCausedByNodes)
   const symptoms = problems

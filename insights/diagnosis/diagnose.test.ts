@@ -270,6 +270,14 @@ describe('failing nodes', () => {
     expect(finding?.cause).toContain('strategy cannot merge')
   })
 
+  it('does not list the pods that a quota has rejected as pending', () => {
+    const participants = [{ node: 'a', reason: 'PodPending', message: '' }]
+    const conditions = [condition('Progressing', 'False', 'PodsRejected')]
+    expect(diagnose(fleet({ campaigns: [campaign({ conditions, participants })] }))).toMatchObject([
+      { reason: 'PodsRejected' },
+    ])
+  })
+
   it('gives pods two minutes to start', () => {
     const hub = aHubState({ current: aRoundState({ deadlineUnixMs: T0 + 600_000 }) })
     const campaigns = [reconciled({ hub })]
