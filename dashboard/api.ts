@@ -92,6 +92,8 @@ export interface Session {
 }
 
 export interface CampaignRow {
+  /** The name of its CampaignRecord, once it has ended. */
+  record?: string | undefined
   /** `records` if the FederatedRound was deleted. */
   ref: CampaignRef
   /** The FederatedRound's name. That of a record has a suffix. */

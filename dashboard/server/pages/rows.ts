@@ -27,6 +27,7 @@ export function toCampaignRow({ campaign, record }: CampaignSource): CampaignRow
   return {
     ref: { kind: 'records', ...toRef(metadata) },
     name: spec.campaign.name,
+    record: metadata.name,
     task: spec.campaign.task,
     // The operator has not closed the record yet.
     phase: spec.outcome === 'Running' ? 'Deleted' : spec.outcome,
@@ -44,6 +45,7 @@ function toLiveRow({ metadata, spec, status = {} }: Campaign): CampaignRow {
   return {
     ref: { kind: 'campaigns', ...toRef(metadata) },
     name: metadata.name,
+    record: status.record,
     task: getTaskType(spec),
     phase: status.phase ?? 'Pending',
     model: spec.modelRef?.name,

@@ -36,14 +36,15 @@ export function listStatusVersions({ status = {} }: Model): Version[] {
 }
 
 /** The hub names a campaign only while it exists. After that, its UID still identifies the record. */
-export function findTrainer<Row extends Pick<CampaignRow, 'ref' | 'name'>>(
+export function findTrainer<Row extends Pick<CampaignRow, 'ref' | 'name' | 'record'>>(
   origin: Version['origin'],
   campaigns: readonly Row[],
 ): Row | undefined {
-  return campaigns.find(({ ref, name }) =>
-    ref.kind === 'records'
-      ? ref.name === getRecordName({ metadata: { name, uid: origin?.campaignUid } })
-      : name === origin?.campaign,
+  // A deleted or restored campaign is known only by its record, whose name has the original UID.
+  return campaigns.find(
+    ({ ref, name, record }) =>
+      record === getRecordName({ metadata: { name, uid: origin?.campaignUid } }) ||
+      (ref.kind === 'campaigns' && name === origin?.campaign),
   )
 }
 
