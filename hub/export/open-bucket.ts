@@ -19,7 +19,10 @@ export function openBucket(name: string, access: BucketAccess): S3Bucket {
   const { settings, send, now, logger } = access
   const secret = `the Secret in ${access.secretValue}`
   if (!settings.keys)
-    throw new ExportError('CredentialsMissing', `${secret} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`)
+    throw new ExportError(
+      'CredentialsMissing',
+      `${secret} must exist, and needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`,
+    )
   const remedy = `make it the AWS_ENDPOINT_URL in ${secret}`
   const fetch = restrict(send, (url) => isBucketServer(settings, name, url), remedy)
   const onUnconditional = (): void =>

@@ -255,6 +255,7 @@ it('reports an unresponsive bucket after the first timeout, however many campaig
   await start()
   expect(failingAtAttempt).toEqual([0, 1, 1])
   expect(logs).toMatchObject([{ msg: 'failed to export rounds; will retry', pendingRounds: 200 }])
+  expect(logs[0]?.['cause']).toMatch(/ETIMEDOUT: check that the server runs/)
 })
 
 it('reaches a campaign that waits behind several that always fail', async () => {

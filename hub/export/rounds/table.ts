@@ -8,6 +8,7 @@ import { parseLocation } from '#federation/storage/export-layout.ts'
 import { tryParseJson } from '#federation/storage/oci/responses.ts'
 import type { S3Bucket } from '#federation/storage/s3/bucket.ts'
 import type { S3Settings } from '#federation/storage/s3/settings.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { type BucketAccess, openBucket } from '../open-bucket.ts'
 import { withRemedy } from '../remedies.ts'
 import { getDay, getFileKey } from './layout.ts'
@@ -17,6 +18,8 @@ import { type ExportedCampaign, toLine } from './row.ts'
 export const MAX_FILE_ROUNDS = 200
 const SECRET_VALUE = 'hub.roundExport.s3Secret'
 const TIMEOUT_MS = 120_000
+const NETWORK_ERROR = /\b(ECONN[A-Z]+|ETIMEDOUT|ENOTFOUND|EAI_AGAIN|E(HOST|NET)UNREACH)\b/
+const CHECK_ENDPOINT = `check that the server runs, and AWS_ENDPOINT_URL in the Secret in ${SECRET_VALUE}`
 
 export type Batch = readonly [LoggedRound, ...LoggedRound[]]
 
@@ -45,8 +48,12 @@ export function createRoundTable({ storageUri, readSettings, ...access }: RoundT
         const bucket = openBucket(location.host, { ...access, settings, secretValue: SECRET_VALUE })
         return await writeFile({ bucket, key, signal: AbortSignal.any([stopped, timeout]) }, campaign, rounds)
       } catch (cause) {
-        if (!timeout.aborted) throw withRemedy(cause, location, SECRET_VALUE)
-        throw new Error(`the S3 server did not respond within ${TIMEOUT_MS / 1000} s`, { cause })
+        const problem = timeout.aborted
+          ? `the S3 server did not respond within ${TIMEOUT_MS / 1000} s`
+          : getErrorMessage(cause)
+        if (timeout.aborted || NETWORK_ERROR.test(problem))
+          throw new Error(`${problem}: ${CHECK_ENDPOINT}`, { cause })
+        throw withRemedy(cause, location, SECRET_VALUE)
       }
     },
   }
