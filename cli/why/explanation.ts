@@ -67,8 +67,16 @@ export function explainObjects(fleet: Fleet, findings: readonly Finding[], targe
   const named = listObjects(fleet).filter(
     ({ kind, name }) => name === target.name && kind === (target.kind ?? kind),
   )
-  const objects =
-    named.length === 0 && target.kind === undefined ? findProgram(fleet, findings, target.name) : named
+  return named.length === 0 && target.kind === undefined
+    ? explainProgram(fleet, findings, target.name)
+    : selectFindings(named, findings)
+}
+
+export function explainProgram(fleet: Fleet, findings: readonly Finding[], name: string): Explanation {
+  return selectFindings(findProgram(fleet, findings, name), findings)
+}
+
+function selectFindings(objects: ExplainedObject[], findings: readonly Finding[]): Explanation {
   const index = indexFindings(findings)
   const wanted = new Set(objects.flatMap((object) => index.get(toSubjectKey(object)) ?? []))
   return {

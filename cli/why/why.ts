@@ -3,6 +3,7 @@ import { pairCampaigns } from '#insights/campaign-source.ts'
 import { diagnose } from '#insights/diagnosis/diagnose.ts'
 import type { Finding } from '#insights/finding.ts'
 import { toSafeJson } from '#insights/sanitize.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { nodes } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
@@ -14,9 +15,15 @@ import { type NamedRecords, readRecords } from '../cluster/records.ts'
 import { parseTarget, type Target } from '../cluster/target.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { type FailOn, formatList, formatSubject, getOutputWidth, setExitStatus } from '../output/findings.ts'
-import { print } from '../output/print.ts'
+import { print, printNote } from '../output/print.ts'
 import { readWarnings } from './events.ts'
-import { explainDeleted, explainObjects, type Explanation, listObjects } from './explanation.ts'
+import {
+  explainDeleted,
+  explainObjects,
+  explainProgram,
+  type Explanation,
+  listObjects,
+} from './explanation.ts'
 import { formatExplanation } from './format.ts'
 
 export interface WhyFlags extends ReaderFlags {
@@ -29,12 +36,25 @@ export async function explain(text: string, flags: WhyFlags, { now }: Dependenci
   using reader = new ClusterReader(flags)
   const fleet = await readFleet(reader, reader.namespace, now)
   const findings = diagnose(fleet)
-  const live = explainObjects(fleet, findings, target)
+  const live = await widenForHub(reader, explainObjects(fleet, findings, target), now)
   const found = live.objects.length > 0 ? live : await explainRecord(reader, fleet, findings, target)
   const explanation = { ...found, events: await readWarnings(reader, found) }
   const view = { now: fleet.now, namespace: reader.namespace, width: getOutputWidth() }
   setExitStatus(explanation.findings, flags.failOn)
   await print(flags.output === 'json' ? toSafeJson(explanation) : formatExplanation(explanation, view))
+}
+
+/** Some problems of the hub show only in the objects that they affect, which may be in any namespace. */
+async function widenForHub(
+  reader: ClusterReader,
+  local: Explanation,
+  now: Dependencies['now'],
+): Promise<Explanation> {
+  if (local.objects[0]?.kind !== 'Hub') return local
+  const fleet = await readFleet(reader, undefined, now).catch((error: unknown) => {
+    printNote(`only namespace ${reader.namespace} was checked: ${getErrorMessage(error)}`)
+  })
+  return fleet ? explainProgram(fleet, diagnose(fleet), 'hub') : local
 }
 
 /** Records are large, so they are read only if no other object has the name. */

@@ -227,6 +227,15 @@ describe('why', () => {
     expect((await tributary('why', 'edge-1')).errors).toContain('edge-1 is a node, and status -A names')
   })
 
+  it('looks for problems of the hub in all namespaces, or says that it could not', async () => {
+    const lost = { conditions: [condition('Admitted', 'False', 'HubDataLost')] }
+    await create(edgeModels, 'city', minimalModel({}, 'lost'), lost)
+    const [admin, viewer] = [await tributary('why', 'hub'), await tributary('why', 'hub', ...VIEWER)]
+    await reader.client.delete(edgeModels, { namespace: 'city', name: 'lost' })
+    expect(admin.out).toContain('Critical: HubDataLost in hub')
+    expect(viewer.errors).toContain('only namespace plant was checked')
+  })
+
   it('finds the expired lease in any namespace', async () => {
     await renewLease(700_000)
     const { out, status } = await tributary('why', 'operator', '--fail-on=critical')
