@@ -1,18 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { REASONS } from '#crds/reasons.ts'
 import { profileWithSensor } from '#crds/testing/manifests.ts'
-import { type RoundState, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import type { Observation } from '#operator/federated-round/types.ts'
-import {
-  aCampaign,
-  aHubState,
-  aNode,
-  aParticipant,
-  aPod,
-  aRoundState,
-  T0,
-} from '#operator/testing/builders.ts'
-import type { Campaign, FleetSnapshot } from '../snapshot.ts'
+import { type RoundState } from '#federation/wire/generated/tributary.ts'
+import { aCampaign, aHubState, aNode, aRoundState, T0 } from '#operator/testing/builders.ts'
+import type { Campaign } from '../snapshot.ts'
+import { all, HEALTHY, HUB_AWAY, inRound, NODES, short, summarize } from '../testing/diagnosis.ts'
 import {
   at,
   campaign,
@@ -24,46 +16,10 @@ import {
   profile,
   reconciled,
   system,
-  systemPod,
 } from '../testing/objects.ts'
-import { diagnose, findingsFor } from './diagnose.ts'
-import { getSystemHealth } from './system.ts'
+import { diagnose } from './diagnose.ts'
 
-const NODES = ['a', 'b', 'c']
 const DAY_MS = 86_400_000
-const HUB_AWAY = { hub: { kind: 'unreachable', message: 'connection refused' } } as const
-const HEALTHY = [condition('Ready', 'True', 'AllAgentsUpdated'), condition('Admitted', 'True', 'Admitted')]
-
-/** One line per finding: severity, reason, where the cause is, and what it affects. */
-function summarize(changes: Partial<FleetSnapshot>): string[] {
-  return diagnose(fleet(changes)).map(({ severity, reason, object, affected }) =>
-    [
-      severity,
-      reason,
-      object.kind,
-      ...affected.map((effect) => `> ${effect.object.name} ${effect.reason}`),
-    ].join(' '),
-  )
-}
-
-function inRound(failures: Record<string, string>, round: Partial<RoundState> = {}): Partial<Observation> {
-  const participants = NODES.map((node) =>
-    aParticipant(node, { failureReason: failures[node] ?? '', failureMessage: `report of ${node}` }),
-  )
-  return {
-    hub: aHubState({ current: aRoundState(round), participants }),
-    pods: NODES.map((node) => aPod(node)),
-  }
-}
-
-const all = (reason: string): Record<string, string> =>
-  Object.fromEntries(NODES.map((node) => [node, reason]))
-const short = (attempt: number, received = 0) => ({
-  phase: Phase.SHORT,
-  attempt,
-  received,
-  closedUnixMs: T0 + 9000,
-})
 const notAdmitted = (reason: string, message = '') =>
   model([
     condition('Ready', 'False', reason, message),
@@ -283,159 +239,6 @@ describe('failing nodes', () => {
     const campaigns = [reconciled({ hub })]
     expect(summarize({ campaigns })).toEqual(['Info PodPending FederatedRound'])
     expect(summarize({ campaigns, now: NOW + 180_000 })).toEqual(['Warning PodPending FederatedRound'])
-  })
-})
-
-describe('the hub', () => {
-  const away = model([condition('Admitted', 'Unknown', 'HubUnreachable')], {
-    agents: [{ node: 'a', version: 1, reason: 'ModelUnusable', message: 'stale' }],
-  })
-
-  it('is one finding for 200 campaigns, and each of them leads to it', () => {
-    const one = reconciled(HUB_AWAY)
-    const campaigns = Array.from({ length: 200 }, (_, index) => ({
-      ...one,
-      metadata: metadata(`run-${index}`),
-    }))
-    const findings = diagnose(fleet({ campaigns, models: [away] }))
-    expect(findings).toMatchObject([
-      { reason: 'HubUnreachable', object: { kind: 'Hub' }, affected: { length: 201 } },
-    ])
-    expect(findingsFor(findings, { kind: 'FederatedRound', namespace: 'city', name: 'run-7' })).toEqual(
-      findings,
-    )
-  })
-
-  const crashed = (reason: string) =>
-    systemPod('hub', {
-      containerStatuses: [
-        {
-          state: { waiting: { reason: 'CrashLoopBackOff' } },
-          lastState: { terminated: { reason, exitCode: 137 } },
-        },
-      ],
-    })
-  const pending = systemPod('hub', {
-    conditions: [{ type: 'PodScheduled', status: 'False', message: 'unbound claim' }],
-  })
-
-  it.each([
-    ['crashes', [crashed('Error')], /CrashLoopBackOff.*exit code 137.*-n fl .*--previous/],
-    ['runs out of memory', [crashed('OOMKilled')], /hub\.resources\.limits\.memory/],
-    ['cannot be scheduled', [pending], /cannot be scheduled: unbound claim/],
-    ['is missing', [], /has no pod.*describe statefulset -n fl/],
-    ['is Ready', [systemPod('hub')], /network policies/],
-  ])('is explained by its pod, which %s', (_, hubs, expected) => {
-    const findings = diagnose(
-      fleet({ models: [away], system: system({ pods: [...hubs, systemPod('operator')] }) }),
-    )
-    expect(findings.map(({ detail, next, command }) => [detail, next, command].join(' '))).toEqual([
-      expect.stringMatching(expected),
-    ])
-  })
-
-  it('is known to have no pod if the operator has none either', () => {
-    const findings = diagnose(fleet({ models: [away], system: system({ pods: [] }, -60) }))
-    expect(findings.find(({ object }) => object.kind === 'Hub')?.command).toContain('describe statefulset')
-  })
-
-  it('does not hide offline nodes as the cause of a waiting campaign', () => {
-    const nodes = [aNode('a'), aNode('b', { ready: 'Unknown' }), aNode('c', { ready: 'Unknown' })]
-    const changes = {
-      campaigns: [reconciled({ ...HUB_AWAY, nodes })],
-      profiles: [profile({ readyNodes: 1 })],
-    }
-    expect(summarize(changes)).toContain('Critical NodesNotReady DeviceProfile > digits NotEnoughNodes')
-  })
-
-  it('is known to be down before any status says so', () => {
-    const pods = [crashed('Error'), systemPod('operator')]
-    expect(summarize({ models: [model(HEALTHY)], system: system({ pods }) })).toEqual([
-      'Critical HubUnreachable Hub > digits StatusStale',
-    ])
-  })
-
-  it("has one finding for a full disk, apart from an edge controller's", () => {
-    const full = reconciled(inRound({}, { reason: 'DiskFull', message: '0 MiB free' }))
-    const zoned = campaign(
-      { conditions: [condition('ControllersAvailable', 'False', 'DiskFull')] },
-      {},
-      'zoned',
-    )
-    const models = [model([...HEALTHY, condition('StorageAvailable', 'False', 'VolumeAlmostFull')])]
-    expect(summarize({ models })).toEqual(['Warning VolumeAlmostFull Hub > digits VolumeAlmostFull'])
-    expect(summarize({ campaigns: [full, zoned], models })).toEqual([
-      'Critical DiskFull Hub > digits VolumeAlmostFull > digits DiskFull',
-      'Critical DiskFull FederatedRound',
-    ])
-  })
-})
-
-describe('the operator', () => {
-  const running = reconciled(inRound({}))
-  const unseen: Campaign = { ...campaign(), status: { observedGeneration: -1 } }
-  const later = NOW + 300_000
-
-  it.each([
-    ['its lease has expired', system({}, -60), true],
-    ['it has no pod, before the lease expires', system({ pods: [systemPod('hub')] }, 0), true],
-    [
-      'it never started',
-      system({ lease: undefined, pods: [systemPod('hub'), systemPod('operator', {})] }),
-      true,
-    ],
-    ['a renewal is late', system({}, 0), false],
-    ['it runs outside the cluster', system({ pods: [] }), false],
-    ['the lease was read a while ago', system({ readAt: T0 - 59_000 }, -60), false],
-  ])('when %s', (_, state, isDown) => {
-    const expected = isDown ? ['Critical OperatorDown Operator > digits StatusStale'] : []
-    expect(summarize({ campaigns: [running], profiles: [], system: state })).toEqual(expected)
-  })
-
-  it('is up for a user who may read its pod but not its lease', () => {
-    expect(getSystemHealth(fleet({ system: system({ lease: undefined }) }), []).operator).toBe('Up')
-  })
-
-  it('is suspected from an ignored object if the lease cannot be read', () => {
-    expect(summarize({ campaigns: [unseen] })).toEqual(['Info NotReconciled FederatedRound'])
-    expect(summarize({ campaigns: [unseen], now: later })).toEqual([
-      'Critical OperatorDown Operator > digits NotReconciled',
-    ])
-    expect(summarize({ campaigns: [unseen], now: later, system: system({}, 320) })).toEqual([
-      'Warning NotReconciled FederatedRound',
-    ])
-  })
-
-  it("dates an ignored edit by the object's managed fields", () => {
-    const edited = (seconds: number) => ({
-      ...model(HEALTHY),
-      metadata: metadata('digits', {
-        generation: 2,
-        managedFields: [{ time: at(seconds) }, { time: at(319), subresource: 'status' }],
-      }),
-    })
-    expect(summarize({ models: [edited(310)], now: later })).toEqual(['Info NotReconciled EdgeModel'])
-    expect(summarize({ models: [edited(100)], now: later })[0]).toContain('OperatorDown')
-  })
-
-  it('is the cause of a stuck campaign if it is down', () => {
-    const changes = { campaigns: [running], profiles: [], now: later }
-    expect(summarize(changes)).toEqual(['Critical CampaignStuck FederatedRound'])
-    expect(summarize({ ...changes, system: system() })).toEqual([
-      'Critical OperatorDown Operator > digits CampaignStuck',
-    ])
-  })
-
-  it.each([
-    ['a later round', 2, 120, 240],
-    ['a long evaluation', 2, 3600, 3720],
-    ['the first round, which is compiled', 1, 120, 840],
-  ])('is not suspected during %s', (_, round, deadlineSeconds, dueSeconds) => {
-    const observed = inRound({}, { round, phase: Phase.EVALUATING })
-    const campaigns = [reconciled({ ...observed, campaign: aCampaign({ evaluation: { deadlineSeconds } }) })]
-    const isStuck = (seconds: number): boolean =>
-      summarize({ campaigns, now: T0 + seconds * 1000 }).includes('Critical CampaignStuck FederatedRound')
-    expect([isStuck(dueSeconds + 60), isStuck(dueSeconds + 80)]).toEqual([false, true])
   })
 })
 
