@@ -100,7 +100,7 @@ export const PERFORMANCE: Page = {
       text:
         'Headless Chromium with an empty cache, and a real API server, on the same cores. The benchmark writes the ' +
         'campaigns’ statuses, each with 50 problem nodes, and their full records. The overview opens as soon as the ' +
-        'command prints its address, while the records still load. Only the model page has an operator and a hub, ' +
+        'command prints its address, before the records have loaded. Only the model page has an operator and a hub, ' +
         'and no agent is connected.',
     },
     fleet: {

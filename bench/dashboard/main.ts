@@ -77,7 +77,7 @@ async function searchOverview(page: Page): Promise<void> {
   await page.locator('table[aria-label="Campaigns"] tbody tr:only-child', { hasText: name }).waitFor()
 }
 
-/** Each run restarts the command, so the records load while the page does. */
+/** Each run restarts the command, so nothing is cached. */
 async function measureOverview(browser: Browser, recordBytes: number): Promise<Row> {
   const seconds: number[] = []
   let bytes = 0

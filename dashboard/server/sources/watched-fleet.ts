@@ -26,6 +26,8 @@ import { type WatchContext, WatchedKind } from './watched-kind.ts'
 
 /** At most 1.3 MB, which parses without delaying a poll. */
 const RECORDS_PER_PAGE = 10
+/** Loading many records would compete for the CPU with the browser while it opens the first page. */
+const RECORDS = { pageSize: RECORDS_PER_PAGE, holdPagesMs: 2_500 }
 
 const CONSEQUENCES: Record<string, string> = {
   FederatedRound: 'Running campaigns are not shown.',
@@ -63,7 +65,7 @@ export class WatchedFleet implements AsyncDisposable {
       else this.#seen.add(object)
     })
     this.settled = Promise.all(this.#main.map(({ settled }) => settled)).then(() => {
-      this.#records = new WatchedKind(context, campaignRecords, { pageSize: RECORDS_PER_PAGE })
+      this.#records = new WatchedKind(context, campaignRecords, RECORDS)
       this.#records.subscribe(({ object: { spec } }) =>
         this.#seen.forget(spec.campaign.uid, spec.roundCounts.finished),
       )

@@ -2,6 +2,7 @@
 import { Registry } from 'prom-client'
 import type { Metadata } from '#insights/snapshot.ts'
 import type { Clock } from '#lib/clock.ts'
+import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { KubeClient, Selection } from '#operator/kube/api.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import { ApiError } from '#operator/kube/errors.ts'
@@ -29,6 +30,8 @@ export interface WatchContext {
 
 export interface WatchOptions extends Pick<Selection, 'fieldSelector'> {
   readonly pageSize?: number
+  /** Further pages of a list wait until this long after the start. */
+  readonly holdPagesMs?: number
 }
 
 export class WatchedKind<T extends KubeObject> {
@@ -44,14 +47,14 @@ export class WatchedKind<T extends KubeObject> {
 
   constructor(context: WatchContext, type: ResourceType<T>, options: WatchOptions = {}) {
     const { client, clock, random, namespace, watchSeconds = TIMING.serverTimeoutSeconds } = context
-    const { fieldSelector, pageSize = 500 } = options
+    const { fieldSelector, pageSize = 500, holdPagesMs = 0 } = options
     this.type = type
     this.#context = context
     this.#lastContactAt = clock.now()
     this.settled = new Promise((resolve) => (this.#settle = resolve))
     this.#informer = startInformer({
       ...{ type, namespace, fieldSelector, clock, random, log: SILENT },
-      client: this.#observe(client),
+      client: this.#observe(client, clock.now() + holdPagesMs),
       metrics: createKubeMetrics(new Registry()),
       timing: { ...TIMING, pageSize, serverTimeoutSeconds: watchSeconds },
       transform: trim,
@@ -93,10 +96,16 @@ export class WatchedKind<T extends KubeObject> {
     return this.#informer.stop()
   }
 
-  #observe(client: KubeClient): KubeClient {
+  #observe(client: KubeClient, holdPagesUntil: number): KubeClient {
+    const { clock } = this.#context
     return {
       ...client,
-      list: (type, options) => this.#track(client.list(type, options), false),
+      list: async (type, options) => {
+        const holdMs = holdPagesUntil - clock.now()
+        if (holdMs > 0 && options?.continueToken && options.signal)
+          await sleepUnlessAborted(holdMs, options.signal, clock)
+        return await this.#track(client.list(type, options), false)
+      },
       watch: async (type, options) => {
         const stream = await this.#track(client.watch(type, options), true)
         return { close: () => stream.close(), next: () => this.#track(stream.next(), true) }
