@@ -8,6 +8,7 @@ import { collectionPath } from '#operator/kube/paths.ts'
 import { createTransport } from '#operator/kube/transport.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { type ConnectionFlags, loadConnection, USER_AGENT } from './connection.ts'
+import { readServerTime } from './server-time.ts'
 
 export interface ReaderFlags extends ConnectionFlags {
   /** In seconds; 0 waits forever. */
@@ -69,18 +70,9 @@ export class ClusterReader implements Disposable {
     return ifAvailable(this.#explainFailure(names, type, namespace))
   }
 
-  /** The API server's clock. On a laptop whose clock is wrong, a healthy lease would look expired. */
   async readTime(): Promise<number | undefined> {
     const transport = createTransport(this.#config, USER_AGENT)
-    try {
-      const response = await transport.stream({ method: 'GET', path: '/version', timeoutMs: this.#timeoutMs })
-      response.destroy()
-      return Date.parse(response.headers.date ?? '') || undefined
-    } catch {
-      return undefined
-    } finally {
-      transport.close()
-    }
+    return await readServerTime(transport, this.#timeoutMs).finally(() => transport.close())
   }
 
   async #explainFailure<T>(

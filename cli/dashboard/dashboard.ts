@@ -14,6 +14,7 @@ import { createTransport, type Transport } from '#operator/kube/transport.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'
 import { createDetailReader } from '#operator/runtime/detail-reader.ts'
 import { type ConnectionFlags, USER_AGENT } from '../cluster/connection.ts'
+import { readServerTime } from '../cluster/server-time.ts'
 import { readSystem } from '../cluster/system.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { print } from '../output/print.ts'
@@ -63,15 +64,7 @@ async function readInstallation(
   now: () => number,
 ): Promise<Installation> {
   const system = await readSystem(client)
-  const serverTime = await readServerTime(transport)
+  const serverTime = await readServerTime(transport, TIMEOUT_MS)
   const readAt = serverTime ?? now()
   return { system: { ...system, readAt }, clockOffsetMs: readAt - now() }
-}
-
-/** On a laptop whose clock is wrong, a healthy lease would look expired. */
-async function readServerTime(transport: Transport): Promise<number | undefined> {
-  const response = await transport
-    .stream({ method: 'GET', path: '/version', timeoutMs: TIMEOUT_MS })
-    .catch(() => undefined)
-  return Date.parse(response?.resume().headers.date ?? '') || undefined
 }
