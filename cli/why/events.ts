@@ -1,25 +1,9 @@
 // Reads recent Warning events. They show what no condition does, such as a write that failed.
-import { type KubeObject, resourceType } from '#operator/kube/types.ts'
+import { coreEvents, getEventTime } from '#operator/kube/core-events.ts'
 import type { ClusterReader } from '../cluster/reader.ts'
 import type { Explanation, Warning } from './explanation.ts'
 
 const MAX_EVENTS = 3
-
-interface CoreEvent extends KubeObject {
-  reason?: string
-  message?: string
-  eventTime?: string | null
-  lastTimestamp?: string | null
-  series?: { lastObservedTime?: string }
-}
-
-/** The role `view` covers events in the core group on every Kubernetes release. */
-const coreEvents = resourceType<CoreEvent>({
-  apiVersion: 'v1',
-  kind: 'Event',
-  plural: 'events',
-  namespaced: true,
-})
 
 /** Newest first. Empty if the user may not read events. */
 export async function readWarnings(
@@ -31,9 +15,11 @@ export async function readWarnings(
       if (uid === undefined) return []
       const fieldSelector = `type=Warning,involvedObject.uid=${uid}`
       const { items } = await reader.listIfAvailable(coreEvents, { namespace, fieldSelector })
-      return items.map(({ reason = '', message = '', series, eventTime, lastTimestamp, metadata }) => ({
-        ...{ object: { kind, namespace, name }, reason, message },
-        time: series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? '',
+      return items.map((event) => ({
+        object: { kind, namespace, name },
+        reason: event.reason ?? '',
+        message: event.message ?? '',
+        time: getEventTime(event),
       }))
     }),
   )
