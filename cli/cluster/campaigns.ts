@@ -3,6 +3,7 @@ import { shortenUid } from '#crds/campaign-record/identity.ts'
 import { GROUP } from '#crds/common/names.ts'
 import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
 import { federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { formatList } from '../output/findings.ts'
 import { printNote } from '../output/print.ts'
 import { suggestNames } from './close-matches.ts'
 import type { ClusterReader } from './reader.ts'
@@ -99,9 +100,9 @@ export function listNamed(sources: readonly CampaignSource[], name: string): Cam
 }
 
 function formatRuns(sources: readonly CampaignSource[]): string {
-  const runs = sources.slice(0, 5).map((source) => {
+  const runs = sources.map((source) => {
     const { name, uid, createdAt } = identifyCampaign(source)
     return `${name}@${shortenUid(uid)} (${createdAt})`
   })
-  return runs.join(', ') + (sources.length > runs.length ? ` and ${sources.length - runs.length} more` : '')
+  return formatList(runs, 5)
 }

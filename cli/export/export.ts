@@ -2,6 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { createSend } from '#federation/storage/http/client.ts'
 import { type CampaignSource, identifyCampaign, pairCampaigns } from '#insights/campaign-source.ts'
+import { countOf } from '#insights/diagnosis/symptom.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { campaignRecords, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { findCampaigns } from '../cluster/campaigns.ts'
@@ -10,7 +11,7 @@ import type { Dependencies } from '../dependencies.ts'
 import { print, printNote } from '../output/print.ts'
 import { readConnection } from './mlflow/connection.ts'
 import { exportRecords, type ExportSummary } from './mlflow/export-records.ts'
-import { countOf, listExamples } from './mlflow/format.ts'
+import { listExamples } from './mlflow/format.ts'
 import { createCall } from './mlflow/transport.ts'
 
 /** A record has up to 128 KiB, and each page must arrive within the request timeout. */

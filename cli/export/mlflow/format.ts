@@ -1,12 +1,12 @@
 // The messages of an export to MLflow.
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
+import { countOf } from '#insights/diagnosis/symptom.ts'
+import { formatList } from '../../output/findings.ts'
 import type { Limits } from './limits.ts'
 import { CHANGED_PREFIX, type SyncReport } from './sync.ts'
 
 const MAX_EXAMPLES = 5
 const MAX_EXAMPLE_LENGTH = 120
-
-export const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 export function describeExport({ result, runId, points }: SyncReport, record: CampaignRecordSpec): string {
   switch (result) {
@@ -43,8 +43,7 @@ export function listNotes({ result, changedParams, duplicates }: SyncReport, lim
 }
 
 export function listExamples(items: readonly string[]): string {
-  const shown = items
-    .slice(0, MAX_EXAMPLES)
-    .map((item) => (item.length > MAX_EXAMPLE_LENGTH ? `${item.slice(0, MAX_EXAMPLE_LENGTH)}…` : item))
-  return shown.join(', ') + (items.length > shown.length ? ` and ${items.length - shown.length} more` : '')
+  const shorten = (item: string): string =>
+    item.length > MAX_EXAMPLE_LENGTH ? `${item.slice(0, MAX_EXAMPLE_LENGTH)}…` : item
+  return formatList(items.map(shorten), MAX_EXAMPLES)
 }

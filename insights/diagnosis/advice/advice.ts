@@ -33,6 +33,7 @@ export const info = withSeverity('Info')
 export const HUB_LOG = 'kubectl logs -n {system} statefulset/tributary-hub --tail=50'
 export const OPERATOR_LOG = 'kubectl logs -n {system} deployment/tributary-operator --tail=50'
 export const DESCRIBE_NODE = 'kubectl describe node {node}'
+export const VERSIONS = 'kubectl tributary versions -n {namespace} {name}'
 export const LIST_NODES = 'kubectl get nodes --show-labels'
 
 /** Returns undefined for a reason that this release does not know. */

@@ -1,11 +1,10 @@
 // Advice for each condition reason of an EdgeModel.
 import type { REASONS } from '#crds/reasons.ts'
-import { type AdviceTable, critical, HUB_LOG, info, LIST_NODES, warning } from './advice.ts'
+import { type AdviceTable, critical, HUB_LOG, info, LIST_NODES, VERSIONS, warning } from './advice.ts'
 import { HUB_ADVICE } from './hub.ts'
 
 export const DESCRIBE_MODEL = 'kubectl describe em -n {namespace} {name}'
 const EDIT = 'kubectl edit em -n {namespace} {name}'
-const VERSIONS = 'kubectl tributary versions -n {namespace} {name}'
 const rollout = (action: string): string => `kubectl tributary rollout ${action} -n {namespace} {name}`
 /** A command that changes something is offered only where the next step has no condition. */
 const SHOW_ROLLOUT = rollout('status --watch=false')

@@ -1,5 +1,5 @@
 // Advice for the reasons in status.participants and status.agents. {node} is the first node with the reason.
-import { type Advice, DESCRIBE_NODE, HUB_LOG, info, warning } from './advice.ts'
+import { type Advice, DESCRIBE_NODE, HUB_LOG, info, VERSIONS, warning } from './advice.ts'
 import { DESCRIBE_CAMPAIGN } from './campaigns.ts'
 
 const ON_NODE = '--field-selector spec.nodeName={node}'
@@ -136,7 +136,7 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
 
 const BAD_VERSION = [
   "Check the chart's agent.resources.limits.memory, or return to the previous version with rollout undo.",
-  'kubectl tributary versions -n {namespace} {name}',
+  VERSIONS,
 ] as const
 const agentProblem = (cause: string): Advice => warning(cause, "Read the agent's log.", AGENT_LOG)
 
