@@ -47,7 +47,7 @@ export class SimulationSource implements Source {
   }
 
   describe(): ReturnType<Source['describe']> {
-    // The latest of the campaigns' clocks, so that no event lies in the future.
+    // Each campaign restarts the virtual clock. Use the maximum, so that no event has a future timestamp.
     const times = [...this.#started.values()].map(({ now }) => now())
     const virtualNow = times.length > 0 ? Math.max(...times) : undefined
     return { mode: 'simulation', title: this.#folder.title, notices: [NOTICE], virtualNow }
