@@ -1,7 +1,6 @@
 // spec.rollout and status.rollout of an EdgeModel. The hub parses the operator's requests with this schema too.
 import { z } from 'zod'
-import { CronSchedule } from '../common/cron.ts'
-import { TimeZone } from '../device-profile/data-time.ts'
+import { TimeWindow } from '../common/time-window.ts'
 import { LabelSelector } from '../common/kubernetes.ts'
 import { CONTRADICTIONS, REQUESTS } from './rollout-requests.ts'
 import { rule, seconds, validations } from '../common/rules.ts'
@@ -88,14 +87,6 @@ const Gate = z
   )
 export type Gate = z.output<typeof Gate>
 
-const Window = z.object({
-  schedule: CronSchedule.describe(
-    'When the window opens, in CronJob syntax: five fields, or a descriptor such as @daily.',
-  ),
-  durationSeconds: seconds(60, 604800).describe('How long it stays open.'),
-  timeZone: TimeZone.default('UTC').describe('IANA time zone of the schedule, such as Europe/Vienna.'),
-})
-
 const AT_ONCE = { nodes: '100%', minReadySeconds: 0, shadowPercent: 0 }
 
 export const Rollout = z
@@ -144,7 +135,7 @@ export const Rollout = z
         'Seconds until an unfinished step is reported as stalled. It continues if results still arrive.',
       ),
     windows: z
-      .array(Window)
+      .array(TimeWindow)
       .max(8)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'atomic' })

@@ -7,7 +7,7 @@ import type { Rules } from './rules.ts'
 import { buildRolloutState } from './status.ts'
 import { getInstalledVersion, isBlocked, type FleetNode } from './planner/step-nodes.ts'
 import { getMaxConcurrent, selectNodesToNotify, type NotifyOptions } from './concurrency.ts'
-import { findWindow, type SwitchWindow } from './windows.ts'
+import { findWindow, type TimeWindow } from '#lib/cron/windows.ts'
 import type { SwitchPolicy } from './target.ts'
 
 export interface Decision {
@@ -19,7 +19,7 @@ export interface Decision {
   readonly behind: ReadonlySet<string>
   /** The subset of `behind` that is sent the stable version now. The rest keep their current version. */
   readonly catchingUp: ReadonlySet<string>
-  readonly switchTime: SwitchWindow | undefined
+  readonly switchTime: TimeWindow | undefined
   readonly state: RolloutState
 }
 

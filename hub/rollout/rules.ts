@@ -6,7 +6,7 @@ import { validateCronRule } from '#lib/cron/cron.ts'
 import type { Gate } from './gates/gates.ts'
 import type { RolloutSpec } from './planner/types.ts'
 import type { CountOrPercent } from './planner/step-nodes.ts'
-import type { WindowRule } from './windows.ts'
+import type { WindowRule } from '#lib/cron/windows.ts'
 
 /** The fraction of requests that may exceed a p95 latency limit. */
 const ABOVE_P95 = 0.05

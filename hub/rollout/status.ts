@@ -6,7 +6,7 @@ import { formatNodes, formatList, type Plan } from './planner/types.ts'
 import { isAhead, findPreviousStable, listQueuedVersions } from './planner/progress.ts'
 import type { Rules } from './rules.ts'
 import { getInstalledVersion, type FleetNode } from './planner/step-nodes.ts'
-import type { SwitchWindow } from './windows.ts'
+import type { TimeWindow } from '#lib/cron/windows.ts'
 
 /** Reported until the first reconcile. The operator would mistake a missing status for an older hub release. */
 export const INITIAL_STATE = RolloutState.fromPartial({})
@@ -24,7 +24,7 @@ export interface StatusInput {
   readonly nodes: readonly FleetNode[]
   /** Nodes below the stable version. */
   readonly behind: readonly FleetNode[]
-  readonly switchTime: SwitchWindow | undefined
+  readonly switchTime: TimeWindow | undefined
   readonly isWindowOpen: boolean
   readonly fleet: Pick<FleetView, 'getPreparedVersion' | 'canDeferSwitch'>
 }

@@ -2,7 +2,7 @@
 import type { RolloutState, SwitchRules } from '#federation/wire/generated/tributary.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import type { SwitchWindow } from './windows.ts'
+import type { TimeWindow } from '#lib/cron/windows.ts'
 
 export interface NodeTarget {
   readonly version: VersionRecord
@@ -17,7 +17,7 @@ export interface SwitchPolicy {
   readonly slowerThanSeconds: number
   readonly comparedPercent: number
   readonly shadowPercent: number
-  readonly switchTime: SwitchWindow | undefined
+  readonly switchTime: TimeWindow | undefined
   readonly confirm: boolean
   readonly candidate?: boolean
   /** Increases with each retry. */
