@@ -606,6 +606,18 @@ export interface TierReport {
   problemMessage: string;
   /** nodes that have not failed but will send nothing more in this attempt */
   givenUp: string[];
+  /** absent: nothing, or a controller of 0.2.0 or older */
+  transferred?: Transferred | undefined;
+}
+
+/** By node, the bytes that a controller has exchanged with it since the previous report. See NodeFacts.usage. */
+export interface Transferred {
+  bytes: { [key: string]: number };
+}
+
+export interface Transferred_BytesEntry {
+  key: string;
+  value: number;
 }
 
 export interface TierAssignment {
@@ -680,7 +692,11 @@ export interface RoundBasis {
   /** the zone's nodes that cannot reach the controller and reported a training failure to the parent */
   failed: string[];
   /** see TrainAssignment */
-  bestRound?: number | undefined;
+  bestRound?:
+    | number
+    | undefined;
+  /** All zones together have RoundPlan.enough_updates, so deliver now. Controllers of 0.2.0 and older wait as usual. */
+  hasEnough?: boolean | undefined;
 }
 
 export interface MergedRound {
@@ -719,7 +735,11 @@ export interface Member {
   steps: number;
   loss: number;
   /** Euclidean norm of the update; not part of the offer's digest */
-  norm?: number | undefined;
+  norm?:
+    | number
+    | undefined;
+  /** from assignment until the controller accepted the update; not part of the digest */
+  seconds?: number | undefined;
 }
 
 export interface OfferAnswer {
@@ -735,7 +755,18 @@ export interface AgentReport {
   softwareVersion: string;
   models: ServedModel[];
   /** absent: unchanged on this stream, or the agent does not support uploads */
-  stored?: StoredVersions | undefined;
+  stored?:
+    | StoredVersions
+    | undefined;
+  /** absent: the node has no battery, or a fetcher of 0.2.0 or older */
+  power?: Power | undefined;
+}
+
+/** The state of a node that has a battery or a UPS. */
+export interface Power {
+  onMains: boolean;
+  /** 0 to 100; absent: the battery does not report it */
+  chargePercent?: number | undefined;
 }
 
 /** The signed manifests (DSSE envelopes) of the versions on the node's disk. */
@@ -1032,6 +1063,7 @@ export const Change_Kind = {
   MODEL: "MODEL",
   CAMPAIGN: "CAMPAIGN",
   PROFILE: "PROFILE",
+  PLANNING: "PLANNING",
 } as const;
 
 export type Change_Kind = typeof Change_Kind[keyof typeof Change_Kind];
@@ -1041,6 +1073,7 @@ export namespace Change_Kind {
   export type MODEL = typeof Change_Kind.MODEL;
   export type CAMPAIGN = typeof Change_Kind.CAMPAIGN;
   export type PROFILE = typeof Change_Kind.PROFILE;
+  export type PLANNING = typeof Change_Kind.PLANNING;
 }
 
 export function change_KindFromJSON(object: any): Change_Kind {
@@ -1057,6 +1090,9 @@ export function change_KindFromJSON(object: any): Change_Kind {
     case 3:
     case "PROFILE":
       return Change_Kind.PROFILE;
+    case 4:
+    case "PLANNING":
+      return Change_Kind.PLANNING;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum Change_Kind");
   }
@@ -1072,6 +1108,8 @@ export function change_KindToNumber(object: Change_Kind): number {
       return 2;
     case Change_Kind.PROFILE:
       return 3;
+    case Change_Kind.PLANNING:
+      return 4;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum Change_Kind");
   }
@@ -1189,6 +1227,7 @@ export interface CollectorProblem {
 }
 
 export interface StateRequest {
+  /** PLANNING takes a campaign's UID, known or not; hubs of 0.2.0 and older reject it */
   kind: Change_Kind;
   uid: string;
   /** the state version that the operator has; empty: none */
@@ -1222,7 +1261,71 @@ export interface StateChanges {
     | ModelState
     | undefined;
   /** current.participants is empty if the attempt is unchanged since the requested version */
-  campaign: CampaignState | undefined;
+  campaign:
+    | CampaignState
+    | undefined;
+  /** set instead of both for kind PLANNING; `nodes` lists only those that changed */
+  planning?: PlanningState | undefined;
+}
+
+/** What the operator needs to select a campaign's participants. Watch announces no changes of power or usage. */
+export interface PlanningState {
+  /** every node of the cluster about which the hub knows any of these facts */
+  nodes: NodeFacts[];
+  /** absent until the campaign's model is compiled */
+  sizes?: CampaignSizes | undefined;
+}
+
+export interface NodeFacts {
+  node: string;
+  /** the last report; absent: no battery, or unknown */
+  power?:
+    | Power
+    | undefined;
+  /**
+   * The bodies of all blobs and updates that the node exchanged with the hub or an edge controller, for any campaign
+   * or model, oldest first. At most 25 entries; some may have expired.
+   */
+  usage: UsedBytes[];
+  /** absent: not asked in a finished attempt, or no CampaignPlan.tracks_nodes */
+  history?: NodeHistory | undefined;
+}
+
+/** The bytes of one hour. */
+export interface UsedBytes {
+  bytes: number;
+  /** 24 h after the end of that hour */
+  expiresUnixMs: number;
+}
+
+/** A node's part in one campaign. It changes only when an attempt ends. */
+export interface NodeHistory {
+  /** The last three times from assignment to acceptance, oldest first. A missed deadline counts as at least the deadline. */
+  seconds: number[];
+  /** of its latest update; absent: none yet, or a container trainer reported none */
+  loss?:
+    | number
+    | undefined;
+  /** of its latest update; 0: none yet */
+  samples: number;
+  /** the last round that selected it */
+  askedRound: number;
+  /** the round that its latest update was trained from; 0: none yet */
+  updateRound: number;
+  /** The longest time after which it was cut off since its last entry in `seconds`; it needs more. 0: not cut off. */
+  cutOffSeconds: number;
+}
+
+/** Sizes before any codec. */
+export interface CampaignSizes {
+  /** the float32 parameters that a node downloads for a round */
+  parameterBytes: number;
+  /** a float32 update, including the strategy's extra vectors */
+  updateBytes: number;
+  /** graphs and frozen weights, which a node downloads once */
+  graphBytes: number;
+  /** what else a node downloads in every round: SCAFFOLD's control variate */
+  stateBytes: number;
 }
 
 export interface Plan {
@@ -1656,7 +1759,11 @@ export interface CampaignPlan {
     | string
     | undefined;
   /** the memory that training must fit into, as of compilation; absent: any */
-  podLimitBytes?: number | undefined;
+  podLimitBytes?:
+    | number
+    | undefined;
+  /** keep a NodeHistory of each selected node; may change */
+  tracksNodes?: boolean | undefined;
 }
 
 /** A campaign that does not train. Its only round collects evaluations instead of updates. */
@@ -1752,6 +1859,11 @@ export interface RoundPlan {
   rounds: number;
   /** number of eligible nodes, Ready or not */
   population: number;
+  /**
+   * The round closes once it has this many updates, and the other participants are cut off. At least minimum_updates.
+   * Absent: it waits for all. Not with FedBuff or a Task.
+   */
+  enoughUpdates?: number | undefined;
 }
 
 export interface CampaignState {
@@ -2057,7 +2169,15 @@ export interface RoundState {
     | string
     | undefined;
   /** the round is finished, and fewer than half of its evaluators reported */
-  partlyEvaluated?: boolean | undefined;
+  partlyEvaluated?:
+    | boolean
+    | undefined;
+  /** see RoundPlan; `wanted` is then at most this */
+  enoughUpdates?:
+    | number
+    | undefined;
+  /** participants that were still working when the round had enough updates */
+  cutOff?: number | undefined;
 }
 
 export const RoundState_Phase = {
@@ -2170,7 +2290,11 @@ export interface ParticipantState {
    * Set only by the hub: the number of rounds opened since the node was last selected. 0: selected in the current
    * round. Capped at the number of rounds that the hub remembers.
    */
-  idleRounds?: number | undefined;
+  idleRounds?:
+    | number
+    | undefined;
+  /** the round had enough updates without this node, which is neither late nor failed */
+  cutOff?: boolean | undefined;
 }
 
 export interface PublishRequest {
@@ -6162,7 +6286,15 @@ export const MemberDropped: MessageFns<MemberDropped> = {
 };
 
 function createBaseTierReport(): TierReport {
-  return { round: 0, attempt: 0, participants: [], problemReason: "", problemMessage: "", givenUp: [] };
+  return {
+    round: 0,
+    attempt: 0,
+    participants: [],
+    problemReason: "",
+    problemMessage: "",
+    givenUp: [],
+    transferred: undefined,
+  };
 }
 
 export const TierReport: MessageFns<TierReport> = {
@@ -6184,6 +6316,9 @@ export const TierReport: MessageFns<TierReport> = {
     }
     for (const v of message.givenUp) {
       writer.uint32(50).string(v!);
+    }
+    if (message.transferred !== undefined) {
+      Transferred.encode(message.transferred, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -6249,6 +6384,14 @@ export const TierReport: MessageFns<TierReport> = {
             message.givenUp.push(reader.string());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.transferred = Transferred.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6272,6 +6415,142 @@ export const TierReport: MessageFns<TierReport> = {
     message.problemReason = object.problemReason ?? "";
     message.problemMessage = object.problemMessage ?? "";
     message.givenUp = object.givenUp?.map((e) => e) || [];
+    message.transferred = (object.transferred !== undefined && object.transferred !== null)
+      ? Transferred.fromPartial(object.transferred)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseTransferred(): Transferred {
+  return { bytes: {} };
+}
+
+export const Transferred: MessageFns<Transferred> = {
+  encode(message: Transferred, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    globalThis.Object.entries(message.bytes).forEach(([key, value]: [string, number]) => {
+      Transferred_BytesEntry.encode({ key: key as any, value }, writer.uint32(10).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Transferred {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTransferred();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            const entry1 = Transferred_BytesEntry.decode(reader, reader.uint32());
+            if (entry1.value !== undefined) {
+              message.bytes[entry1.key] = entry1.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Transferred>): Transferred {
+    return Transferred.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Transferred>): Transferred {
+    const message = createBaseTransferred();
+    message.bytes = (globalThis.Object.entries(object.bytes ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseTransferred_BytesEntry(): Transferred_BytesEntry {
+  return { key: "", value: 0 };
+}
+
+export const Transferred_BytesEntry: MessageFns<Transferred_BytesEntry> = {
+  encode(message: Transferred_BytesEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(16).uint64(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Transferred_BytesEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTransferred_BytesEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.value = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Transferred_BytesEntry>): Transferred_BytesEntry {
+    return Transferred_BytesEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Transferred_BytesEntry>): Transferred_BytesEntry {
+    const message = createBaseTransferred_BytesEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
     return message;
   },
 };
@@ -6812,6 +7091,7 @@ function createBaseRoundBasis(): RoundBasis {
     counted: [],
     failed: [],
     bestRound: undefined,
+    hasEnough: undefined,
   };
 }
 
@@ -6840,6 +7120,9 @@ export const RoundBasis: MessageFns<RoundBasis> = {
     }
     if (message.bestRound !== undefined) {
       writer.uint32(64).uint32(message.bestRound);
+    }
+    if (message.hasEnough !== undefined) {
+      writer.uint32(72).bool(message.hasEnough);
     }
     return writer;
   },
@@ -6921,6 +7204,14 @@ export const RoundBasis: MessageFns<RoundBasis> = {
             message.bestRound = reader.uint32();
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.hasEnough = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6948,6 +7239,7 @@ export const RoundBasis: MessageFns<RoundBasis> = {
     message.counted = object.counted?.map((e) => e) || [];
     message.failed = object.failed?.map((e) => e) || [];
     message.bestRound = object.bestRound ?? undefined;
+    message.hasEnough = object.hasEnough ?? undefined;
     return message;
   },
 };
@@ -7235,7 +7527,7 @@ export const IntermediateOffer: MessageFns<IntermediateOffer> = {
 };
 
 function createBaseMember(): Member {
-  return { node: "", digest: "", samples: 0, steps: 0, loss: 0, norm: undefined };
+  return { node: "", digest: "", samples: 0, steps: 0, loss: 0, norm: undefined, seconds: undefined };
 }
 
 export const Member: MessageFns<Member> = {
@@ -7257,6 +7549,9 @@ export const Member: MessageFns<Member> = {
     }
     if (message.norm !== undefined) {
       writer.uint32(49).double(message.norm);
+    }
+    if (message.seconds !== undefined) {
+      writer.uint32(57).double(message.seconds);
     }
     return writer;
   },
@@ -7322,6 +7617,14 @@ export const Member: MessageFns<Member> = {
             message.norm = reader.double();
             continue;
           }
+          case 7: {
+            if (tag !== 57) {
+              break;
+            }
+
+            message.seconds = reader.double();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7345,6 +7648,7 @@ export const Member: MessageFns<Member> = {
     message.steps = object.steps ?? 0;
     message.loss = object.loss ?? 0;
     message.norm = object.norm ?? undefined;
+    message.seconds = object.seconds ?? undefined;
     return message;
   },
 };
@@ -7429,7 +7733,7 @@ export const OfferAnswer: MessageFns<OfferAnswer> = {
 };
 
 function createBaseAgentReport(): AgentReport {
-  return { softwareVersion: "", models: [], stored: undefined };
+  return { softwareVersion: "", models: [], stored: undefined, power: undefined };
 }
 
 export const AgentReport: MessageFns<AgentReport> = {
@@ -7442,6 +7746,9 @@ export const AgentReport: MessageFns<AgentReport> = {
     }
     if (message.stored !== undefined) {
       StoredVersions.encode(message.stored, writer.uint32(26).fork()).join();
+    }
+    if (message.power !== undefined) {
+      Power.encode(message.power, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -7483,6 +7790,14 @@ export const AgentReport: MessageFns<AgentReport> = {
             message.stored = StoredVersions.decode(reader, reader.uint32());
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.power = Power.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7505,6 +7820,74 @@ export const AgentReport: MessageFns<AgentReport> = {
     message.stored = (object.stored !== undefined && object.stored !== null)
       ? StoredVersions.fromPartial(object.stored)
       : undefined;
+    message.power = (object.power !== undefined && object.power !== null) ? Power.fromPartial(object.power) : undefined;
+    return message;
+  },
+};
+
+function createBasePower(): Power {
+  return { onMains: false, chargePercent: undefined };
+}
+
+export const Power: MessageFns<Power> = {
+  encode(message: Power, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.onMains !== false) {
+      writer.uint32(8).bool(message.onMains);
+    }
+    if (message.chargePercent !== undefined) {
+      writer.uint32(16).uint32(message.chargePercent);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Power {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePower();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.onMains = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.chargePercent = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Power>): Power {
+    return Power.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Power>): Power {
+    const message = createBasePower();
+    message.onMains = object.onMains ?? false;
+    message.chargePercent = object.chargePercent ?? undefined;
     return message;
   },
 };
@@ -11549,7 +11932,7 @@ export const CampaignIdentity: MessageFns<CampaignIdentity> = {
 };
 
 function createBaseStateChanges(): StateChanges {
-  return { version: "", whole: false, gone: [], plan: "", model: undefined, campaign: undefined };
+  return { version: "", whole: false, gone: [], plan: "", model: undefined, campaign: undefined, planning: undefined };
 }
 
 export const StateChanges: MessageFns<StateChanges> = {
@@ -11571,6 +11954,9 @@ export const StateChanges: MessageFns<StateChanges> = {
     }
     if (message.campaign !== undefined) {
       CampaignState.encode(message.campaign, writer.uint32(50).fork()).join();
+    }
+    if (message.planning !== undefined) {
+      PlanningState.encode(message.planning, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -11636,6 +12022,14 @@ export const StateChanges: MessageFns<StateChanges> = {
             message.campaign = CampaignState.decode(reader, reader.uint32());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.planning = PlanningState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -11663,6 +12057,458 @@ export const StateChanges: MessageFns<StateChanges> = {
     message.campaign = (object.campaign !== undefined && object.campaign !== null)
       ? CampaignState.fromPartial(object.campaign)
       : undefined;
+    message.planning = (object.planning !== undefined && object.planning !== null)
+      ? PlanningState.fromPartial(object.planning)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePlanningState(): PlanningState {
+  return { nodes: [], sizes: undefined };
+}
+
+export const PlanningState: MessageFns<PlanningState> = {
+  encode(message: PlanningState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodes) {
+      NodeFacts.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.sizes !== undefined) {
+      CampaignSizes.encode(message.sizes, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PlanningState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePlanningState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodes.push(NodeFacts.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.sizes = CampaignSizes.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PlanningState>): PlanningState {
+    return PlanningState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PlanningState>): PlanningState {
+    const message = createBasePlanningState();
+    message.nodes = object.nodes?.map((e) => NodeFacts.fromPartial(e)) || [];
+    message.sizes = (object.sizes !== undefined && object.sizes !== null)
+      ? CampaignSizes.fromPartial(object.sizes)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseNodeFacts(): NodeFacts {
+  return { node: "", power: undefined, usage: [], history: undefined };
+}
+
+export const NodeFacts: MessageFns<NodeFacts> = {
+  encode(message: NodeFacts, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.power !== undefined) {
+      Power.encode(message.power, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.usage) {
+      UsedBytes.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.history !== undefined) {
+      NodeHistory.encode(message.history, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeFacts {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeFacts();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.power = Power.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.usage.push(UsedBytes.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.history = NodeHistory.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeFacts>): NodeFacts {
+    return NodeFacts.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeFacts>): NodeFacts {
+    const message = createBaseNodeFacts();
+    message.node = object.node ?? "";
+    message.power = (object.power !== undefined && object.power !== null) ? Power.fromPartial(object.power) : undefined;
+    message.usage = object.usage?.map((e) => UsedBytes.fromPartial(e)) || [];
+    message.history = (object.history !== undefined && object.history !== null)
+      ? NodeHistory.fromPartial(object.history)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseUsedBytes(): UsedBytes {
+  return { bytes: 0, expiresUnixMs: 0 };
+}
+
+export const UsedBytes: MessageFns<UsedBytes> = {
+  encode(message: UsedBytes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.bytes !== 0) {
+      writer.uint32(8).uint64(message.bytes);
+    }
+    if (message.expiresUnixMs !== 0) {
+      writer.uint32(16).int64(message.expiresUnixMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UsedBytes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUsedBytes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.bytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.expiresUnixMs = longToNumber(reader.int64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UsedBytes>): UsedBytes {
+    return UsedBytes.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UsedBytes>): UsedBytes {
+    const message = createBaseUsedBytes();
+    message.bytes = object.bytes ?? 0;
+    message.expiresUnixMs = object.expiresUnixMs ?? 0;
+    return message;
+  },
+};
+
+function createBaseNodeHistory(): NodeHistory {
+  return { seconds: [], loss: undefined, samples: 0, askedRound: 0, updateRound: 0, cutOffSeconds: 0 };
+}
+
+export const NodeHistory: MessageFns<NodeHistory> = {
+  encode(message: NodeHistory, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.seconds.length !== 0) {
+      writer.uint32(10).fork();
+      for (const v of message.seconds) {
+        writer.double(v);
+      }
+      writer.join();
+    }
+    if (message.loss !== undefined) {
+      writer.uint32(17).double(message.loss);
+    }
+    if (message.samples !== 0) {
+      writer.uint32(24).uint64(message.samples);
+    }
+    if (message.askedRound !== 0) {
+      writer.uint32(32).uint32(message.askedRound);
+    }
+    if (message.updateRound !== 0) {
+      writer.uint32(40).uint32(message.updateRound);
+    }
+    if (message.cutOffSeconds !== 0) {
+      writer.uint32(49).double(message.cutOffSeconds);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeHistory {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeHistory();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag === 9) {
+              message.seconds.push(reader.double());
+
+              continue;
+            }
+
+            if (tag === 10) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.seconds.push(reader.double());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.loss = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.samples = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.askedRound = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.updateRound = reader.uint32();
+            continue;
+          }
+          case 6: {
+            if (tag !== 49) {
+              break;
+            }
+
+            message.cutOffSeconds = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeHistory>): NodeHistory {
+    return NodeHistory.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeHistory>): NodeHistory {
+    const message = createBaseNodeHistory();
+    message.seconds = object.seconds?.map((e) => e) || [];
+    message.loss = object.loss ?? undefined;
+    message.samples = object.samples ?? 0;
+    message.askedRound = object.askedRound ?? 0;
+    message.updateRound = object.updateRound ?? 0;
+    message.cutOffSeconds = object.cutOffSeconds ?? 0;
+    return message;
+  },
+};
+
+function createBaseCampaignSizes(): CampaignSizes {
+  return { parameterBytes: 0, updateBytes: 0, graphBytes: 0, stateBytes: 0 };
+}
+
+export const CampaignSizes: MessageFns<CampaignSizes> = {
+  encode(message: CampaignSizes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.parameterBytes !== 0) {
+      writer.uint32(8).uint64(message.parameterBytes);
+    }
+    if (message.updateBytes !== 0) {
+      writer.uint32(16).uint64(message.updateBytes);
+    }
+    if (message.graphBytes !== 0) {
+      writer.uint32(24).uint64(message.graphBytes);
+    }
+    if (message.stateBytes !== 0) {
+      writer.uint32(32).uint64(message.stateBytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CampaignSizes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCampaignSizes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.parameterBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.updateBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.graphBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.stateBytes = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CampaignSizes>): CampaignSizes {
+    return CampaignSizes.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CampaignSizes>): CampaignSizes {
+    const message = createBaseCampaignSizes();
+    message.parameterBytes = object.parameterBytes ?? 0;
+    message.updateBytes = object.updateBytes ?? 0;
+    message.graphBytes = object.graphBytes ?? 0;
+    message.stateBytes = object.stateBytes ?? 0;
     return message;
   },
 };
@@ -14253,6 +15099,7 @@ function createBaseCampaignPlan(): CampaignPlan {
     task: undefined,
     bestBy: undefined,
     podLimitBytes: undefined,
+    tracksNodes: undefined,
   };
 }
 
@@ -14311,6 +15158,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.podLimitBytes !== undefined) {
       writer.uint32(144).uint64(message.podLimitBytes);
+    }
+    if (message.tracksNodes !== undefined) {
+      writer.uint32(152).bool(message.tracksNodes);
     }
     return writer;
   },
@@ -14472,6 +15322,14 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.podLimitBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 19: {
+            if (tag !== 152) {
+              break;
+            }
+
+            message.tracksNodes = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -14511,6 +15369,7 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     message.task = (object.task !== undefined && object.task !== null) ? Task.fromPartial(object.task) : undefined;
     message.bestBy = object.bestBy ?? undefined;
     message.podLimitBytes = object.podLimitBytes ?? undefined;
+    message.tracksNodes = object.tracksNodes ?? undefined;
     return message;
   },
 };
@@ -15177,7 +16036,16 @@ export const Participant: MessageFns<Participant> = {
 };
 
 function createBaseRoundPlan(): RoundPlan {
-  return { round: 0, attempt: 0, participants: [], minimumUpdates: 0, deadlineSeconds: 0, rounds: 0, population: 0 };
+  return {
+    round: 0,
+    attempt: 0,
+    participants: [],
+    minimumUpdates: 0,
+    deadlineSeconds: 0,
+    rounds: 0,
+    population: 0,
+    enoughUpdates: undefined,
+  };
 }
 
 export const RoundPlan: MessageFns<RoundPlan> = {
@@ -15202,6 +16070,9 @@ export const RoundPlan: MessageFns<RoundPlan> = {
     }
     if (message.population !== 0) {
       writer.uint32(56).uint32(message.population);
+    }
+    if (message.enoughUpdates !== undefined) {
+      writer.uint32(64).uint32(message.enoughUpdates);
     }
     return writer;
   },
@@ -15275,6 +16146,14 @@ export const RoundPlan: MessageFns<RoundPlan> = {
             message.population = reader.uint32();
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.enoughUpdates = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -15299,6 +16178,7 @@ export const RoundPlan: MessageFns<RoundPlan> = {
     message.deadlineSeconds = object.deadlineSeconds ?? 0;
     message.rounds = object.rounds ?? 0;
     message.population = object.population ?? 0;
+    message.enoughUpdates = object.enoughUpdates ?? undefined;
     return message;
   },
 };
@@ -17800,6 +18680,8 @@ function createBaseRoundState(): RoundState {
     details: undefined,
     noMetrics: undefined,
     partlyEvaluated: undefined,
+    enoughUpdates: undefined,
+    cutOff: undefined,
   };
 }
 
@@ -17867,6 +18749,12 @@ export const RoundState: MessageFns<RoundState> = {
     }
     if (message.partlyEvaluated !== undefined) {
       writer.uint32(168).bool(message.partlyEvaluated);
+    }
+    if (message.enoughUpdates !== undefined) {
+      writer.uint32(176).uint32(message.enoughUpdates);
+    }
+    if (message.cutOff !== undefined) {
+      writer.uint32(184).uint32(message.cutOff);
     }
     return writer;
   },
@@ -18055,6 +18943,22 @@ export const RoundState: MessageFns<RoundState> = {
             message.partlyEvaluated = reader.bool();
             continue;
           }
+          case 22: {
+            if (tag !== 176) {
+              break;
+            }
+
+            message.enoughUpdates = reader.uint32();
+            continue;
+          }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.cutOff = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18105,6 +19009,8 @@ export const RoundState: MessageFns<RoundState> = {
       : undefined;
     message.noMetrics = object.noMetrics ?? undefined;
     message.partlyEvaluated = object.partlyEvaluated ?? undefined;
+    message.enoughUpdates = object.enoughUpdates ?? undefined;
+    message.cutOff = object.cutOff ?? undefined;
     return message;
   },
 };
@@ -18259,6 +19165,7 @@ function createBaseParticipantState(): ParticipantState {
     countsNext: false,
     otherColumns: false,
     idleRounds: undefined,
+    cutOff: undefined,
   };
 }
 
@@ -18305,6 +19212,9 @@ export const ParticipantState: MessageFns<ParticipantState> = {
     }
     if (message.idleRounds !== undefined) {
       writer.uint32(112).uint32(message.idleRounds);
+    }
+    if (message.cutOff !== undefined) {
+      writer.uint32(120).bool(message.cutOff);
     }
     return writer;
   },
@@ -18434,6 +19344,14 @@ export const ParticipantState: MessageFns<ParticipantState> = {
             message.idleRounds = reader.uint32();
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.cutOff = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18465,6 +19383,7 @@ export const ParticipantState: MessageFns<ParticipantState> = {
     message.countsNext = object.countsNext ?? false;
     message.otherColumns = object.otherColumns ?? false;
     message.idleRounds = object.idleRounds ?? undefined;
+    message.cutOff = object.cutOff ?? undefined;
     return message;
   },
 };
