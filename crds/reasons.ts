@@ -72,6 +72,35 @@ export const REASONS = {
       conditions: ['ParticipantsAvailable'],
       meaning: 'Fewer than `completion.minUpdates` nodes can train. `status.participants` gives the reasons.',
     },
+    TooSlow: {
+      conditions: ['ParticipantsAvailable'],
+      meaning:
+        'Too few nodes have a link that can make the deadline. The message names a codec that would fit, if there is one.',
+    },
+    DataAllowanceUsed: {
+      conditions: ['ParticipantsAvailable', 'Progressing'],
+      meaning:
+        'Too few nodes have enough of `link.bytesPerDay` left. The campaign continues at `status.nextStart`.',
+    },
+    DataAllowanceTooSmall: {
+      conditions: ['ParticipantsAvailable'],
+      meaning:
+        'On too many nodes, one round needs more than `link.bytesPerDay`. Raise it, or use a smaller codec.',
+    },
+    LowCharge: {
+      conditions: ['ParticipantsAvailable', 'Progressing'],
+      meaning:
+        'Too few nodes are on mains power or have `participants.minCharge`. The campaign waits for them.',
+    },
+    OutsideWindow: {
+      conditions: ['ParticipantsAvailable', 'Progressing'],
+      meaning:
+        'No round can start in `participants.windows` now. The campaign continues at `status.nextStart`.',
+    },
+    WindowInvalid: {
+      conditions: ['ParticipantsAvailable'],
+      meaning: 'An entry of `participants.windows` has an unknown time zone, or a schedule that never fires.',
+    },
     WaitingForNodes: {
       conditions: ['Progressing'],
       meaning: 'The campaign is waiting for nodes or DeviceProfiles. See `ParticipantsAvailable`.',

@@ -3,7 +3,8 @@ import { z } from 'zod'
 import { Aggregation, aggregationRules } from './aggregation.ts'
 import { Hierarchy, hierarchyRules } from './hierarchy.ts'
 import { LateUpdates, lateUpdatesRules } from './late-updates.ts'
-import { LabelSelector, ObjectName, ResourceRequirements, Toleration } from '../common/kubernetes.ts'
+import { ObjectName, ResourceRequirements, Toleration } from '../common/kubernetes.ts'
+import { Participants, participantsRules } from './participants.ts'
 import { Personalization } from './personalization.ts'
 import { immutable, rule, seconds, validations } from '../common/rules.ts'
 import { Survey } from './survey.ts'
@@ -18,28 +19,6 @@ const ModelRef = z
   .describe(
     'The EdgeModel to train or evaluate, in the same namespace. Required unless task.type is Statistics. Immutable.',
   )
-
-const Participants = z
-  .object({
-    profiles: z
-      .array(ObjectName)
-      .min(1)
-      .max(32)
-      .meta({ 'x-kubernetes-list-type': 'set' })
-      .describe(
-        'DeviceProfiles in the same namespace whose nodes may participate. They define where the data set is.',
-      ),
-    nodeSelector: LabelSelector.optional().describe('Further restricts the nodes of the profiles.'),
-    perRound: z
-      .int()
-      .min(1)
-      .max(10000)
-      .optional()
-      .describe(
-        'Maximum nodes per round, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node.',
-      ),
-  })
-  .describe('Selects the participating nodes.')
 
 const Completion = z
   .object({
@@ -141,7 +120,7 @@ export const FederatedRoundSpec = z
     startDeadlineSeconds: seconds(1, 2592000)
       .default(3600)
       .describe(
-        'Seconds that a round may wait for enough eligible nodes before the campaign fails with StartDeadlineExceeded.',
+        'Seconds that a round may wait for enough eligible nodes before the campaign fails with StartDeadlineExceeded. Waiting for a window, a data allowance or charge does not count.',
       ),
     activeDeadlineSeconds: seconds(1, 31536000)
       .optional()
@@ -194,6 +173,7 @@ export const FederatedRoundSpec = z
       ...lateUpdatesRules,
       ...metricRules,
       ...personalizationRules,
+      ...participantsRules,
     ),
   )
   .describe('Desired state.')

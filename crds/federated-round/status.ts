@@ -130,6 +130,19 @@ export const FederatedRoundStatus = z
       .datetime()
       .optional()
       .describe('Time since which the campaign has been waiting for its model or for nodes, if it is.'),
+    waitedSeconds: z
+      .int()
+      .min(0)
+      .optional()
+      .describe(
+        'Seconds of startDeadlineSeconds that were used before a wait for a window, a data allowance or charge stopped the clock.',
+      ),
+    nextStart: z.iso
+      .datetime()
+      .optional()
+      .describe(
+        'Earliest start of the next round, while the campaign waits for a window or a data allowance.',
+      ),
     roundDeadline: z.iso.datetime().optional().describe('Deadline of the current round.'),
     metric: z
       .string()
@@ -171,6 +184,12 @@ export const FederatedRoundStatus = z
       .optional()
       .describe(
         'Nodes that need attention, with reasons: ineligible nodes, and participants of the current round.',
+      ),
+    excluded: z
+      .record(z.string().max(64), z.int().min(1))
+      .optional()
+      .describe(
+        'Number of nodes that are not asked, by reason: TooSlow, DataAllowanceUsed, LowCharge or OutsideWindow.',
       ),
     survey: SurveyStatus.optional(),
     data: DataStatus.optional(),

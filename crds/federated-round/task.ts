@@ -49,6 +49,8 @@ const UNUSED_WITHOUT_TRAINING: UnusedFields = {
   'evaluation.holdoutFraction': 'self.evaluation.holdoutFraction == 0.2',
   'evaluation.split': "self.evaluation.split == 'Tail'",
   'evaluation.deadlineSeconds': 'self.evaluation.deadlineSeconds == 120',
+  'participants.overProvision': '!has(self.participants.overProvision)',
+  'participants.selection': '!has(self.participants.selection)',
 }
 
 const UNUSED_BY_STATISTICS: UnusedFields = {

@@ -79,6 +79,32 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
     "Label more nodes to match the profile's spec.nodeSelector, or lower spec.completion.minUpdates.",
     LIST_NODES,
   ),
+  TooSlow: critical(
+    'Too few nodes have a link that can make the deadline.',
+    'Raise spec.completion.deadlineSeconds, or use the codec that the message names in spec.transfer.',
+    DESCRIBE_CAMPAIGN,
+  ),
+  DataAllowanceUsed: info(
+    'The campaign is waiting for the data allowance of its nodes.',
+    "Wait until status.nextStart, or raise the DeviceProfile's spec.link.bytesPerDay.",
+  ),
+  DataAllowanceTooSmall: critical(
+    'One round needs more data than the nodes may use in a day.',
+    "Raise the DeviceProfile's spec.link.bytesPerDay, or use a smaller codec in spec.transfer.",
+    DESCRIBE_CAMPAIGN,
+  ),
+  LowCharge: info(
+    'The campaign is waiting for its nodes to charge.',
+    'Connect the nodes to mains power, or lower spec.participants.minCharge.',
+  ),
+  OutsideWindow: info(
+    'The campaign is waiting for its next window.',
+    'Wait until status.nextStart, or change spec.participants.windows.',
+  ),
+  WindowInvalid: critical(
+    'A window of the campaign can never open.',
+    'Correct the entry of spec.participants.windows that the message names.',
+  ),
   WaitingForNodes: warning(
     'The campaign is waiting for nodes or DeviceProfiles.',
     'Read the condition ParticipantsAvailable.',

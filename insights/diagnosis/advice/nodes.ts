@@ -43,6 +43,26 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
     'Repair or uncordon the node, or add its taint to spec.template.tolerations.',
     DESCRIBE_NODE,
   ),
+  TooSlow: info(
+    'The node cannot make the deadline, so it is not asked.',
+    'To include it, raise spec.completion.deadlineSeconds, or use a smaller codec in spec.transfer.',
+    DESCRIBE_CAMPAIGN,
+  ),
+  DataAllowanceUsed: info(
+    "A round would exceed the node's data allowance, so it is not asked.",
+    "To ask it more often, raise the DeviceProfile's spec.link.bytesPerDay.",
+    DESCRIBE_CAMPAIGN,
+  ),
+  LowCharge: info(
+    "The node's battery is low, so it is not asked.",
+    'Connect it to mains power, or lower spec.participants.minCharge.',
+    DESCRIBE_CAMPAIGN,
+  ),
+  OutsideWindow: info(
+    'The node is not asked until the next window.',
+    'Wait until status.nextStart, or change spec.participants.windows.',
+    DESCRIBE_CAMPAIGN,
+  ),
   NodeGone: info('The node was deleted, or no longer matches.', 'Check its labels.', DESCRIBE_NODE),
   PodPending: info(
     'The training pod is not running yet.',

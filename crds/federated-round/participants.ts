@@ -1,0 +1,81 @@
+// spec.participants of a FederatedRound: which nodes are asked, and when. operator/federated-round/planner applies it.
+import { z } from 'zod'
+import { LabelSelector, ObjectName } from '../common/kubernetes.ts'
+import { patternString, rule, validations, type Rule } from '../common/rules.ts'
+import { TimeWindow } from '../common/time-window.ts'
+import { strategyType } from './aggregation.ts'
+
+const Selection = z
+  .object({
+    type: z
+      .enum(['Random', 'Utility'])
+      .default('Random')
+      .describe(
+        'Random: every node has the same chance. Utility: prefers nodes with many samples, a high loss and a short round time (Oort, Lai et al. 2021).',
+      ),
+  })
+  .describe(
+    'How nodes are drawn. Nodes that cannot make the deadline are left out, and probed now and then. If unset, the draw is random and includes them.',
+  )
+
+export const Participants = z
+  .object({
+    profiles: z
+      .array(ObjectName)
+      .min(1)
+      .max(32)
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .describe(
+        'DeviceProfiles in the same namespace whose nodes may participate. They define where the data set is.',
+      ),
+    nodeSelector: LabelSelector.optional().describe('Further restricts the nodes of the profiles.'),
+    perRound: z
+      .int()
+      .min(1)
+      .max(10000)
+      .optional()
+      .describe(
+        'Maximum nodes per round, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node.',
+      ),
+    overProvision: z
+      .number()
+      .min(1)
+      .max(3)
+      .optional()
+      .describe(
+        'Asks this many times perRound nodes, rounded up. The round closes with the first perRound updates. If unset, the round waits for every node that it asked.',
+      ),
+    selection: Selection.optional(),
+    minCharge: patternString(/^([1-9][0-9]?|100)%$/, 4, 'a percentage from 1% to 100%')
+      .optional()
+      .describe('A node on battery is asked only with at least this charge, such as 40%.'),
+    windows: z
+      .array(TimeWindow)
+      .min(1)
+      .max(8)
+      .optional()
+      .meta({ 'x-kubernetes-list-type': 'atomic' })
+      .describe(
+        'When rounds may run. A round starts only if its deadlines end within the window or, if the window is too short for that, in its first half. If unset, at any time.',
+      ),
+  })
+  .meta(
+    validations(
+      rule(
+        '!has(self.overProvision) || has(self.perRound)',
+        'overProvision requires perRound, the number of updates that closes a round',
+        {
+          fieldPath: '.overProvision',
+        },
+      ),
+    ),
+  )
+  .describe('Selects the participating nodes.')
+
+export const participantsRules: Rule[] = [
+  rule(
+    `!has(self.participants.overProvision) || ${strategyType} != 'FedBuff'`,
+    'FedBuff already closes a round with fedBuff.bufferSize updates: remove participants.overProvision and raise participants.perRound',
+    { fieldPath: '.participants.overProvision' },
+  ),
+]
