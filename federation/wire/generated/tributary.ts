@@ -919,6 +919,8 @@ export interface ModelDelta {
 }
 
 export interface CollectorReportTaken {
+  /** only to a collector that has sent CollectorReport.reporting */
+  twins?: TwinCredit | undefined;
 }
 
 export interface CollectorReport {
@@ -928,7 +930,86 @@ export interface CollectorReport {
   sensors: SensorReport[];
   actuators: ActuatorReport[];
   /** absent: the profile offers no models to microcontrollers */
-  offers?: OffersReport | undefined;
+  offers?:
+    | OffersReport
+    | undefined;
+  /** absent: no data set has `report` */
+  reporting?:
+    | ReportingReport
+    | undefined;
+  /** sent alone, and only for a TwinCredit, so hubs of 0.2.0 and older never get one */
+  twins?: TwinBatch | undefined;
+}
+
+export interface ReportingReport {
+  datasets: DatasetReport[];
+}
+
+export interface DatasetReport {
+  name: string;
+  /** name of the EdgeModel */
+  model: string;
+  problemReason: string;
+  problemMessage: string;
+  /** see ActuatorReport */
+  ignored: { [key: string]: number };
+}
+
+export interface DatasetReport_IgnoredEntry {
+  key: string;
+  value: number;
+}
+
+/** Permits one TwinBatch. The hub paces a collector by delaying the next credit. */
+export interface TwinCredit {
+  /** if it differs from the previous credit's, the collector resends all twins */
+  session: number;
+}
+
+/** Changed twins: predictions and actuator states, never readings. See reports/twins.ts for the limits. */
+export interface TwinBatch {
+  session: number;
+  datasets: DatasetTwins[];
+  /** the session has now sent every twin, so the hub removes the node's others */
+  complete: boolean;
+}
+
+export interface DatasetTwins {
+  name: string;
+  /** the names that the predictions of this message refer to by position */
+  classes: string[];
+  updates: TwinUpdate[];
+  /** devices */
+  removed: string[];
+}
+
+export interface TwinUpdate {
+  device: string;
+  /** absent: the hub keeps the one that it has */
+  prediction?: DevicePrediction | undefined;
+  actuators: ActuatorState[];
+}
+
+export interface DevicePrediction {
+  modelVersion: number;
+  /** since the newest input row was complete; a duration, because node clocks may be wrong */
+  ageMs: number;
+  /** the predicted class of each step */
+  classes: number[];
+  /** the classes that `probabilities` belong to */
+  candidates: number[];
+  probabilities: number[];
+  /** only without classes */
+  values: number[];
+  /** an autoencoder's anomaly score */
+  score?: number | undefined;
+}
+
+export interface ActuatorState {
+  name: string;
+  desired?: string | undefined;
+  delivered?: string | undefined;
+  failSafe: boolean;
 }
 
 export interface OffersReport {
@@ -1159,7 +1240,11 @@ export interface CollectionState {
     | OffersState
     | undefined;
   /** absent: no collector is connected, or a hub of an older release */
-  sources?: SourcesState | undefined;
+  sources?:
+    | SourcesState
+    | undefined;
+  /** absent from hubs of 0.2.0 and older */
+  twins?: TwinsState | undefined;
 }
 
 export interface CollectionState_SkippedEntry {
@@ -1173,6 +1258,53 @@ export interface CollectionState_GuessedEntry {
 }
 
 export interface CollectionState_IgnoredEntry {
+  key: string;
+  value: number;
+}
+
+export interface TwinPlan {
+  /** UID of the DeviceProfile */
+  uid: string;
+  namespace: string;
+  name: string;
+  /** identifies the plan in TwinsState */
+  digest: string;
+  /** empty: the profile is gone or reports nothing */
+  datasets: TwinSource[];
+  nodes: string[];
+  /** only its pods may send twins */
+  daemonSet: string;
+}
+
+export interface TwinSource {
+  /** of the data set */
+  name: string;
+  /** name of the EdgeModel */
+  model: string;
+}
+
+export interface TwinsState {
+  /** empty: the hub has no plan for the profile */
+  planDigest: string;
+  total: number;
+  stale: number;
+  /** twins with a prediction */
+  predicted: number;
+  /** nodes of the plan that send no twins now */
+  silentNodes: number;
+  /** the first 50 of them */
+  silent: string[];
+  /** updates since the hub started, by camelCase reason */
+  dropped: { [key: string]: number };
+  /** at most 50; `source` is the data set */
+  problems: CollectorProblem[];
+  /** nodes with a problem */
+  troubled: number;
+  /** data sets without any prediction */
+  unpredicted: string[];
+}
+
+export interface TwinsState_DroppedEntry {
   key: string;
   value: number;
 }
@@ -9146,11 +9278,14 @@ export const ModelDelta: MessageFns<ModelDelta> = {
 };
 
 function createBaseCollectorReportTaken(): CollectorReportTaken {
-  return {};
+  return { twins: undefined };
 }
 
 export const CollectorReportTaken: MessageFns<CollectorReportTaken> = {
-  encode(_: CollectorReportTaken, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: CollectorReportTaken, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.twins !== undefined) {
+      TwinCredit.encode(message.twins, writer.uint32(10).fork()).join();
+    }
     return writer;
   },
 
@@ -9167,6 +9302,14 @@ export const CollectorReportTaken: MessageFns<CollectorReportTaken> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.twins = TwinCredit.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9182,14 +9325,25 @@ export const CollectorReportTaken: MessageFns<CollectorReportTaken> = {
   create(base?: DeepPartial<CollectorReportTaken>): CollectorReportTaken {
     return CollectorReportTaken.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<CollectorReportTaken>): CollectorReportTaken {
+  fromPartial(object: DeepPartial<CollectorReportTaken>): CollectorReportTaken {
     const message = createBaseCollectorReportTaken();
+    message.twins = (object.twins !== undefined && object.twins !== null)
+      ? TwinCredit.fromPartial(object.twins)
+      : undefined;
     return message;
   },
 };
 
 function createBaseCollectorReport(): CollectorReport {
-  return { profile: "", softwareVersion: "", sensors: [], actuators: [], offers: undefined };
+  return {
+    profile: "",
+    softwareVersion: "",
+    sensors: [],
+    actuators: [],
+    offers: undefined,
+    reporting: undefined,
+    twins: undefined,
+  };
 }
 
 export const CollectorReport: MessageFns<CollectorReport> = {
@@ -9208,6 +9362,12 @@ export const CollectorReport: MessageFns<CollectorReport> = {
     }
     if (message.offers !== undefined) {
       OffersReport.encode(message.offers, writer.uint32(42).fork()).join();
+    }
+    if (message.reporting !== undefined) {
+      ReportingReport.encode(message.reporting, writer.uint32(50).fork()).join();
+    }
+    if (message.twins !== undefined) {
+      TwinBatch.encode(message.twins, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -9265,6 +9425,22 @@ export const CollectorReport: MessageFns<CollectorReport> = {
             message.offers = OffersReport.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.reporting = ReportingReport.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.twins = TwinBatch.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9289,6 +9465,828 @@ export const CollectorReport: MessageFns<CollectorReport> = {
     message.offers = (object.offers !== undefined && object.offers !== null)
       ? OffersReport.fromPartial(object.offers)
       : undefined;
+    message.reporting = (object.reporting !== undefined && object.reporting !== null)
+      ? ReportingReport.fromPartial(object.reporting)
+      : undefined;
+    message.twins = (object.twins !== undefined && object.twins !== null)
+      ? TwinBatch.fromPartial(object.twins)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseReportingReport(): ReportingReport {
+  return { datasets: [] };
+}
+
+export const ReportingReport: MessageFns<ReportingReport> = {
+  encode(message: ReportingReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.datasets) {
+      DatasetReport.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReportingReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReportingReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.datasets.push(DatasetReport.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReportingReport>): ReportingReport {
+    return ReportingReport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReportingReport>): ReportingReport {
+    const message = createBaseReportingReport();
+    message.datasets = object.datasets?.map((e) => DatasetReport.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseDatasetReport(): DatasetReport {
+  return { name: "", model: "", problemReason: "", problemMessage: "", ignored: {} };
+}
+
+export const DatasetReport: MessageFns<DatasetReport> = {
+  encode(message: DatasetReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.model !== "") {
+      writer.uint32(18).string(message.model);
+    }
+    if (message.problemReason !== "") {
+      writer.uint32(26).string(message.problemReason);
+    }
+    if (message.problemMessage !== "") {
+      writer.uint32(34).string(message.problemMessage);
+    }
+    globalThis.Object.entries(message.ignored).forEach(([key, value]: [string, number]) => {
+      DatasetReport_IgnoredEntry.encode({ key: key as any, value }, writer.uint32(42).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DatasetReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDatasetReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.model = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.problemReason = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.problemMessage = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            const entry5 = DatasetReport_IgnoredEntry.decode(reader, reader.uint32());
+            if (entry5.value !== undefined) {
+              message.ignored[entry5.key] = entry5.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DatasetReport>): DatasetReport {
+    return DatasetReport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DatasetReport>): DatasetReport {
+    const message = createBaseDatasetReport();
+    message.name = object.name ?? "";
+    message.model = object.model ?? "";
+    message.problemReason = object.problemReason ?? "";
+    message.problemMessage = object.problemMessage ?? "";
+    message.ignored = (globalThis.Object.entries(object.ignored ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseDatasetReport_IgnoredEntry(): DatasetReport_IgnoredEntry {
+  return { key: "", value: 0 };
+}
+
+export const DatasetReport_IgnoredEntry: MessageFns<DatasetReport_IgnoredEntry> = {
+  encode(message: DatasetReport_IgnoredEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(16).uint64(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DatasetReport_IgnoredEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDatasetReport_IgnoredEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.value = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DatasetReport_IgnoredEntry>): DatasetReport_IgnoredEntry {
+    return DatasetReport_IgnoredEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DatasetReport_IgnoredEntry>): DatasetReport_IgnoredEntry {
+    const message = createBaseDatasetReport_IgnoredEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseTwinCredit(): TwinCredit {
+  return { session: 0 };
+}
+
+export const TwinCredit: MessageFns<TwinCredit> = {
+  encode(message: TwinCredit, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.session !== 0) {
+      writer.uint32(8).uint32(message.session);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TwinCredit {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTwinCredit();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.session = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TwinCredit>): TwinCredit {
+    return TwinCredit.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TwinCredit>): TwinCredit {
+    const message = createBaseTwinCredit();
+    message.session = object.session ?? 0;
+    return message;
+  },
+};
+
+function createBaseTwinBatch(): TwinBatch {
+  return { session: 0, datasets: [], complete: false };
+}
+
+export const TwinBatch: MessageFns<TwinBatch> = {
+  encode(message: TwinBatch, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.session !== 0) {
+      writer.uint32(8).uint32(message.session);
+    }
+    for (const v of message.datasets) {
+      DatasetTwins.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.complete !== false) {
+      writer.uint32(24).bool(message.complete);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TwinBatch {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTwinBatch();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.session = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.datasets.push(DatasetTwins.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.complete = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TwinBatch>): TwinBatch {
+    return TwinBatch.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TwinBatch>): TwinBatch {
+    const message = createBaseTwinBatch();
+    message.session = object.session ?? 0;
+    message.datasets = object.datasets?.map((e) => DatasetTwins.fromPartial(e)) || [];
+    message.complete = object.complete ?? false;
+    return message;
+  },
+};
+
+function createBaseDatasetTwins(): DatasetTwins {
+  return { name: "", classes: [], updates: [], removed: [] };
+}
+
+export const DatasetTwins: MessageFns<DatasetTwins> = {
+  encode(message: DatasetTwins, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    for (const v of message.classes) {
+      writer.uint32(18).string(v!);
+    }
+    for (const v of message.updates) {
+      TwinUpdate.encode(v!, writer.uint32(26).fork()).join();
+    }
+    for (const v of message.removed) {
+      writer.uint32(34).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DatasetTwins {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDatasetTwins();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.classes.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.updates.push(TwinUpdate.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.removed.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DatasetTwins>): DatasetTwins {
+    return DatasetTwins.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DatasetTwins>): DatasetTwins {
+    const message = createBaseDatasetTwins();
+    message.name = object.name ?? "";
+    message.classes = object.classes?.map((e) => e) || [];
+    message.updates = object.updates?.map((e) => TwinUpdate.fromPartial(e)) || [];
+    message.removed = object.removed?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseTwinUpdate(): TwinUpdate {
+  return { device: "", prediction: undefined, actuators: [] };
+}
+
+export const TwinUpdate: MessageFns<TwinUpdate> = {
+  encode(message: TwinUpdate, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.device !== "") {
+      writer.uint32(10).string(message.device);
+    }
+    if (message.prediction !== undefined) {
+      DevicePrediction.encode(message.prediction, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.actuators) {
+      ActuatorState.encode(v!, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TwinUpdate {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTwinUpdate();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.device = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.prediction = DevicePrediction.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.actuators.push(ActuatorState.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TwinUpdate>): TwinUpdate {
+    return TwinUpdate.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TwinUpdate>): TwinUpdate {
+    const message = createBaseTwinUpdate();
+    message.device = object.device ?? "";
+    message.prediction = (object.prediction !== undefined && object.prediction !== null)
+      ? DevicePrediction.fromPartial(object.prediction)
+      : undefined;
+    message.actuators = object.actuators?.map((e) => ActuatorState.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseDevicePrediction(): DevicePrediction {
+  return { modelVersion: 0, ageMs: 0, classes: [], candidates: [], probabilities: [], values: [], score: undefined };
+}
+
+export const DevicePrediction: MessageFns<DevicePrediction> = {
+  encode(message: DevicePrediction, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.modelVersion !== 0) {
+      writer.uint32(8).uint32(message.modelVersion);
+    }
+    if (message.ageMs !== 0) {
+      writer.uint32(16).uint64(message.ageMs);
+    }
+    if (message.classes.length !== 0) {
+      writer.uint32(26).fork();
+      for (const v of message.classes) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.candidates.length !== 0) {
+      writer.uint32(34).fork();
+      for (const v of message.candidates) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.probabilities.length !== 0) {
+      writer.uint32(42).fork();
+      for (const v of message.probabilities) {
+        writer.float(v);
+      }
+      writer.join();
+    }
+    if (message.values.length !== 0) {
+      writer.uint32(50).fork();
+      for (const v of message.values) {
+        writer.float(v);
+      }
+      writer.join();
+    }
+    if (message.score !== undefined) {
+      writer.uint32(61).float(message.score);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DevicePrediction {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDevicePrediction();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.modelVersion = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.ageMs = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag === 24) {
+              message.classes.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 26) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.classes.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 4: {
+            if (tag === 32) {
+              message.candidates.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 34) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.candidates.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 5: {
+            if (tag === 45) {
+              message.probabilities.push(reader.float());
+
+              continue;
+            }
+
+            if (tag === 42) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.probabilities.push(reader.float());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 6: {
+            if (tag === 53) {
+              message.values.push(reader.float());
+
+              continue;
+            }
+
+            if (tag === 50) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.values.push(reader.float());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 7: {
+            if (tag !== 61) {
+              break;
+            }
+
+            message.score = reader.float();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DevicePrediction>): DevicePrediction {
+    return DevicePrediction.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DevicePrediction>): DevicePrediction {
+    const message = createBaseDevicePrediction();
+    message.modelVersion = object.modelVersion ?? 0;
+    message.ageMs = object.ageMs ?? 0;
+    message.classes = object.classes?.map((e) => e) || [];
+    message.candidates = object.candidates?.map((e) => e) || [];
+    message.probabilities = object.probabilities?.map((e) => e) || [];
+    message.values = object.values?.map((e) => e) || [];
+    message.score = object.score ?? undefined;
+    return message;
+  },
+};
+
+function createBaseActuatorState(): ActuatorState {
+  return { name: "", desired: undefined, delivered: undefined, failSafe: false };
+}
+
+export const ActuatorState: MessageFns<ActuatorState> = {
+  encode(message: ActuatorState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.desired !== undefined) {
+      writer.uint32(18).string(message.desired);
+    }
+    if (message.delivered !== undefined) {
+      writer.uint32(26).string(message.delivered);
+    }
+    if (message.failSafe !== false) {
+      writer.uint32(32).bool(message.failSafe);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ActuatorState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseActuatorState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.desired = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.delivered = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.failSafe = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ActuatorState>): ActuatorState {
+    return ActuatorState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ActuatorState>): ActuatorState {
+    const message = createBaseActuatorState();
+    message.name = object.name ?? "";
+    message.desired = object.desired ?? undefined;
+    message.delivered = object.delivered ?? undefined;
+    message.failSafe = object.failSafe ?? false;
     return message;
   },
 };
@@ -10904,6 +11902,7 @@ function createBaseCollectionState(): CollectionState {
     failSafeDevices: 0,
     offers: undefined,
     sources: undefined,
+    twins: undefined,
   };
 }
 
@@ -10938,6 +11937,9 @@ export const CollectionState: MessageFns<CollectionState> = {
     }
     if (message.sources !== undefined) {
       SourcesState.encode(message.sources, writer.uint32(82).fork()).join();
+    }
+    if (message.twins !== undefined) {
+      TwinsState.encode(message.twins, writer.uint32(90).fork()).join();
     }
     return writer;
   },
@@ -11044,6 +12046,14 @@ export const CollectionState: MessageFns<CollectionState> = {
             message.sources = SourcesState.decode(reader, reader.uint32());
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.twins = TwinsState.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -11098,6 +12108,9 @@ export const CollectionState: MessageFns<CollectionState> = {
       : undefined;
     message.sources = (object.sources !== undefined && object.sources !== null)
       ? SourcesState.fromPartial(object.sources)
+      : undefined;
+    message.twins = (object.twins !== undefined && object.twins !== null)
+      ? TwinsState.fromPartial(object.twins)
       : undefined;
     return message;
   },
@@ -11298,6 +12311,452 @@ export const CollectionState_IgnoredEntry: MessageFns<CollectionState_IgnoredEnt
   },
   fromPartial(object: DeepPartial<CollectionState_IgnoredEntry>): CollectionState_IgnoredEntry {
     const message = createBaseCollectionState_IgnoredEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseTwinPlan(): TwinPlan {
+  return { uid: "", namespace: "", name: "", digest: "", datasets: [], nodes: [], daemonSet: "" };
+}
+
+export const TwinPlan: MessageFns<TwinPlan> = {
+  encode(message: TwinPlan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.uid !== "") {
+      writer.uint32(10).string(message.uid);
+    }
+    if (message.namespace !== "") {
+      writer.uint32(18).string(message.namespace);
+    }
+    if (message.name !== "") {
+      writer.uint32(26).string(message.name);
+    }
+    if (message.digest !== "") {
+      writer.uint32(34).string(message.digest);
+    }
+    for (const v of message.datasets) {
+      TwinSource.encode(v!, writer.uint32(42).fork()).join();
+    }
+    for (const v of message.nodes) {
+      writer.uint32(50).string(v!);
+    }
+    if (message.daemonSet !== "") {
+      writer.uint32(58).string(message.daemonSet);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TwinPlan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTwinPlan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.uid = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.namespace = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.digest = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.datasets.push(TwinSource.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.nodes.push(reader.string());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.daemonSet = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TwinPlan>): TwinPlan {
+    return TwinPlan.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TwinPlan>): TwinPlan {
+    const message = createBaseTwinPlan();
+    message.uid = object.uid ?? "";
+    message.namespace = object.namespace ?? "";
+    message.name = object.name ?? "";
+    message.digest = object.digest ?? "";
+    message.datasets = object.datasets?.map((e) => TwinSource.fromPartial(e)) || [];
+    message.nodes = object.nodes?.map((e) => e) || [];
+    message.daemonSet = object.daemonSet ?? "";
+    return message;
+  },
+};
+
+function createBaseTwinSource(): TwinSource {
+  return { name: "", model: "" };
+}
+
+export const TwinSource: MessageFns<TwinSource> = {
+  encode(message: TwinSource, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.model !== "") {
+      writer.uint32(18).string(message.model);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TwinSource {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTwinSource();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.model = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TwinSource>): TwinSource {
+    return TwinSource.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TwinSource>): TwinSource {
+    const message = createBaseTwinSource();
+    message.name = object.name ?? "";
+    message.model = object.model ?? "";
+    return message;
+  },
+};
+
+function createBaseTwinsState(): TwinsState {
+  return {
+    planDigest: "",
+    total: 0,
+    stale: 0,
+    predicted: 0,
+    silentNodes: 0,
+    silent: [],
+    dropped: {},
+    problems: [],
+    troubled: 0,
+    unpredicted: [],
+  };
+}
+
+export const TwinsState: MessageFns<TwinsState> = {
+  encode(message: TwinsState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.planDigest !== "") {
+      writer.uint32(10).string(message.planDigest);
+    }
+    if (message.total !== 0) {
+      writer.uint32(16).uint32(message.total);
+    }
+    if (message.stale !== 0) {
+      writer.uint32(24).uint32(message.stale);
+    }
+    if (message.predicted !== 0) {
+      writer.uint32(32).uint32(message.predicted);
+    }
+    if (message.silentNodes !== 0) {
+      writer.uint32(40).uint32(message.silentNodes);
+    }
+    for (const v of message.silent) {
+      writer.uint32(50).string(v!);
+    }
+    globalThis.Object.entries(message.dropped).forEach(([key, value]: [string, number]) => {
+      TwinsState_DroppedEntry.encode({ key: key as any, value }, writer.uint32(58).fork()).join();
+    });
+    for (const v of message.problems) {
+      CollectorProblem.encode(v!, writer.uint32(66).fork()).join();
+    }
+    if (message.troubled !== 0) {
+      writer.uint32(72).uint32(message.troubled);
+    }
+    for (const v of message.unpredicted) {
+      writer.uint32(82).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TwinsState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTwinsState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.planDigest = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.total = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.stale = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.predicted = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.silentNodes = reader.uint32();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.silent.push(reader.string());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            const entry7 = TwinsState_DroppedEntry.decode(reader, reader.uint32());
+            if (entry7.value !== undefined) {
+              message.dropped[entry7.key] = entry7.value;
+            }
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.problems.push(CollectorProblem.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.troubled = reader.uint32();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.unpredicted.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TwinsState>): TwinsState {
+    return TwinsState.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TwinsState>): TwinsState {
+    const message = createBaseTwinsState();
+    message.planDigest = object.planDigest ?? "";
+    message.total = object.total ?? 0;
+    message.stale = object.stale ?? 0;
+    message.predicted = object.predicted ?? 0;
+    message.silentNodes = object.silentNodes ?? 0;
+    message.silent = object.silent?.map((e) => e) || [];
+    message.dropped = (globalThis.Object.entries(object.dropped ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.problems = object.problems?.map((e) => CollectorProblem.fromPartial(e)) || [];
+    message.troubled = object.troubled ?? 0;
+    message.unpredicted = object.unpredicted?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseTwinsState_DroppedEntry(): TwinsState_DroppedEntry {
+  return { key: "", value: 0 };
+}
+
+export const TwinsState_DroppedEntry: MessageFns<TwinsState_DroppedEntry> = {
+  encode(message: TwinsState_DroppedEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(16).uint64(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TwinsState_DroppedEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTwinsState_DroppedEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.value = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TwinsState_DroppedEntry>): TwinsState_DroppedEntry {
+    return TwinsState_DroppedEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TwinsState_DroppedEntry>): TwinsState_DroppedEntry {
+    const message = createBaseTwinsState_DroppedEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
     return message;
@@ -19689,7 +21148,8 @@ export type CollectionService = typeof CollectionService;
 export const CollectionService = {
   /**
    * One stream per collector. It reports sensor and actuator status, never readings, on connect, whenever a problem
-   * changes and at least every 60 s. The hub acknowledges only the first report.
+   * changes and at least every 60 s. The hub acknowledges only the first report. Twins share the stream, which
+   * spares a thin link a second connection.
    */
   report: {
     path: "/tributary.v1alpha1.Collection/Report" as const,
@@ -19706,7 +21166,8 @@ export const CollectionService = {
 export interface CollectionServer extends UntypedServiceImplementation {
   /**
    * One stream per collector. It reports sensor and actuator status, never readings, on connect, whenever a problem
-   * changes and at least every 60 s. The hub acknowledges only the first report.
+   * changes and at least every 60 s. The hub acknowledges only the first report. Twins share the stream, which
+   * spares a thin link a second connection.
    */
   report: handleBidiStreamingCall<CollectorReport, CollectorReportTaken>;
 }
@@ -19714,7 +21175,8 @@ export interface CollectionServer extends UntypedServiceImplementation {
 export interface CollectionClient extends Client {
   /**
    * One stream per collector. It reports sensor and actuator status, never readings, on connect, whenever a problem
-   * changes and at least every 60 s. The hub acknowledges only the first report.
+   * changes and at least every 60 s. The hub acknowledges only the first report. Twins share the stream, which
+   * spares a thin link a second connection.
    */
   report(): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
   report(options: Partial<CallOptions>): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
@@ -19841,6 +21303,16 @@ export const ControlService = {
     responseSerialize: (value: CollectionState): Buffer => Buffer.from(CollectionState.encode(value).finish()),
     responseDeserialize: (value: Buffer): CollectionState => CollectionState.decode(value),
   },
+  /** Declares which twins a DeviceProfile may have, and removes all others. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  applyTwinPlan: {
+    path: "/tributary.v1alpha1.Control/ApplyTwinPlan" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: TwinPlan): Buffer => Buffer.from(TwinPlan.encode(value).finish()),
+    requestDeserialize: (value: Buffer): TwinPlan => TwinPlan.decode(value),
+    responseSerialize: (value: PlanTaken): Buffer => Buffer.from(PlanTaken.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PlanTaken => PlanTaken.decode(value),
+  },
   /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
   readRounds: {
     path: "/tributary.v1alpha1.Control/ReadRounds" as const,
@@ -19887,6 +21359,8 @@ export interface ControlServer extends UntypedServiceImplementation {
   sendPlan: handleClientStreamingCall<Piece, PlanTaken>;
   /** Returns the aggregated reports of a DeviceProfile's collectors. */
   readCollection: handleUnaryCall<CollectionRequest, CollectionState>;
+  /** Declares which twins a DeviceProfile may have, and removes all others. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  applyTwinPlan: handleUnaryCall<TwinPlan, PlanTaken>;
   /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
   readRounds: handleUnaryCall<RoundsRequest, RoundsPage>;
   /**
@@ -20053,6 +21527,22 @@ export interface ControlClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CollectionState) => void,
+  ): ClientUnaryCall;
+  /** Declares which twins a DeviceProfile may have, and removes all others. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  applyTwinPlan(
+    request: TwinPlan,
+    callback: (error: ServiceError | null, response: PlanTaken) => void,
+  ): ClientUnaryCall;
+  applyTwinPlan(
+    request: TwinPlan,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: PlanTaken) => void,
+  ): ClientUnaryCall;
+  applyTwinPlan(
+    request: TwinPlan,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: PlanTaken) => void,
   ): ClientUnaryCall;
   /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
   readRounds(
