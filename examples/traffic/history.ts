@@ -15,8 +15,12 @@ interface Road {
   readonly from: string
   readonly to: string
   readonly district: string
+  /** Meters. */
+  readonly length: number
   /** Meters per second. */
   readonly limit: number
+  /** Whether it ends at a traffic signal. */
+  readonly hasSignal: boolean
 }
 
 export interface Segment extends Road {
@@ -35,13 +39,21 @@ export interface Measurements {
   readonly left: Float64Array
 }
 
-const DATA = join(getExampleDir('traffic'), 'data')
+export const DATA = join(getExampleDir('traffic'), 'data')
 
 export function readSegments(): Segment[] {
   const lines = readLines(join(DATA, 'segments.csv'), 'with header')
   const roads = lines.map((line) => {
-    const [name = '', from = '', to = '', , limit, , , , district = ''] = line.split(',')
-    return { name, from, to, district, limit: Number(limit) }
+    const [name = '', from = '', to = '', length, limit, signals, , , district = ''] = line.split(',')
+    return {
+      name,
+      from,
+      to,
+      district,
+      length: Number(length),
+      limit: Number(limit),
+      hasSignal: signals === '1',
+    }
   })
   return roads.map((segment, place) => {
     const within = (accept: (other: Road) => boolean): number[] => {
@@ -56,7 +68,7 @@ export function readSegments(): Segment[] {
   })
 }
 
-export function readDay(day: number, segments: readonly Segment[]): Measurements {
+export function readDay(day: number, segments: readonly Segment[], folder = DATA): Measurements {
   const empty = (fill = 0): Float64Array => new Float64Array(MINUTES_PER_DAY * segments.length).fill(fill)
   const measurements = {
     speed: empty(1),
@@ -65,7 +77,7 @@ export function readDay(day: number, segments: readonly Segment[]): Measurements
     left: empty(),
   }
   const places = new Map(segments.map(({ name }, place) => [name, place]))
-  for (const line of readLines(join(DATA, `day${day}.csv.gz`), 'with header')) {
+  for (const line of readLines(join(folder, `day${day}.csv.gz`), 'with header')) {
     const [minute, name = '', speed, density, entered, left] = line.split(',')
     const place = places.get(name)
     const limit = segments[place ?? -1]?.limit

@@ -1,6 +1,7 @@
 """Simulates the traffic data set of this example with Eclipse SUMO.
 
-Writes data/segments.csv (the road network) and data/day<N>.csv.gz (one line per segment and minute).
+Writes data/segments.csv (the road network), data/day<N>.csv.gz (one line per segment and minute) and
+data/incidents<N>.csv (the blocked lanes; --incidents-only writes only these, and needs no SUMO).
 The same release of SUMO gives the same files. Nothing in the demo runs this script: its output is committed.
 
     python3 -m venv venv && venv/bin/pip install eclipse-sumo==1.28.0 && venv/bin/python make_data.py
@@ -17,6 +18,7 @@ import sys
 import tempfile
 import xml.etree.ElementTree as ET
 
+DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "data")
 GRID = 5
 SPACING_M = 300
 CENTRE_M = SPACING_M * (GRID - 1) / 2
@@ -158,13 +160,16 @@ INCIDENTS = (("northeast", 22, (180, 480)), ("northwest", 8, (180, 420)),
              ("southwest", 6, (180, 420)), ("southeast", 4, (1200, 3600)))
 
 
-def write_incidents(path, segments, rng):
+def draw_incidents(segments, rng):
     rows = []
     for district, count, (shortest, longest) in INCIDENTS:
         lanes = [s for s in segments if s["district"] == district]
         for _ in range(count):
             rows.append((rng.randint(600, DAY_S - 4200), rng.choice(lanes), rng.randint(shortest, longest)))
-    rows.sort(key=lambda r: r[0])
+    return sorted(rows, key=lambda r: r[0])
+
+
+def write_incidents(path, rows):
     with open(path, "w") as f:
         f.write('<routes><vType id="broken"/>\n')
         for i, (when, s, duration) in enumerate(rows):
@@ -179,7 +184,7 @@ def simulate(folder, net, segments, number):
     day, rng = plan_day(number)
     trips, stops, extra, out = (os.path.join(folder, f"{n}{number}.xml") for n in ("trips", "stops", "extra", "edges"))
     n_trips = write_trips(trips, segments, day, rng)
-    n_stops = write_incidents(stops, segments, rng)
+    n_stops = write_incidents(stops, draw_incidents(segments, rng))
     with open(extra, "w") as f:
         f.write(f'<additional><edgeData id="m" freq="60" file="{out}" excludeEmpty="false" withInternal="false"/></additional>')
     run("sumo", "-n", net, "-r", f"{trips},{stops}", "-a", extra, "--end", str(DAY_S), "--step-length", "1",
@@ -215,12 +220,29 @@ def write_day(edges_file, target):
         f.write(text.getvalue().encode())
 
 
+def write_incident_list(folder, segments, number):
+    """Repeats the day's random draws: the incidents follow the trips."""
+    day, rng = plan_day(number)
+    write_trips(os.devnull, segments, day, rng)
+    with open(os.path.join(folder, f"incidents{number}.csv"), "w", newline="") as f:
+        out = csv.writer(f, lineterminator="\n")
+        out.writerow(["segment", "start_s", "duration_s"])
+        out.writerows((s["segment"], when, duration) for when, s, duration in draw_incidents(segments, rng))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--out", default=os.path.join(os.path.dirname(os.path.abspath(__file__)), "data"))
+    parser.add_argument("--out", default=DATA)
     parser.add_argument("--days", type=int, nargs="*", default=[1, 2, 3, 5], help="a day's number is its seed")
+    parser.add_argument("--incidents-only", action="store_true", help="write only the lists of blocked lanes")
     args = parser.parse_args()
     os.makedirs(args.out, exist_ok=True)
+    if args.incidents_only:
+        with open(os.path.join(DATA, "segments.csv"), newline="") as f:
+            segments = list(csv.DictReader(f))
+        for number in args.days:
+            write_incident_list(args.out, segments, number)
+        return
     with tempfile.TemporaryDirectory() as folder:
         net = build_network(folder)
         segments = read_segments(net)
@@ -230,6 +252,7 @@ def main():
             writer.writerows(segments)
         for number in args.days:
             write_day(simulate(folder, net, segments, number), os.path.join(args.out, f"day{number}.csv.gz"))
+            write_incident_list(args.out, segments, number)
 
 
 if __name__ == "__main__":
