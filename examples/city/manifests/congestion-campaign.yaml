@@ -1,0 +1,37 @@
+# All four districts train the forecast. Each zone's edge controller sends the hub one update for its two nodes.
+apiVersion: tributary.dev/v1alpha1
+kind: FederatedRound
+metadata:
+  name: congestion
+spec:
+  modelRef:
+    name: congestion
+  dataset: congestion
+  rounds: 8
+  participants:
+    profiles: [city]
+    selection: { type: Random } # leaves out a node whose link cannot make the deadline
+  completion:
+    minUpdates: 3
+    deadlineSeconds: 90
+  hierarchy:
+    type: Zones
+    zones:
+      nodeLabel: topology.kubernetes.io/zone
+      minUpdates: 50%
+      deadlineSeconds: 60
+  training:
+    loss:
+      type: MeanSquaredError # a route's time is a sum, so it needs the mean slowdown
+    optimizer:
+      type: Adam
+      learningRate: 0.003
+    schedule: { type: Cosine }
+    epochs: 2
+    batchSize: 128
+    seed: 1
+  evaluation:
+    holdoutFraction: 0.1 # the end of the last day
+    split: Tail
+    metrics: [loss, rootMeanSquaredError]
+  publish: OnCompletion
