@@ -2,29 +2,11 @@
 import { z } from 'zod'
 import { Actuators, actuatorRules } from './actuators.ts'
 import { Dataset } from './dataset.ts'
-import { Conditions, LabelSelector, ObservedGeneration, Quantity } from '../common/kubernetes.ts'
+import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
 import { rule, validations } from '../common/rules.ts'
+import { Link } from './link.ts'
 import { Microcontrollers } from './microcontrollers.ts'
 import { Sensors } from './sensors.ts'
-
-const bandwidth = 'string(self.bandwidth)'
-
-const Link = z
-  .object({
-    bandwidth: Quantity.describe(
-      'Bandwidth in bytes per second in each direction, such as 1250k for 10 Mbit/s.',
-    ),
-  })
-  .meta(
-    validations(
-      rule(
-        `!isQuantity(${bandwidth}) || quantity(${bandwidth}).compareTo(quantity('1Ki')) >= 0`,
-        'must be at least 1Ki bytes per second',
-        { fieldPath: '.bandwidth', value: bandwidth },
-      ),
-    ),
-  )
-  .describe('Network link from each node to the hub.')
 
 export const DeviceProfileSpec = z
   .object({

@@ -10,6 +10,7 @@ import { exportDestinations } from './invalid-exports.ts'
 import { folders } from './invalid-folders.ts'
 import { labels } from './invalid-labels.ts'
 import { media } from './invalid-media.ts'
+import { links } from './invalid-links.ts'
 import { microcontrollers } from './invalid-microcontrollers.ts'
 import { retrainings } from './invalid-retrainings.ts'
 import { rollouts } from './invalid-rollouts.ts'
@@ -584,6 +585,7 @@ export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...media,
   ...folders,
   ...microcontrollers,
+  ...links,
   ...rollouts,
   ...sensorsAndActuators,
   ...retrainings,

@@ -1,0 +1,111 @@
+// spec.link of a DeviceProfile, and the rates that follow from it.
+import { z } from 'zod'
+import { Quantity } from '../common/kubernetes.ts'
+import { parseQuantity } from '../common/quantity.ts'
+import { celList, required, rule, validations } from '../common/rules.ts'
+
+/** The slow end of each technology's range, so that a default does not promise a round that the link cannot carry. */
+const DEFAULTS: Partial<Record<string, { bytesPerSecond: number; latencySeconds: number }>> = {
+  WiFi: { bytesPerSecond: 12_500_000, latencySeconds: 0.01 },
+  NBIoT: { bytesPerSecond: 2500, latencySeconds: 10 },
+}
+const WITHOUT_DEFAULTS = ['Ethernet', 'LTE', '5G']
+const TRAINING_LINKS = [...Object.keys(DEFAULTS), ...WITHOUT_DEFAULTS]
+const SENSOR_LINKS = ['ZigBee', 'BLE', 'LoRaWAN']
+
+/** The lowest rate of a transfer, as in federation/wire/transfer/pacer.ts. */
+const MIN_BYTES_PER_SECOND = 1024
+
+function atLeast1Ki(field: string, unit: string) {
+  const text = `string(self.${field})`
+  return rule(
+    `!has(self.${field}) || !isQuantity(${text}) || quantity(${text}).compareTo(quantity('1Ki')) >= 0`,
+    `must be at least 1Ki ${unit}`,
+    { fieldPath: `.${field}`, value: text },
+  )
+}
+
+// Not an enum: the API server evaluates no rule after an unknown enum value, so it would omit the advice.
+const Technology = z
+  .string()
+  .max(32)
+  .meta(
+    validations(
+      rule(
+        `!(self in ${celList(SENSOR_LINKS)})`,
+        'cannot carry training: make such devices sensors of a gateway (spec.sensors), and describe the link of the gateway here',
+        { value: 'self' },
+      ),
+      rule(
+        `self in ${celList([...TRAINING_LINKS, ...SENSOR_LINKS])}`,
+        `must be one of ${TRAINING_LINKS.join(', ')}; for another link, set only bandwidth`,
+        { value: 'self' },
+      ),
+    ),
+  )
+  .describe(
+    'WiFi (12500k, 10 ms of latency) and NBIoT (2500, 10 s) have a default bandwidth; Ethernet, LTE and 5G need bandwidth. ZigBee, BLE and LoRaWAN are rejected: make such devices sensors of a gateway.',
+  )
+
+export const Link = z
+  .object({
+    technology: Technology.optional(),
+    bandwidth: Quantity.optional().describe(
+      'Bandwidth in bytes per second, such as 1250k for 10 Mbit/s; in each direction unless uploadBandwidth is set. Required unless technology is WiFi or NBIoT.',
+    ),
+    uploadBandwidth: Quantity.optional().describe(
+      'Bandwidth from the node to the hub, in bytes per second. Defaults to bandwidth.',
+    ),
+    bytesPerDay: Quantity.optional().describe(
+      "Each node's data allowance for the rounds of all campaigns, downloads and uploads together, such as 50M. A node is asked again only when its allowance permits. Unlimited if unset.",
+    ),
+  })
+  .meta(
+    validations(
+      required(
+        'bandwidth',
+        `(has(self.technology) && self.technology in ${celList([...Object.keys(DEFAULTS), ...SENSOR_LINKS])})`,
+        'set it in bytes per second, such as 1250k for 10 Mbit/s; only technology WiFi and NBIoT have a default',
+      ),
+      atLeast1Ki('bandwidth', 'bytes per second'),
+      atLeast1Ki('uploadBandwidth', 'bytes per second'),
+      atLeast1Ki('bytesPerDay', 'bytes'),
+    ),
+  )
+  .describe('Network link from each node to the hub.')
+export type Link = z.output<typeof Link>
+
+export interface ResolvedLink {
+  readonly downBytesPerSecond: number
+  readonly upBytesPerSecond: number
+  readonly latencySeconds: number
+  readonly bytesPerDay?: number
+}
+
+/** Applies the technology's defaults and a campaign's `transfer.linkFraction`. Without a link, rates are Infinity. */
+export function resolveLink(link: Link | undefined, linkFraction = 1): ResolvedLink {
+  const defaults = DEFAULTS[link?.technology ?? '']
+  const down = parseQuantity(link?.bandwidth) ?? defaults?.bytesPerSecond ?? Infinity
+  const share = (rate: number) => Math.max(MIN_BYTES_PER_SECOND, Math.floor(rate * linkFraction))
+  const { uploadBandwidth, bytesPerDay } = link ?? {}
+  const allowance = parseQuantity(bytesPerDay)
+  return {
+    downBytesPerSecond: share(down),
+    upBytesPerSecond: share(parseQuantity(uploadBandwidth) ?? down),
+    latencySeconds: defaults?.latencySeconds ?? 0,
+    ...(allowance !== undefined && { bytesPerDay: allowance }),
+  }
+}
+
+export interface RateLimits {
+  /** For uploads, and for downloads unless they have their own limit. */
+  bytesPerSecond?: number
+  downloadBytesPerSecond?: number
+}
+
+/** The limits that a pod enforces. A symmetric link has one limit, so the pods of earlier releases stay as they are. */
+export function getRateLimits(link: Link | undefined, linkFraction: number | undefined): RateLimits {
+  const { upBytesPerSecond: up, downBytesPerSecond: down } = resolveLink(link, linkFraction)
+  if (linkFraction === undefined || !Number.isFinite(up)) return {}
+  return { bytesPerSecond: up, ...(down !== up && Number.isFinite(down) && { downloadBytesPerSecond: down }) }
+}
