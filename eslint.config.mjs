@@ -155,6 +155,7 @@ export default defineConfig(
     files: ['build/**/*.ts', 'e2e/**/*.ts', 'examples/**/*.ts', 'bench/**/*.ts'],
     rules: { 'no-restricted-syntax': 'off' },
   },
+  { files: ['examples/city/app/web/*.ts'], rules: { 'no-restricted-syntax': ['error', RAW_HTML] } },
   {
     files: TESTS,
     rules: {

@@ -1,0 +1,37 @@
+// What the application sends to its page.
+import type { Alert } from './alerts.ts'
+import type { Level } from './prediction.ts'
+import type { Route } from './routes.ts'
+
+export interface RoadView {
+  readonly name: string
+  /** `stale`: the forecast is no longer current. `missing`: there is none, or the model is untrained. */
+  readonly state: Level | 'stale' | 'missing'
+  /** Travel time divided by the free-flow time. Only with a level. */
+  readonly slowdown?: number
+  /** Of the signal at the road's end: the last plan that the broker acknowledged, and the one that is due. */
+  readonly plan?: string | undefined
+  readonly desiredPlan?: string | undefined
+}
+
+export interface DistrictView {
+  readonly name: string
+  /** Absent until the district has a twin. */
+  readonly node: string | undefined
+  /** `silent`: the node is connected, but its predictions are old. `unknown`: the twins API is unreachable. */
+  readonly state: 'waiting' | 'training' | 'live' | 'silent' | 'unreachable' | 'unknown'
+  /** Model versions. */
+  readonly forecastVersion: number | undefined
+  readonly detectorVersion: number | undefined
+}
+
+export interface View {
+  /** Why the twins API is unreachable. Absent while the application is connected. */
+  readonly problem: string | undefined
+  readonly roads: readonly RoadView[]
+  readonly districts: readonly DistrictView[]
+  readonly incidents: readonly (Alert & { readonly route: Route })[]
+  readonly route: Route
+  /** The route that free-flow times suggest, with the time that the forecasts give it. */
+  readonly usualRoute: Route
+}

@@ -1,0 +1,129 @@
+// The text beside the map. It says everything that the map shows.
+import type { Route } from '../routes.ts'
+import type { DistrictView, RoadView, View } from '../view.ts'
+import { type Child, html, show } from './dom.ts'
+import { formatDuration, formatRoute, ROAD_STATES } from './text.ts'
+
+const NODE_STATES: Record<DistrictView['state'], { label: string; tone: string; notice?: string }> = {
+  live: { label: 'Live', tone: 'good' },
+  unknown: { label: 'Unknown', tone: '' },
+  waiting: { label: 'Waiting', tone: '', notice: 'No predictions have arrived yet for' },
+  training: {
+    label: 'Training',
+    tone: 'warn',
+    notice: 'Training has not finished. Untrained models are ignored in',
+  },
+  silent: {
+    label: 'No readings',
+    tone: 'warn',
+    notice: 'Predictions have stopped, so the roads are stale in',
+  },
+  unreachable: {
+    label: 'Unreachable',
+    tone: 'bad',
+    notice: 'The edge node is unreachable, so the roads are stale in',
+  },
+}
+
+const list = new Intl.ListFormat('en')
+const paragraph = (kind: string, ...children: Child[]): Element => html('p', { class: kind }, ...children)
+const badge = (tone: string, text: string): Element => html('span', { class: `badge ${tone}` }, text)
+const tableRow = (...cells: Child[]): Element => html('tr', {}, ...cells.map((cell) => html('td', {}, cell)))
+
+export function showPanels(view: View): void {
+  showConnection(view)
+  showTrip(view)
+  showIncidents(view)
+  showSignals(view.roads)
+  show('nodes', ...view.districts.map(describeDistrict))
+  show('roads', ...view.roads.map(describeRoad))
+}
+
+function showConnection({ problem, districts }: View): void {
+  show('connection', problem === undefined ? badge('good', 'Connected') : badge('bad', 'Not connected'))
+  const notices = Object.entries(NODE_STATES).flatMap(([state, { notice }]) => {
+    const names = districts.filter((district) => district.state === state).map(({ name }) => name)
+    return notice && names.length > 0 ? [`${notice} the ${list.format(names)}.`] : []
+  })
+  if (problem !== undefined) show('notice', `Nothing here is current: ${problem}. Retrying.`)
+  else show('notice', ...(notices.length > 0 ? [notices.join(' ')] : []))
+}
+
+function showTrip({ route, usualRoute }: View): void {
+  if (route.segments.length === 0) return show('trip', paragraph('muted', 'Choose two different junctions.'))
+  const saved = Math.round(usualRoute.seconds - route.seconds)
+  const comparison = saved > 0 ? `${formatDuration(saved)} faster than` : 'as fast as'
+  show(
+    'trip',
+    html(
+      'p',
+      {},
+      html('span', { class: 'duration' }, formatDuration(route.seconds)),
+      html('span', { class: 'muted' }, ` expected, ${comparison} the usual route`),
+    ),
+    html('p', {}, formatRoute(route)),
+    ...listCaveats(route),
+  )
+}
+
+function listCaveats({ segments, withoutForecast, blocked }: Route): Element[] {
+  const guessed = `No current forecast for ${withoutForecast.length} of ${segments.length} roads: free flow is assumed.`
+  return [
+    ...(withoutForecast.length > 0 ? [paragraph('caveat', guessed)] : []),
+    ...(blocked.length > 0 ? [paragraph('caveat', `Cannot avoid the blocked ${list.format(blocked)}.`)] : []),
+  ]
+}
+
+function showIncidents({ incidents, districts }: View): void {
+  const blocked = list.format(incidents.map(({ segment }) => segment))
+  const unwatched = districts.filter(({ state }) => state !== 'live').map(({ name }) => name)
+  show(
+    'alert',
+    blocked === '' ? 'No blocked lane is detected.' : badge('bad', `Lane blocked on ${blocked}`),
+    ...(unwatched.length > 0 ? [` Not watched: ${list.format(unwatched)}.`] : []),
+  )
+  const items = incidents.map(({ segment, sinceMs, isStale, route }) =>
+    html(
+      'li',
+      {},
+      html(
+        'p',
+        {},
+        html('strong', {}, segment),
+        ` since ${new Date(sinceMs).toLocaleTimeString()}. Rescue takes ${formatDuration(route.seconds)}.`,
+      ),
+      paragraph('muted', formatRoute(route)),
+      ...(isStale ? [paragraph('caveat', 'Stale: the lane may be clear by now.')] : []),
+      ...listCaveats(route),
+    ),
+  )
+  show('incidents', ...items)
+}
+
+function showSignals(roads: readonly RoadView[]): void {
+  const relieved = roads.filter(({ plan, desiredPlan }) => [plan, desiredPlan].includes('relief'))
+  if (relieved.length === 0) return show('signals', 'No signal is on the relief plan.')
+  const badges = relieved.map((road) => badge('', `${road.name}${qualifyPlan(road)}`))
+  show(
+    'signals',
+    paragraph('muted', 'On the relief plan, because a jam is forecast:'),
+    paragraph('badges', ...badges),
+  )
+}
+
+function qualifyPlan({ state, plan, desiredPlan }: RoadView): string {
+  if (state === 'stale') return ' (stale)'
+  return desiredPlan === undefined || desiredPlan === plan ? '' : ` (${desiredPlan} is due)`
+}
+
+function describeDistrict({ name, node, state, forecastVersion, detectorVersion }: DistrictView): Element {
+  const { label, tone } = NODE_STATES[state]
+  const versions = [forecastVersion, detectorVersion].map((version) => (version ? `v${version}` : '–'))
+  return tableRow(name, node ?? '–', ...versions, badge(tone, label))
+}
+
+function describeRoad(road: RoadView): Element {
+  const factor = road.slowdown === undefined ? '' : `, ${road.slowdown.toFixed(1)} times the free-flow time`
+  const plan = road.plan === undefined ? '–' : `${road.plan}${qualifyPlan(road)}`
+  return tableRow(road.name, `${ROAD_STATES[road.state]}${factor}`, plan)
+}

@@ -1,0 +1,22 @@
+import type { Route } from '../routes.ts'
+import type { RoadView } from '../view.ts'
+
+export const ROAD_STATES: Record<RoadView['state'], string> = {
+  free: 'Free',
+  slow: 'Slow',
+  jammed: 'Jammed',
+  stale: 'Stale',
+  missing: 'No forecast',
+}
+
+export function formatDuration(seconds: number): string {
+  const whole = Math.round(seconds)
+  return whole < 60 ? `${whole} s` : `${Math.floor(whole / 60)} min ${whole % 60} s`
+}
+
+/** A segment's name is that of its first junction followed by that of its last. */
+export function formatRoute({ from, segments }: Route): string {
+  const junctions = [from]
+  for (const name of segments) junctions.push(name.slice(junctions.at(-1)?.length))
+  return junctions.join(' → ')
+}
