@@ -7,7 +7,6 @@ import type { Logger } from 'pino'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
 import type { RunningOffers } from '../offers/offers.ts'
-import { AgentConnection } from './actuators/agent-connection.ts'
 import { Actuators } from './actuators/actuators.ts'
 import { EchoFilter } from './actuators/echo-filter.ts'
 import type { Actuator } from './actuators/settings.ts'
@@ -15,6 +14,9 @@ import type { Target } from './actuators/target.ts'
 import { Collector, getDatabasePath } from './collector.ts'
 import { CommitScheduler } from './commit-scheduler.ts'
 import type { CollectionConfiguration, Sensor } from './configuration.ts'
+import { AgentClient } from './predictions/agent-client.ts'
+import { AgentConnection, type AgentProtection } from './predictions/agent-connection.ts'
+import { Predictors } from './predictions/predictors.ts'
 import { runReporter } from './reporter.ts'
 import type { Row } from './row.ts'
 import { watchCamera } from './sources/camera/camera.ts'
@@ -56,8 +58,10 @@ const TICK_MS = 250
 export async function runCollector(options: CollectOptions): Promise<never> {
   const { configuration, readingsFolder: dir, now, signal, softwareVersion, profile } = options
   const { sensors } = configuration
+  const agent = new AgentClient(options.agent, signal, getAgentProtection(options))
+  const predictors = new Predictors({ sensors, agent, now, clock: () => performance.now() })
   const onRow = (row: Row) => {
-    actuators.take(row)
+    predictors.take(row)
   }
   const collector = new Collector({ ...options, sensors, folder: dir, onRow })
   collector.resume(now())
@@ -76,7 +80,7 @@ export async function runCollector(options: CollectOptions): Promise<never> {
   }
   const sources = sensors.map((sensor, index) => {
     const confirm = (device: string) => {
-      actuators.confirm(sensor.name, device)
+      predictors.confirm(sensor.name, device)
     }
     // If the disk is full, acknowledge anyway. Otherwise the broker would stop the messages that actuators need.
     const persist = async () => {
@@ -87,9 +91,11 @@ export async function runCollector(options: CollectOptions): Promise<never> {
   })
   const actuators = new Actuators({
     ...options,
+    predictors,
     createTarget: (actuator) => createTarget(actuator, options.node, connections),
     getDatabasePath: (sensor) => getDatabasePath(sensor, dir),
   })
+  predictors.restore((sensor) => getDatabasePath(sensor, dir))
   const ticker = setInterval(() => {
     actuators.tick()
   }, TICK_MS)
@@ -120,17 +126,24 @@ interface SensorContext extends Connections, CollectOptions, Pick<Subscriber, 'p
   readonly sink: SensorSink
 }
 
+function getAgentProtection({ configuration, secretsFolder }: CollectOptions): AgentProtection | undefined {
+  const { agent } = configuration
+  return agent && { folder: join(secretsFolder, agent.secret), tls: agent.tls }
+}
+
 async function offerModels(
   options: CollectOptions,
   { brokers }: Connections,
 ): Promise<RunningOffers | undefined> {
-  const { offers, agent } = options.configuration
+  const { offers } = options.configuration
   if (!offers) return undefined
   // Imported late, so that other collectors do not pay for the servers in memory.
   const { createAgentSource } = await import('../offers/agent-source.ts')
   const { startOffers } = await import('../offers/offers.ts')
-  const protection = agent && { folder: join(options.secretsFolder, agent.secret), tls: agent.tls }
-  const source = createAgentSource(new AgentConnection(options.agent, protection), options.signal)
+  const source = createAgentSource(
+    new AgentConnection(options.agent, getAgentProtection(options)),
+    options.signal,
+  )
   const nodeAddress = new URL(options.agent).hostname.replace(/^\[(.+)\]$/, '$1')
   return startOffers(offers, { ...options, source, brokers, nodeAddress })
 }

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { MAX_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 
-import { AgentAccessError, type AgentConnection } from '../collector/actuators/agent-connection.ts'
+import { AgentAccessError, type AgentConnection } from '../collector/predictions/agent-connection.ts'
 import { MAX_TFLITE_BYTES } from '../server/store/tflite-files.ts'
 import type { ModelName } from '../server/store/verify.ts'
 import { OfferError, type OfferSource } from './offer.ts'

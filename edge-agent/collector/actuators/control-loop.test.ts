@@ -7,9 +7,9 @@ import type { Actuator } from './settings.ts'
 import type { Problem } from '../problems.ts'
 import { makeCamera } from '../testing/frames.ts'
 import { makeSensor } from '../testing/sensors.ts'
-import { ActuatorLoop, type LoopOptions } from './control-loop.ts'
-import type { PredictionRequest } from './agent-client.ts'
-import type { Prediction } from './decide.ts'
+import { type TestLoop, type TestLoopOptions, createTestLoop } from '../testing/actuator-loop.ts'
+import type { PredictionRequest } from '../predictions/agent-client.ts'
+import type { Prediction } from '../predictions/prediction.ts'
 
 const sensor = makeSensor({})
 const SILENT: Problem = { reason: 'AgentUnreachable', message: 'the agent does not respond' }
@@ -42,7 +42,7 @@ beforeEach(() => {
   expiries = []
 })
 
-function createLoop(fields: object = SWITCH, options: Partial<LoopOptions> = {}): ActuatorLoop {
+function createLoop(fields: object = SWITCH, options: Partial<TestLoopOptions> = {}): TestLoop {
   const common = {
     name: 'signals',
     model: 'city.traffic',
@@ -51,7 +51,7 @@ function createLoop(fields: object = SWITCH, options: Partial<LoopOptions> = {})
   }
   const actuators = [{ ...common, ...fields }]
   const { actuators: parsed } = CollectionConfiguration.parse({ sensors: [sensor], actuators })
-  return new ActuatorLoop({
+  return createTestLoop({
     actuator: parsed[0] as Actuator,
     sensor,
     agent: {
@@ -81,13 +81,13 @@ const makeRow = (speed: number, device = 'a') => {
   return { sensor: sensor.name, device, timeMs: seconds * 1000, values: [speed] }
 }
 
-async function take(loop: ActuatorLoop, speed: number, device?: string): Promise<void> {
+async function take(loop: TestLoop, speed: number, device?: string): Promise<void> {
   loop.take(makeRow(speed, device), seconds * 1000)
   await setImmediate()
 }
 
 /** Advances the clock and ticks the loop. */
-async function tickAt(loop: ActuatorLoop, until: number): Promise<void> {
+async function tickAt(loop: TestLoop, until: number): Promise<void> {
   seconds = until
   loop.tick()
   await setImmediate()
@@ -247,7 +247,7 @@ it('skips inference and sends the fail-safe command if the sensor lacks a column
 })
 
 /** Runs through second `until`, adding one row per second if a speed is given. */
-async function run(loop: ActuatorLoop, until: number, speed?: number): Promise<void> {
+async function run(loop: TestLoop, until: number, speed?: number): Promise<void> {
   while (seconds < until) {
     seconds += 1
     if (speed !== undefined) await take(loop, speed)
@@ -390,7 +390,7 @@ describe('holdSeconds', () => {
 })
 
 describe('stale rows', () => {
-  const late = async (loop: ActuatorLoop, speed: number, ageSeconds: number) => {
+  const late = async (loop: TestLoop, speed: number, ageSeconds: number) => {
     loop.take({ ...makeRow(speed), timeMs: (seconds - ageSeconds) * 1000 }, seconds * 1000)
     await tickAt(loop, seconds)
   }
@@ -460,7 +460,7 @@ it('clears a triggered fail-safe only when newer readings arrive', async () => {
 })
 
 describe('a constant value confirmed by its source', () => {
-  const confirm = async (loop: ActuatorLoop, until: number) => {
+  const confirm = async (loop: TestLoop, until: number) => {
     while (seconds < until) {
       await tickAt(loop, seconds + 1)
       loop.confirm('a')

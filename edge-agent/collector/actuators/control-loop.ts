@@ -1,29 +1,25 @@
-// Runs inference on each new row and sends the result to the row's device. If predictions stop for any reason, the
+// Sends the prediction for each new row to the row's device as a command. If predictions stop for any reason, the
 // device gets the fail-safe command. Stale and undated rows are counted but not used.
 import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { LruMap } from '#lib/lru-map.ts'
 
-import type { Sensor } from '../configuration.ts'
 import type { Actuator } from './settings.ts'
 import { MAX_DEVICES } from '../intake/row-builder.ts'
+import type { Prediction } from '../predictions/prediction.ts'
+import { type Arrival, type Consumer, MAX_PATIENCE_MS, type Predictor } from '../predictions/predictor.ts'
+import { RecentProblem } from '../predictions/recent-problem.ts'
+import type { Sample } from '../predictions/sample-buffer.ts'
 import type { Problem } from '../problems.ts'
-import { type Row, getRowEndMs } from '../row.ts'
-import type { AgentClient } from './agent-client.ts'
 import { Backlog } from './backlog.ts'
-import { type Prediction, type DeviceState, applyPrediction, applyTimeout, initialState } from './decide.ts'
+import { type DeviceState, applyPrediction, applyTimeout, initialState } from './decide.ts'
 import { DeliveryTracker, getExpirySeconds } from './delivery.ts'
-import { CoalescingQueue } from './coalescing-queue.ts'
-import { type Sample, type SampleBuilder, type SampleRow, createSampleBuilder } from './sample-buffer.ts'
 import type { Target } from './target.ts'
 
 export interface LoopOptions {
   readonly actuator: Actuator
-  readonly sensor: Sensor
-  readonly agent: Pick<AgentClient, 'predict'>
+  readonly predictor: Predictor
   readonly target: Target
-  /** Monotonic clock, in milliseconds. */
-  readonly clock: () => number
   /** If set, assume that the previous process switched every device just before it exited. */
   readonly isRestart?: boolean
 }
@@ -34,17 +30,10 @@ interface Device {
   failSafeMs: number
   readonly delivery: DeliveryTracker
   readonly backlog: Backlog<Sample>
-  /** The sample that ends with the device's newest row, if the sample is complete. */
-  rows?: readonly SampleRow[] | undefined
 }
 
 type IgnoreReason = 'queued' | 'outdated' | 'backlog'
 
-/** The agent queues at most 64 requests per model, and has other clients too. */
-const MAX_CONCURRENT_REQUESTS = 16
-/** Image models are slow. Frames wait here, where newer ones replace them, instead of in the agent's queue. */
-const MAX_CONCURRENT_FRAMES = 2
-const MAX_TIMEOUT_MS = 10_000
 /** Inference timeout as a fraction of failSafe.afterSeconds. */
 const TIMEOUT_SHARE = 0.25
 /** Time allowed for the first prediction after a restart, so that healthy devices get no fail-safe command. */
@@ -53,8 +42,6 @@ const GRACE_MS = 5_000
 const CLOSING_MS = 6_000
 /** Devices may take this long to reconnect after a broker outage. */
 const SETTLE_MS = 120_000
-/** A failure is reported for at least this long, because the next success may be for a different device. */
-const MIN_PROBLEM_MS = 60_000
 /** Stale rows must not drive actuators. They come from a device's buffer, or are completed after a restart. */
 const OUTDATED: Problem = {
   reason: 'MessagesRefused',
@@ -62,12 +49,13 @@ const OUTDATED: Problem = {
     'readings are older than failSafe.afterSeconds on arrival: compare the clocks of device and node, or increase failSafe.afterSeconds',
 }
 
-export class ActuatorLoop {
-  readonly #options: LoopOptions
-  readonly #samples: SampleBuilder | undefined
-  readonly #queue: CoalescingQueue<Sample>
+const hasState = ({ on, setPoint }: Actuator): boolean => on !== undefined || setPoint !== undefined
+
+export class ActuatorLoop implements Consumer {
+  readonly patienceMs: number
+  readonly memoryMs: number
+  readonly #options: LoopOptions & Pick<Predictor['options'], 'sensor' | 'clock'>
   readonly #devices = new LruMap<Device>(MAX_DEVICES)
-  readonly #missingColumn: string | undefined
   readonly #ignored: Partial<Record<IgnoreReason, number>> = {}
   #sent = 0
   readonly #restartedMs: number
@@ -75,19 +63,17 @@ export class ActuatorLoop {
   /** When the target was last known or suspected to be disconnected. */
   #disconnectedMs: number
   #sendProblem: Problem | undefined
-  #failure: (Problem & { readonly atMs: number; readonly isOver: boolean }) | undefined
+  readonly #failure: RecentProblem
 
   constructor(options: LoopOptions) {
-    this.#options = options
-    const { actuator, sensor } = options
-    this.#restartedMs = this.#disconnectedMs = options.isRestart ? options.clock() : -Infinity
-    const { samples, missingColumn } = createSampleBuilder(actuator, sensor)
-    this.#samples = samples
-    this.#missingColumn = missingColumn
-    this.#queue = new CoalescingQueue(
-      async (device, sample) => await this.#predict(device, sample),
-      sensor.frames ? MAX_CONCURRENT_FRAMES : MAX_CONCURRENT_REQUESTS,
-    )
+    const { actuator, predictor } = options
+    const { sensor, clock } = predictor.options
+    this.#options = { ...options, sensor, clock }
+    this.#restartedMs = this.#disconnectedMs = options.isRestart ? clock() : -Infinity
+    this.#failure = new RecentProblem(clock)
+    this.memoryMs = (actuator.failSafe?.afterSeconds ?? 0) * 1000
+    this.patienceMs = Math.min(MAX_PATIENCE_MS, actuator.failSafe ? this.memoryMs * TIMEOUT_SHARE : Infinity)
+    predictor.subscribe(this)
   }
 
   /** The devices whose fail-safe has not triggered. */
@@ -100,47 +86,54 @@ export class ActuatorLoop {
     this.#markSeen(device)
   }
 
-  /** Restores a row stored before the restart. Call with the oldest row first. */
-  restoreRow(row: Row, ageMs: number): void {
-    const { actuator, clock } = this.#options
-    const maxAgeMs = (actuator.failSafe?.afterSeconds ?? Infinity) * 1000 - GRACE_MS
-    this.#markSeen(row.device).state = initialState(clock() - Math.max(0, Math.min(ageMs, maxAgeMs)))
-    this.#samples?.add(row)
+  restore(name: string, ageMs: number): void {
+    const { actuator, sensor, clock } = this.#options
+    // Without `stepSeconds`, an OPC UA sensor stores only changes, so an old row may still have been valid.
+    const isOnChange = sensor.opcua !== undefined && sensor.stepSeconds === undefined
+    const maxAgeMs = isOnChange ? 0 : (actuator.failSafe?.afterSeconds ?? Infinity) * 1000 - GRACE_MS
+    this.#markSeen(name).state = initialState(clock() - Math.max(0, Math.min(ageMs, maxAgeMs)))
   }
 
-  /** @param unixMs the node's wall clock */
-  take(row: Row, unixMs: number): void {
-    const { clock, sensor } = this.#options
-    const device = this.#markSeen(row.device)
-    if (row.isQueued) {
-      this.#ignore('queued')
-      return
+  take(name: string, arrival: Arrival): boolean {
+    const { actuator, clock } = this.#options
+    const { delivery, backlog } = this.#markSeen(name)
+    if (arrival.kind !== 'queued') delivery.recordRow(clock())
+    if (arrival.kind !== 'newest') {
+      this.#ignore(arrival.kind)
+      return false
     }
-    const nowMs = clock()
-    device.delivery.recordRow(nowMs)
-    const rows = this.#samples?.add(row, unixMs)
-    const isOutOfOrder = row.timeMs < (this.#samples?.getNewestTime(row.device) ?? -Infinity)
-    const overMs = nowMs - Math.max(0, unixMs - getRowEndMs(row, sensor))
-    if (isOutOfOrder) this.#ignore('backlog')
-    else if (!row.frame) device.rows = rows
-    if (isOutOfOrder || this.#rejectOutdated(overMs) || !rows) return
-    const heardMs = nowMs - (unixMs - (row.heardMs ?? unixMs))
-    this.#submit(row.device, device, { rows, overMs, heardMs })
+    if (this.#rejectOutdated(arrival.overMs) || !arrival.sample) return false
+    if (backlog.isWaiting) this.#ignore('backlog')
+    // Defer only state commands. An event carries a timestamp, so an old event is not misleading.
+    return !hasState(actuator) || !backlog.defer(arrival.sample, clock())
   }
 
-  /** Marks the device's newest row as still valid. Also reruns inference, to detect whether the agent is down. */
-  confirm(name: string): void {
-    const { actuator, clock } = this.#options
-    if (!this.#devices.has(name)) return
-    const { delivery, rows } = this.#markSeen(name)
-    delivery.recordRow(clock())
-    if (rows && actuator.failSafe)
-      this.#queue.add(name, { rows, overMs: clock(), heardMs: clock(), isConfirmation: true })
+  /** With a fail-safe, inference reruns to detect whether the agent is down. */
+  confirm(name: string): boolean {
+    if (!this.#devices.has(name)) return false
+    this.#markSeen(name).delivery.recordRow(this.#options.clock())
+    return this.#options.actuator.failSafe !== undefined
+  }
+
+  stillWants({ overMs }: Sample): boolean {
+    return !this.#rejectOutdated(overMs)
+  }
+
+  skip({ isConfirmation }: Sample): void {
+    if (!isConfirmation) this.#ignore('backlog')
+  }
+
+  receive(name: string, sample: Sample, outcome: Prediction | Problem): void {
+    if ('reason' in outcome) this.#failure.fail(outcome)
+    else {
+      this.#failure.succeed()
+      this.#apply(name, sample, outcome)
+    }
   }
 
   /** Sends the messages that are due after a timeout or a reconnect. Call several times a second. */
   tick(): void {
-    const { actuator, target, clock } = this.#options
+    const { actuator, predictor, target, clock } = this.#options
     const nowMs = clock()
     if (target.problem && !target.connection) this.#disconnectedMs = nowMs
     for (const [name, device] of this.#devices) {
@@ -150,12 +143,13 @@ export class ActuatorLoop {
       // Do not resend a state that a pending backlog is about to replace.
       if (device.state.isSilent || !device.backlog.isWaiting) this.#send(name, device, nowMs)
       const sample = device.backlog.release(nowMs)
-      if (sample) this.#enqueue(name, sample)
+      if (sample) predictor.request(name, sample, [this])
     }
   }
 
   report(): ActuatorReport {
-    const problem = this.#getProblem()
+    const { predictor, target } = this.#options
+    const problem = predictor.problem ?? target.problem ?? this.#sendProblem ?? this.#failure.current
     return {
       name: this.#options.actuator.name,
       sent: this.#sent,
@@ -164,22 +158,6 @@ export class ActuatorLoop {
       problemReason: problem?.reason ?? '',
       problemMessage: problem?.message ?? '',
     }
-  }
-
-  #getProblem(): Problem | undefined {
-    const { target, sensor, clock } = this.#options
-    if (this.#missingColumn !== undefined) {
-      const message = `sensor ${sensor.name} has no property ${this.#missingColumn}, which the model requires`
-      return { reason: 'ModelMismatch', message }
-    }
-    const maxDevices = this.#samples?.exceededLimit
-    if (maxDevices !== undefined) {
-      const message = `windows of this size fit for ${maxDevices} devices; further devices get no predictions: use fewer rows or columns, or more nodes`
-      return { reason: 'MessagesRefused', message }
-    }
-    const failure = this.#failure
-    const isPast = failure?.isOver && clock() - failure.atMs >= MIN_PROBLEM_MS
-    return target.problem ?? this.#sendProblem ?? (isPast ? undefined : failure)
   }
 
   #markSeen(name: string): Device {
@@ -204,42 +182,8 @@ export class ActuatorLoop {
     if (clock() - overMs < (actuator.failSafe?.afterSeconds ?? Infinity) * 1000) return false
     this.#ignore('outdated')
     // OPC UA rows use the node's clock, so they cannot have clock skew. The sensor itself reports a hung server.
-    if (!sensor.opcua) this.#failure = { ...OUTDATED, atMs: clock(), isOver: false }
+    if (!sensor.opcua) this.#failure.fail(OUTDATED)
     return true
-  }
-
-  #submit(name: string, { backlog }: Device, sample: Sample): void {
-    const { actuator, clock } = this.#options
-    if (backlog.isWaiting) this.#ignore('backlog')
-    // Defer only state commands. An event carries a timestamp, so an old event is not misleading.
-    const isState = actuator.on !== undefined || actuator.setPoint !== undefined
-    if (!isState || !backlog.defer(sample, clock())) this.#enqueue(name, sample)
-  }
-
-  #enqueue(name: string, sample: Sample): void {
-    const replaced = this.#queue.add(name, sample)
-    if (replaced && !replaced.isConfirmation) this.#ignore('backlog')
-  }
-
-  async #predict(name: string, sample: Sample): Promise<void> {
-    const { actuator, agent, clock } = this.#options
-    const { model, input, output, failSafe } = actuator
-    if (this.#rejectOutdated(sample.overMs)) return
-    const allowedMs = (failSafe?.afterSeconds ?? Infinity) * 1000
-    const timeoutMs = Math.min(MAX_TIMEOUT_MS, allowedMs * TIMEOUT_SHARE)
-    const prediction = await agent.predict({
-      model,
-      ...(output && { output }),
-      columns: input?.columns ?? [],
-      sample: sample.rows,
-      patienceMs: timeoutMs,
-    })
-    if ('reason' in prediction) {
-      this.#failure = { ...prediction, atMs: clock(), isOver: false }
-      return
-    }
-    if (this.#failure) this.#failure = { ...this.#failure, isOver: true }
-    this.#apply(name, sample, prediction)
   }
 
   #apply(name: string, { rows, overMs, heardMs, isConfirmation }: Sample, prediction: Prediction): void {
@@ -260,7 +204,7 @@ export class ActuatorLoop {
     // Discard a prediction that the target cannot write, so that the fail-safe command replaces the old value.
     const mismatch = state.message && this.#options.target.checkPayload?.(state.message.payload)
     if (mismatch) {
-      this.#failure = { ...mismatch, atMs: clock(), isOver: false }
+      this.#failure.fail(mismatch)
       return
     }
     const isDuplicate = isConfirmation && state.message?.payload === message?.payload

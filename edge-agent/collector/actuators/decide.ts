@@ -1,13 +1,6 @@
 // Decides what to send to a device; delivery.ts decides when. Pure functions. Times are monotonic milliseconds.
+import type { Prediction } from '../predictions/prediction.ts'
 import type { Actuator } from './settings.ts'
-
-export interface Prediction {
-  /** Zero-based class index, or the value of a single-output model. Always finite. */
-  readonly level: number
-  readonly name?: string | undefined
-  /** Further fields of an event: an anomaly's score and threshold, or all steps of a forecast. */
-  readonly details?: Readonly<Record<string, unknown>>
-}
 
 export interface DevicePrediction extends Prediction {
   readonly device: string

@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 
 import { makeSensor } from '../testing/sensors.ts'
-import { ActuatorLoop } from './control-loop.ts'
+import { type TestLoop, createTestLoop } from '../testing/actuator-loop.ts'
 import { Actuator } from './settings.ts'
 
 const TICK_MS = 250
@@ -40,7 +40,7 @@ class Plant {
   #linkBackMs = 0
   #connection: object | undefined = {}
   #queue: { readonly payload: string; readonly untilMs: number }[] = []
-  #loop: ActuatorLoop
+  #loop: TestLoop
 
   constructor(history: ValueOf<typeof History>) {
     this.#history = history
@@ -71,7 +71,7 @@ class Plant {
     } else if (!this.#history.isPersistent) this.#queue = []
   }
 
-  #start(): ActuatorLoop {
+  #start(): TestLoop {
     const { holdSeconds, repeatSeconds } = this.#history
     const actuator = Actuator.parse({
       ...{ name: 'valve', model: 'a.b', sensor: sensor.name, input: { columns: ['speed'] } },
@@ -79,7 +79,7 @@ class Plant {
       failSafe: { afterSeconds: FAIL_SAFE_SECONDS, payload: 'safe' },
     })
     const connection = () => this.#connection
-    const loop = new ActuatorLoop({
+    const loop = createTestLoop({
       ...{ actuator, sensor, clock: () => this.#nowMs, isRestart: this.#nowMs > 0 },
       agent: {
         predict: async ({ sample }) =>

@@ -1,6 +1,7 @@
 // Schema of an actuator in TRIBUTARY_COLLECTION.
 import { z } from 'zod'
 
+import { ModelUse } from '../predictions/settings.ts'
 import { MqttSettings } from '../sources/mqtt/settings.ts'
 import { OpcUaTargetSettings } from '../sources/opcua/settings.ts'
 
@@ -13,22 +14,7 @@ export const Actuator = z.strictObject({
   name: z.string().min(1).max(63),
   mqtt: MqttSettings.optional(),
   opcua: OpcUaTargetSettings.optional(),
-  /** The model's name at the agent: <namespace>.<name>. */
-  model: z.string().min(1).max(512),
-  sensor: z.string().min(1).max(63),
-  /** Absent while the EdgeModel does not exist. No inference runs without it. */
-  input: z
-    .strictObject({
-      /** Empty if the model takes the sensor's frames. */
-      columns: z.array(z.string().min(1).max(256)).max(4096),
-      /** Rows per sample. */
-      rows: z.int().min(1).max(10_000).default(1),
-      /** Largest allowed gap between consecutive rows of a sample. */
-      maximumGapSeconds: z.number().gt(0).optional(),
-    })
-    .optional(),
-  /** Set if the output has neither one number nor a score per class. An older agent's metadata does not tell. */
-  output: z.enum(['Anomaly', 'Forecast']).optional(),
+  ...ModelUse.shape,
   /** The `on` command is sent at or above this level, or for this class. */
   on: Level.optional(),
   /** The `off` command is sent below this level, or for this class. */

@@ -10,7 +10,7 @@ import { encodeModelDelta } from '#federation/artifact/model-delta.ts'
 import { blobFile } from '#federation/wire/blob-files.ts'
 import { computeDigest } from '#lib/digest.ts'
 
-import { AgentClient } from '../../collector/actuators/agent-client.ts'
+import { AgentClient } from '../../collector/predictions/agent-client.ts'
 import { flip, KEYS, publish, type Published, publishWeights } from '../../testing/published-models.ts'
 import { withServer } from '../lifecycle.ts'
 import { applyDelta } from '../runtime/delta-process.ts'

@@ -8,14 +8,14 @@ import { readStreamBounded } from '#lib/files/bounded.ts'
 import type { RequestTensor } from '../../server/http/inference-request.ts'
 import type { ProblemReason, Problem } from '../problems.ts'
 import { AgentAccessError, AgentConnection, type AgentProtection } from './agent-connection.ts'
-import type { Prediction } from './decide.ts'
-import type { Actuator } from './settings.ts'
+import type { Prediction } from './prediction.ts'
+import type { ModelUse } from './settings.ts'
 import type { SampleRow } from './sample-buffer.ts'
 
 export interface PredictionRequest {
   /** <namespace>.<name> */
   readonly model: string
-  readonly output?: Actuator['output']
+  readonly output?: ModelUse['output']
   readonly columns: readonly string[]
   /** Oldest row first. */
   readonly sample: readonly SampleRow[]
@@ -224,7 +224,7 @@ function assertNoMask(model: string, { outputs: [first] }: z.infer<typeof Infere
 function toPrediction(
   { outputs: [first, second], parameters }: z.infer<typeof InferenceResponse>,
   names: readonly string[] | undefined,
-  output: Actuator['output'],
+  output: ModelUse['output'],
 ): Prediction {
   const data = first?.data ?? []
   if (output === 'Forecast')

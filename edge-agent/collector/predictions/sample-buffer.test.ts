@@ -14,7 +14,7 @@ import type { Row } from '../row.ts'
 import { SensorDatabase } from '../store/database.ts'
 import { makeSensor } from '../testing/sensors.ts'
 import { toInputTensors } from './agent-client.ts'
-import { readRecentRows } from './recent-rows.ts'
+import { readRecentRows } from '../actuators/recent-rows.ts'
 import { type SampleRow, SampleBuffer } from './sample-buffer.ts'
 
 const MINUTE = 60_000

@@ -11,6 +11,11 @@ export class CoalescingQueue<Item> {
     this.#maxConcurrent = maxConcurrent
   }
 
+  /** Returns the device's waiting item. */
+  peek(device: string): Item | undefined {
+    return this.#waiting.get(device)
+  }
+
   /** Queues the item. Returns the waiting item that it replaced, if any. */
   add(device: string, item: Item): Item | undefined {
     const replaced = this.#waiting.get(device)

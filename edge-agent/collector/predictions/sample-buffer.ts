@@ -4,7 +4,7 @@ import { LruMap } from '#lib/lru-map.ts'
 import type { Sensor } from '../configuration.ts'
 import { MAX_CLOCK_SKEW_MS, MAX_DEVICES } from '../intake/row-builder.ts'
 import type { Row } from '../row.ts'
-import type { Actuator } from './settings.ts'
+import type { ModelUse } from './settings.ts'
 
 export interface SampleShape {
   readonly rows: number
@@ -51,7 +51,7 @@ const FRAME_SAMPLES: SampleBuilder = {
 
 /** Returns no builder if the model is unknown or needs a column that the sensor lacks. */
 export function createSampleBuilder(
-  { input }: Actuator,
+  { input }: ModelUse,
   sensor: Sensor,
 ): { samples?: SampleBuilder; missingColumn?: string } {
   if (!input) return {}
