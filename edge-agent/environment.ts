@@ -30,14 +30,16 @@ export const HubSettings = z.object({
 
 const expectedRate = `expected bytes per second, at least ${MIN_BYTES_PER_SECOND}`
 
-/** Bandwidth limit for transfers over the node's link. */
+const Rate = z
+  .string()
+  .regex(/^\d{4,15}$/, expectedRate)
+  .transform(Number)
+  .refine((value) => value >= MIN_BYTES_PER_SECOND, expectedRate)
+
+/** Bandwidth limits for transfers over the node's link. */
 const LinkSettings = z.object({
-  TRIBUTARY_BYTES_PER_SECOND: z
-    .string()
-    .regex(/^\d{4,15}$/, expectedRate)
-    .transform(Number)
-    .refine((value) => value >= MIN_BYTES_PER_SECOND, expectedRate)
-    .optional(),
+  TRIBUTARY_BYTES_PER_SECOND: Rate.optional(),
+  TRIBUTARY_DOWNLOAD_BYTES_PER_SECOND: Rate.optional(),
 })
 
 export const CampaignSettings = z.object({

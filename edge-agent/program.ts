@@ -122,6 +122,7 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
     pod: settings.TRIBUTARY_POD_UID,
     dataset: settings.TRIBUTARY_DATASET,
     bytesPerSecond: settings.TRIBUTARY_BYTES_PER_SECOND,
+    downloadBytesPerSecond: settings.TRIBUTARY_DOWNLOAD_BYTES_PER_SECOND,
     dataFolder: flags.dataFolder,
     workFolder: flags.workFolder,
     trainerFolder: flags.trainerFolder ?? settings.TRIBUTARY_TRAINER,
@@ -205,6 +206,7 @@ async function aggregate(flags: AggregateFlags, context: Context): Promise<strin
     host: readHost(flags.host),
     port: settings.TRIBUTARY_PORT,
     bytesPerSecond: settings.TRIBUTARY_BYTES_PER_SECOND,
+    downloadBytesPerSecond: settings.TRIBUTARY_DOWNLOAD_BYTES_PER_SECOND,
     ...(flags.healthPort !== undefined && {
       healthPort: readNumber('--health-port', flags.healthPort, 65_535),
     }),

@@ -24,6 +24,8 @@ export interface HubClientOptions {
   readonly hub: HubEndpoint
   /** Rate limit; unlimited if undefined. All uploads share one limit, and each download has its own. */
   readonly bytesPerSecond?: number | undefined
+  /** Replaces `bytesPerSecond` for downloads. */
+  readonly downloadBytesPerSecond?: number | undefined
   readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number
@@ -48,10 +50,11 @@ export class HubClient implements Hub {
   #client: AggregationClient
 
   constructor(options: HubClientOptions) {
-    const { hub, bytesPerSecond } = options
+    const { hub, bytesPerSecond, downloadBytesPerSecond } = options
     this.#options = options
     this.#http = new HubHttp(hub, {
       pacer: bytesPerSecond === undefined ? undefined : new Pacer(bytesPerSecond),
+      downloadBytesPerSecond,
     })
     this.#client = createHubClient(AggregationClient, hub)
   }

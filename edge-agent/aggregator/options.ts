@@ -22,6 +22,8 @@ export interface AggregateOptions {
   readonly healthPort?: number | undefined
   /** Rate limit for hub traffic (default: none). All uploads share one limit, and each download has its own. */
   readonly bytesPerSecond?: number | undefined
+  /** Replaces `bytesPerSecond` for downloads. */
+  readonly downloadBytesPerSecond?: number | undefined
   readonly stateFolder: string
   readonly softwareVersion: string
   readonly kernels: Kernels

@@ -33,6 +33,8 @@ export interface TrainOptions extends BuiltinOptions {
   readonly trainerFolder?: string | undefined
   /** Bandwidth limit for transfers. */
   readonly bytesPerSecond?: number | undefined
+  /** Replaces `bytesPerSecond` for downloads. */
+  readonly downloadBytesPerSecond?: number | undefined
   /** Set if the agent serves this campaign's personalized models. */
   readonly handover?: HandoverSettings | undefined
   readonly random: () => number
@@ -50,7 +52,8 @@ export async function runTraining(options: TrainOptions): Promise<string> {
   const { outbox, state, unsettled, memories, blobFolder, journal, folders } = await openStores(options)
   const { hub, now = () => performance.now() } = options
   const pacer = createPacer(options)
-  const connect = (endpoint: HubEndpoint) => new HubHttp(endpoint, { pacer })
+  const connect = (endpoint: HubEndpoint) =>
+    new HubHttp(endpoint, { pacer, downloadBytesPerSecond: options.downloadBytesPerSecond })
   const uplink = await Uplink.open({ hub, connect, stateFile: memories.parent, log, random, now })
   reclaimCachesOnFullDisk(options.workFolder)
   const engine = await openEngine(options, journal)

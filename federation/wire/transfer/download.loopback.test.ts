@@ -92,6 +92,13 @@ describe('downloadBlob', () => {
     limited.destroy()
   })
 
+  it('sends the limit for downloads if it differs from that for uploads', async () => {
+    const limited = new HubHttp(hub.endpoint, { pacer: new Pacer(2000), downloadBytesPerSecond: 125_000 })
+    await downloadBlob(blob, dir, options({ http: limited }))
+    expect(hub.requests.map(({ limit }) => limit)).toEqual(['125000'])
+    limited.destroy()
+  })
+
   it('resumes a partial file left by an earlier process', async () => {
     await writeFile(partialPath(), BYTES.subarray(0, 100_000))
     await downloadBlob(blob, dir, options())

@@ -49,6 +49,8 @@ export type Sender = Pick<HubHttp, 'send'>
 export interface HubHttpOptions {
   /** Limits the rate of uploads, and asks the server to limit downloads likewise. Unlimited by default. */
   readonly pacer?: Pacer | undefined
+  /** The limit for downloads, if it is not the pacer's. */
+  readonly downloadBytesPerSecond?: number | undefined
 }
 
 /** Reuses connections across requests. The caller must call `destroy`. */
@@ -57,10 +59,12 @@ export class HubHttp {
   readonly #serverName: string
   readonly #agent: Agent
   readonly #pacer: Pacer | undefined
+  readonly #downloadLimit: number | undefined
 
-  constructor(hub: HubEndpoint, { pacer }: HubHttpOptions = {}) {
+  constructor(hub: HubEndpoint, { pacer, downloadBytesPerSecond }: HubHttpOptions = {}) {
     this.#hub = hub
     this.#pacer = pacer
+    this.#downloadLimit = downloadBytesPerSecond ?? pacer?.bytesPerSecond
     const identity = serverIdentity(hub)
     this.#serverName = identity.servername
     const pool = { keepAlive: true, keepAliveMsecs: PROBE_IDLE_MS, maxSockets: 4 }
@@ -96,7 +100,7 @@ export class HubHttp {
   }
 
   #getLimitHeader({ method }: HubRequest): Record<string, string> {
-    const limit = method === 'GET' ? this.#pacer?.bytesPerSecond : undefined
+    const limit = method === 'GET' ? this.#downloadLimit : undefined
     return limit === undefined ? {} : { [TRANSFER_LIMIT_HEADER]: String(limit) }
   }
 
