@@ -22,6 +22,7 @@ import type { Model } from './models/stored-model.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 import type { HubOptions, RunningHub } from './options.ts'
+import { startTwinsApi } from './twins/server.ts'
 import { startRetention } from './retention/retention.ts'
 import { createRecoveryService } from './recovery/upload-service.ts'
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
@@ -62,13 +63,16 @@ export async function runHub(options: HubOptions): Promise<RunningHub> {
     ready: { hub: () => (ready ? undefined : 'starting or stopping') },
   })
   const server = await hub.listen(host)
+  const twins = options.twinsApi && (await startTwinsApi(hub.twins.store, options.twinsApi, options))
   ready = true
   options.logger.info({ port: server.port, healthPort: health.port }, 'hub is serving')
   return {
     port: server.port,
     healthPort: health.port,
+    twinsPort: twins?.port,
     close: async () => {
       ready = false
+      await twins?.close()
       await hub.stop()
       await server.close()
       await health.close()

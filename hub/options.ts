@@ -12,6 +12,7 @@ import type { ModelSource } from './models/source.ts'
 import type { Exporter } from './export/exported-version.ts'
 import type { RoundTable } from './export/rounds/table.ts'
 import type { RetentionOptions } from './retention/retention.ts'
+import type { TwinsApiSettings } from './twins/server.ts'
 
 /** Used as both the ping interval and the ping timeout, so a dead connection is detected within 28 s. */
 export const DEFAULT_KEEPALIVE_MS = 14_000
@@ -39,6 +40,8 @@ export interface HubOptions extends Pick<RetentionOptions, 'retentionIntervalMs'
   readonly exporter?: Exporter | undefined
   /** Receives the rounds of every campaign. Undefined unless the export of rounds is enabled. */
   readonly roundTable?: RoundTable | undefined
+  /** Undefined: the twins API is off. */
+  readonly twinsApi?: TwinsApiSettings | undefined
   /** Closed together with the hub. */
   readonly compiler: ModelCompiler
   /** Determines the connection limit, which is 20,000 by default. */
@@ -66,5 +69,7 @@ export interface RunningHub {
   readonly port: number
   /** Serves health checks and metrics. */
   readonly healthPort: number
+  /** Undefined if the twins API is off. */
+  readonly twinsPort?: number | undefined
   close(): Promise<void>
 }

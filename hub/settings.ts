@@ -1,8 +1,10 @@
 // Parses and validates the environment variables that the chart sets for the hub.
 import { z } from 'zod'
-import { COMMON_SETTINGS, type Environment, parseEnvironment, port } from '#lib/settings.ts'
+import { COMMON_SETTINGS, type Environment, parseJson, parseEnvironment, port } from '#lib/settings.ts'
 import { ALL_SOURCES, SOURCE_PATTERN } from '#federation/storage/http/source-policy.ts'
+import { TWINS_PORT } from '#federation/wire/twins-api.ts'
 import { ROUND_EXPORT_URI } from './export/rounds/layout.ts'
+import { TwinsLimits } from './twins/limits.ts'
 
 export const DEFAULT_ORPHAN_GRACE_SECONDS = 3600
 /** Node.js timers overflow just below 25 days. */
@@ -35,6 +37,12 @@ const HubEnvironment = z.object({
     ),
   /** Not named TRIBUTARY_HUB_PORT, because Kubernetes sets that variable for the Service tributary-hub. */
   TRIBUTARY_LISTEN_PORT: port.default(8443),
+  /** Directory with the tls.crt and tls.key of the twins API. Absent: that API is off. */
+  TRIBUTARY_TWINS_TLS_FOLDER: z.string().min(1).optional(),
+  /** Kubernetes sets TRIBUTARY_TWINS_PORT for the Service tributary-twins. */
+  TRIBUTARY_TWINS_LISTEN_PORT: port.default(TWINS_PORT),
+  /** The chart's `twins.limits`, as JSON. */
+  TRIBUTARY_TWINS_LIMITS: z.string().default('{}').transform(parseJson).pipe(TwinsLimits.unwrap()),
   /** Space-separated. An empty value allows no sources. */
   TRIBUTARY_ALLOWED_SOURCES: z
     .string()

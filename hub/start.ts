@@ -25,12 +25,17 @@ import { createRoundTable, type RoundTable } from './export/rounds/table.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { RunningHub } from './options.ts'
 import type { HubEnvironment } from './settings.ts'
+import { createClusterAccess } from './twins/cluster-access.ts'
+import type { TwinsApiSettings } from './twins/server.ts'
+import { reviewAccess } from '#operator/kube/access-review.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import type { KubeClient, TokenReviewStatus } from '#operator/kube/api.ts'
 import { loadKubeConfig } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { secrets } from '#operator/kube/resources.ts'
 import { readConfigMap } from '#operator/kube/config-map.ts'
+
+const TWINS_REVIEW_TIMEOUT_MS = 5_000
 
 export interface HubProcess {
   clock: WallClock
@@ -50,7 +55,6 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
     metrics: createKubeMetrics(registry),
     userAgent: 'tributary-hub',
   })
-  const file = (dir: string, name: string): Promise<string> => readFile(join(dir, name), 'utf8')
   const { kernels, native, description } = loadKernels()
   if (native) log.info({ kernels: description }, 'loaded native aggregation kernels')
   else log.warn({ kernels: description }, 'failed to load native aggregation kernels; merging will be slower')
@@ -61,10 +65,7 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
   const hub = await runHub({
     instance: String(random()),
     directory,
-    tls: {
-      key: await file(environment.TRIBUTARY_TLS_FOLDER, 'tls.key'),
-      certificate: await file(environment.TRIBUTARY_TLS_FOLDER, 'tls.crt'),
-    },
+    tls: await readKeyPair(environment.TRIBUTARY_TLS_FOLDER),
     signingKey: createPrivateKey(await file(environment.TRIBUTARY_SIGNING_FOLDER, 'signing.key')),
     reviewToken: async (token) => toIdentity(await client.reviewToken(token, [TOKEN_AUDIENCE])),
     tokenKeys: async () => {
@@ -76,6 +77,7 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
     modelSource: await configureModelSource(environment, client, process),
     exporter: configureExporter(environment.TRIBUTARY_PUBLISHING_FOLDER, process),
     roundTable: configureRoundTable(environment, process),
+    twinsApi: configureTwinsApi(environment, client),
     compiler: startModelCompiler({
       entry: process.compilerEntry,
       folder: directory,
@@ -97,6 +99,27 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
       await journal.close()
       await hub.close()
     },
+  }
+}
+
+const file = (dir: string, name: string): Promise<string> => readFile(join(dir, name), 'utf8')
+
+async function readKeyPair(dir: string): Promise<{ key: string; certificate: string }> {
+  return { key: await file(dir, 'tls.key'), certificate: await file(dir, 'tls.crt') }
+}
+
+function configureTwinsApi(environment: HubEnvironment, shared: KubeClient): TwinsApiSettings | undefined {
+  const { TRIBUTARY_TWINS_TLS_FOLDER: dir } = environment
+  if (dir === undefined) return undefined
+  const client = shared.withTimeout(TWINS_REVIEW_TIMEOUT_MS)
+  return {
+    port: environment.TRIBUTARY_TWINS_LISTEN_PORT,
+    limits: environment.TRIBUTARY_TWINS_LIMITS,
+    tls: () => readKeyPair(dir),
+    access: createClusterAccess({
+      token: (token, audiences) => client.reviewToken(token, audiences),
+      access: (spec) => reviewAccess(client, spec),
+    }),
   }
 }
 

@@ -28,3 +28,13 @@ export function parseEnvironment<Shape extends z.ZodType>(
   })
   throw new Error(`environment: ${problems.join('; ')}`)
 }
+
+/** An older chart renders this setting as `null`, which is treated as `{}`. */
+export function parseJson(text: string, context: z.RefinementCtx): unknown {
+  try {
+    return (JSON.parse(text) as unknown) ?? {}
+  } catch {
+    context.addIssue({ code: 'custom', message: 'expected JSON' })
+    return z.NEVER
+  }
+}

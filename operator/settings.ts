@@ -6,7 +6,7 @@ import { DEFAULT_RECORD_LIMIT } from './campaign-record/controller.ts'
 import { AllowedTrainer } from './federated-round/allowed-trainers.ts'
 import { ObjectMetricsSettings } from './metrics/settings.ts'
 import { CollectorSettings } from './pods/collector-settings.ts'
-import { COMMON_SETTINGS, type Environment, parseEnvironment, port } from '#lib/settings.ts'
+import { COMMON_SETTINGS, type Environment, parseEnvironment, parseJson, port } from '#lib/settings.ts'
 
 const address = z
   .string()
@@ -17,16 +17,6 @@ const MemoryLimit = z
   .object({ limits: z.object({ memory: z.unknown().optional() }).nullish() })
   .transform(({ limits }) => parseQuantity(limits?.memory) ?? 0)
   .transform((bytes) => (bytes > 0 ? bytes : Infinity))
-
-/** An older chart renders this setting as `null`, which is treated as `{}`. */
-function parseJson(text: string, context: z.RefinementCtx): unknown {
-  try {
-    return (JSON.parse(text) as unknown) ?? {}
-  } catch {
-    context.addIssue({ code: 'custom', message: 'expected JSON' })
-    return z.NEVER
-  }
-}
 
 const seconds = z.coerce.number().int().min(1).max(3600)
 
@@ -66,6 +56,8 @@ const OperatorSettings = z.object({
   TRIBUTARY_CAMPAIGN_RECORD_LIMIT: z.coerce.number().int().min(1).max(10000).default(DEFAULT_RECORD_LIMIT),
   /** Port of the aggregated API, on the pod and on its Service. Absent: the API is off. */
   TRIBUTARY_API_PORT: port.optional(),
+  /** Whether to create the certificate of the twins API. Off unless the chart, which grants the permission, sets it. */
+  TRIBUTARY_TWINS_API: z.stringbool().default(false),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),
   TRIBUTARY_TOKEN_FILE: z.string().default('/var/run/secrets/tributary/token'),
   TRIBUTARY_REQUEST_TIMEOUT_SECONDS: seconds.default(60),

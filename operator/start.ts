@@ -4,7 +4,7 @@ import type { Registry } from 'prom-client'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { tokenFromFile } from '#federation/wire/token.ts'
 import { type RunningApi, startApi } from './api/start.ts'
-import { ensureApiCertificates, ensureTrust } from './bootstrap/trust.ts'
+import { ensureApiCertificates, ensureTrust, ensureTwinsCertificates } from './bootstrap/trust.ts'
 import type { PodSettings } from './federated-round/training-pod/training-pod.ts'
 import { createControlClient } from './hub-client/hub-client.ts'
 import { createSubresourceClient } from './hub-client/subresource-client.ts'
@@ -48,12 +48,9 @@ export async function startOperator(
     timeoutMs: environment.TRIBUTARY_REQUEST_TIMEOUT_SECONDS * 1000,
   })
   const namespace = environment.POD_NAMESPACE
-  const trust = await ensureTrust({
-    client,
-    namespace,
-    deployment: environment.TRIBUTARY_DEPLOYMENT_NAME,
-    now: clock.now(),
-  })
+  const bootstrap = { client, namespace, deployment: environment.TRIBUTARY_DEPLOYMENT_NAME, now: clock.now() }
+  const trust = await ensureTrust(bootstrap)
+  if (environment.TRIBUTARY_TWINS_API) await ensureTwinsCertificates(bootstrap, trust.owner)
   // Set once the caches have started, which is before the first hub call.
   const known: { caches?: Caches } = {}
   const connection = {

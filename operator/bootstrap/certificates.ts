@@ -1,8 +1,10 @@
 // Generates a CA and a TLS server certificate. The hub's has a fixed server name, so it is valid at any address.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
+import { isIP } from 'node:net'
 import * as x509 from '@peculiar/x509'
 import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
+import { TWINS_SERVICE } from '#federation/wire/twins-api.ts'
 
 export interface ServerCertificates {
   /** CA certificate (PEM) that clients trust. */
@@ -20,9 +22,16 @@ export function createHubCertificates(now: number): Promise<ServerCertificates> 
   return createServerCertificates({ name: HUB_SERVER_NAME, host: HUB_SERVER_NAME }, now)
 }
 
+/** Valid for the names of the Service, and on loopback for `kubectl port-forward` and local runs. */
+export function createTwinsCertificates(namespace: string, now: number): Promise<ServerCertificates> {
+  const service = `${TWINS_SERVICE}.${namespace}`
+  const aliases = [`${service}.svc.cluster.local`, service, TWINS_SERVICE, 'localhost', '127.0.0.1']
+  return createServerCertificates({ name: TWINS_SERVICE, host: `${service}.svc`, aliases }, now)
+}
+
 /** Creates a CA, signs the server's certificate with it, and discards the CA's private key. */
 export async function createServerCertificates(
-  { name, host }: { name: string; host: string },
+  { name, host, aliases = [] }: { name: string; host: string; aliases?: readonly string[] },
   now: number,
 ): Promise<ServerCertificates> {
   x509.cryptoProvider.set(webcrypto as never)
@@ -51,7 +60,9 @@ export async function createServerCertificates(
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      new x509.SubjectAlternativeNameExtension([{ type: 'dns', value: host }]),
+      new x509.SubjectAlternativeNameExtension(
+        [host, ...aliases].map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value })),
+      ),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
       await x509.AuthorityKeyIdentifierExtension.create(authorityKeys.publicKey),
     ],

@@ -1,13 +1,19 @@
 // Creates the hub's certificate and the model signing key. Publishes their public parts to agents in a ConfigMap. The
 // operator's Deployment owns all these objects, so an uninstall removes them.
 import { generateKeyPairSync } from 'node:crypto'
+import { TWINS_CA_CONFIG_MAP, TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { isConflict } from '../kube/errors.ts'
 import { configMaps, deployments, secrets } from '../kube/resources.ts'
 import type { Secret } from '../kube/resources.ts'
 import type { OwnerReference } from '../kube/types.ts'
 import { API_NAME, API_TLS_SECRET } from '../api/names.ts'
-import { createHubCertificates, createServerCertificates, type ServerCertificates } from './certificates.ts'
+import {
+  createHubCertificates,
+  createServerCertificates,
+  createTwinsCertificates,
+  type ServerCertificates,
+} from './certificates.ts'
 
 export const HUB_TLS_SECRET = 'tributary-hub-tls'
 export const SIGNING_SECRET = 'tributary-signing-key'
@@ -48,7 +54,8 @@ export async function ensureTrust(options: TrustOptions): Promise<Trust> {
     signingPublicKey: readSecretEntry(signing, 'signing.pub'),
     owner,
   }
-  await ensureTrustConfigMap(options, owner, trust)
+  const published = { 'ca.crt': trust.hubAuthority, 'signing.pub': trust.signingPublicKey }
+  await ensureConfigMap(options, owner, TRUST_CONFIG_MAP, published)
   return trust
 }
 
@@ -63,6 +70,14 @@ export async function ensureApiCertificates(
   )
   const read = (key: string): string => readSecretEntry(secret, key)
   return { authority: read('ca.crt'), certificate: read('tls.crt'), key: read('tls.key') }
+}
+
+/** The twins API has a CA of its own: the key of the hub's CA is discarded, so that CA cannot sign another name. */
+export async function ensureTwinsCertificates(options: TrustOptions, owner: OwnerReference[]): Promise<void> {
+  const secret = await ensureSecret(options, owner, TWINS_TLS_SECRET, async () =>
+    toEntries(await createTwinsCertificates(options.namespace, options.now)),
+  )
+  await ensureConfigMap(options, owner, TWINS_CA_CONFIG_MAP, { 'ca.crt': readSecretEntry(secret, 'ca.crt') })
 }
 
 function toEntries({ authority, certificate, key }: ServerCertificates): Record<string, string> {
@@ -106,20 +121,20 @@ async function ensureSecret(
   }
 }
 
-async function ensureTrustConfigMap(
+async function ensureConfigMap(
   options: TrustOptions,
   ownerReferences: OwnerReference[],
-  trust: Trust,
+  name: string,
+  data: Record<string, string>,
 ): Promise<void> {
   const { client, namespace } = options
-  const data = { 'ca.crt': trust.hubAuthority, 'signing.pub': trust.signingPublicKey }
-  const existing = await client.get(configMaps, { namespace, name: TRUST_CONFIG_MAP })
+  const existing = await client.get(configMaps, { namespace, name })
   if (existing && JSON.stringify(sortEntries(existing.data ?? {})) === JSON.stringify(sortEntries(data)))
     return
   await client.apply(configMaps, {
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: { name: TRUST_CONFIG_MAP, namespace, ownerReferences },
+    metadata: { name, namespace, ownerReferences },
     data,
   })
 }

@@ -1,0 +1,26 @@
+// A token bucket for each key. A bucket holds two seconds' worth of requests.
+import type { WallClock } from '#lib/clock.ts'
+import { LruMap } from '#lib/lru-map.ts'
+
+export class RateLimiter {
+  readonly #buckets = new LruMap<{ tokens: number; atMs: number }>()
+  readonly #perSecond: number
+  readonly #clock: WallClock
+
+  constructor(perSecond: number, clock: WallClock) {
+    this.#perSecond = perSecond
+    this.#clock = clock
+  }
+
+  /** Returns false if the key has used up its requests. */
+  take(key: string): boolean {
+    const [nowMs, capacity] = [this.#clock.now(), 2 * this.#perSecond]
+    const bucket = this.#buckets.getOrCreate(key, () => ({ tokens: capacity, atMs: nowMs }))
+    const elapsedSeconds = Math.max(0, nowMs - bucket.atMs) / 1000
+    bucket.tokens = Math.min(capacity, bucket.tokens + elapsedSeconds * this.#perSecond)
+    bucket.atMs = nowMs
+    if (bucket.tokens < 1) return false
+    bucket.tokens -= 1
+    return true
+  }
+}

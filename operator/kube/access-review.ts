@@ -1,0 +1,28 @@
+// Asks the API server whether a user may do something.
+import type { KubeClient } from './api.ts'
+import { type KubeObject, resourceType } from './types.ts'
+
+interface AccessReview extends KubeObject {
+  spec: object
+  status?: { allowed?: boolean; denied?: boolean; evaluationError?: string }
+}
+
+const accessReviews = resourceType<AccessReview>({
+  apiVersion: 'authorization.k8s.io/v1',
+  kind: 'SubjectAccessReview',
+  plural: 'subjectaccessreviews',
+  namespaced: false,
+})
+
+/** Rejects if the API server cannot decide, such as when its authorization webhook is down. */
+export async function reviewAccess(client: KubeClient, spec: object): Promise<boolean> {
+  const { apiVersion, kind } = accessReviews
+  const { status = {} } = await client.create(accessReviews, {
+    apiVersion,
+    kind,
+    metadata: { name: '' },
+    spec,
+  })
+  if (!status.allowed && !status.denied && status.evaluationError) throw new Error(status.evaluationError)
+  return status.allowed === true
+}
