@@ -114,7 +114,7 @@ describe('chart RBAC', () => {
     rules: Rule[]
   }
 
-  const roles = [files['templates/rbac.yaml'], files['templates/api.yaml']]
+  const roles = [files['templates/rbac.yaml'], files['templates/api.yaml'], files['templates/twins.yaml']]
     .join('---\n')
     .replaceAll(/^ *\{\{-.*\}\}\n/gm, '')
     .replaceAll(/\{\{.*?\}\}/g, 'x')
@@ -142,7 +142,7 @@ describe('chart RBAC', () => {
       'ClusterRole tributary-operator secrets tributary-agent-access create patch delete',
       'ClusterRole tributary-hub secrets tributary-source-https tributary-source-registry tributary-source-s3 tributary-source-huggingface get',
       'Role tributary-operator secrets create',
-      'Role tributary-operator secrets tributary-hub-tls tributary-signing-key tributary-api-tls get',
+      'Role tributary-operator secrets tributary-hub-tls tributary-signing-key tributary-api-tls tributary-twins-tls get',
     ])
   })
 
@@ -171,6 +171,13 @@ describe('chart RBAC', () => {
   it('lets the operator manage only its own APIService', () => {
     expect(granted.filter((grant) => grant.includes('apiservices'))).toEqual([
       'ClusterRole tributary-api apiservices v1alpha1.subresources.tributary.dev get create patch delete',
+    ])
+  })
+
+  it('lets only the reader role read twins, and all service accounts only their CA', () => {
+    expect(granted.filter((grant) => /\/twins|Role tributary-twins/.test(grant))).toEqual([
+      'ClusterRole tributary-twins-reader deviceprofiles/twins get',
+      'Role tributary-twins-ca configmaps tributary-twins-ca get',
     ])
   })
 

@@ -13,6 +13,7 @@ import { OperatorChart } from './operator.ts'
 import { RbacChart } from './rbac.ts'
 import { readmeFile } from './readme.ts'
 import { imagePatternTemplate } from './trainer-values.ts'
+import { ARE_TWINS_ENABLED, TwinsChart } from './twins.ts'
 import { valuesFile, valuesSchemaFile } from './values-files.ts'
 
 const GENERATED = '# Generated from charts/ by `make generate`. Do not edit.\n'
@@ -44,6 +45,7 @@ function workloadTemplates(): Record<string, string> {
     'operator.yaml': new OperatorChart(app, 'operator').templates(),
     'api.yaml': `{{- if ${IS_API_ENABLED} }}\n${new ApiChart(app, 'api').templates()}{{- end }}\n`,
     'hub.yaml': new HubChart(app, 'hub').templates(),
+    'twins.yaml': `{{- if ${ARE_TWINS_ENABLED} }}\n${new TwinsChart(app, 'twins').templates()}{{- end }}\n`,
     'network-policies.yaml': `{{- if .Values.networkPolicy.enabled }}\n${new NetworkPolicyChart(app, 'policies').templates()}{{- end }}\n`,
     'monitoring.yaml': monitoringTemplate(),
     'agent.yaml': `{{- if .Values.agent.enabled }}\n${new AgentChart(app, 'agent').templates()}{{- end }}\n`,

@@ -26,6 +26,8 @@ export const HEALTH_PORT = 8080
 /** UID of the operator and hub containers; must match the images. */
 export const NON_ROOT_USER = 65532
 
+export const SECRET_MODE = 0o440
+
 export const TOKEN_DIR = '/var/run/secrets/tributary'
 
 const INSTANCE = action('.Release.Name | quote')

@@ -14,11 +14,13 @@ import {
   podValues,
   restrictedContainer,
   restrictedPod,
+  SECRET_MODE,
   selectorLabels,
   variable,
 } from './common.ts'
 import { action, block, onlyIf, plain, text } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
+import { hubTwins } from './twins.ts'
 import type { ValuePath } from './values.ts'
 
 const TLS_DIR = '/etc/tributary/tls'
@@ -27,7 +29,6 @@ const CA_DIR = '/etc/tributary/authorities'
 const CA_FILE = 'ca.crt'
 const PUBLISHING_DIR = '/etc/tributary/publishing'
 const DATA_DIR = '/var/lib/tributary'
-const SECRET_MODE = 0o440
 
 const isPersistence = (type: string): string => `eq .Values.hub.persistence.type "${type}"`
 
@@ -171,6 +172,7 @@ export class HubChart extends TemplateChart {
       }),
       '/spec/volumeClaimTemplates': onlyIf(isPersistence('PersistentVolumeClaim'), [claim]),
     })
+    this.append(statefulSet, hubTwins)
   }
 
   private addService(): void {

@@ -1,10 +1,12 @@
 // Optional NetworkPolicies for the operator and the hub. Agents and collectors on the host network are exempt.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
+import { TWINS_PORT } from '#federation/wire/twins-api.ts'
 import { API_PORT, IS_API_ENABLED } from './api.ts'
 import { HEALTH_PORT, HUB_PORT, metadata, selectorLabels } from './common.ts'
 import { block, blockFrom, items, onlyIf } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
+import { ARE_TWINS_ENABLED } from './twins.ts'
 
 const tcp = (port: number) => ({ protocol: 'TCP', port })
 const podPeers = (component: 'operator' | 'hub') => [
@@ -15,6 +17,11 @@ const podPeers = (component: 'operator' | 'hub') => [
 const metrics = onlyIf('.Values.networkPolicy.metricsFrom', {
   from: block('networkPolicy.metricsFrom'),
   ports: [tcp(HEALTH_PORT)],
+})
+
+const twins = onlyIf(`and ${ARE_TWINS_ENABLED} .Values.networkPolicy.twinsFrom`, {
+  from: block('networkPolicy.twinsFrom'),
+  ports: [tcp(TWINS_PORT)],
 })
 
 /** Match by port only. No selector matches the API server or node-local DNS on every network plugin. */
@@ -36,6 +43,7 @@ export class NetworkPolicyChart extends TemplateChart {
         { from: podPeers('operator'), ports: [tcp(HUB_PORT)] },
         { from: block('networkPolicy.hubFrom'), ports: [tcp(HUB_PORT)] },
         metrics,
+        twins,
       ],
       egress: [...clusterServices, items('networkPolicy.hubEgress')],
     })

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { ALL_SOURCES, SOURCE_PATTERN } from '#federation/storage/http/source-policy.ts'
 import { ROUND_EXPORT_URI } from '#hub/export/rounds/layout.ts'
+import { TwinsLimits } from '#hub/twins/limits.ts'
 
 const httpProxy = (what: string) =>
   z
@@ -110,6 +111,9 @@ export const NetworkPolicy = z
     hubFrom: KubernetesList.default([]).describe(
       "Peers that may connect to the hub's port 8443 besides the operator. A NodePort or load balancer may replace the edge node's address with its own. Empty: all.",
     ),
+    twinsFrom: KubernetesList.default([{ namespaceSelector: {} }]).describe(
+      'Peers that may connect to the twins API on port 8444. Defaults to all pods. Empty: none.',
+    ),
     hubEgress: KubernetesList.default([
       {
         to: [
@@ -124,6 +128,19 @@ export const NetworkPolicy = z
   })
   .prefault({})
   .describe('NetworkPolicies for the operator and the hub. They need a network plugin that enforces them.')
+
+export const Twins = z
+  .strictObject({
+    enabled: z
+      .boolean()
+      .default(true)
+      .describe('If true, the hub serves it behind the ClusterIP Service tributary-twins, port 8444.'),
+    limits: TwinsLimits,
+  })
+  .prefault({})
+  .describe(
+    "The twins API, from which applications read the devices' latest predictions. Callers need the ClusterRole tributary-twins-reader.",
+  )
 
 export const Api = z
   .strictObject({

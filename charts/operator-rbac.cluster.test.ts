@@ -73,6 +73,8 @@ describe("operator with the chart's RBAC rules", () => {
     for (const name of [
       'secret tributary-hub-tls',
       'secret tributary-api-tls',
+      'secret tributary-twins-tls',
+      'configmap tributary-twins-ca',
       'secret tributary-signing-key',
       'configmap tributary-trust',
       'lease tributary-operator',

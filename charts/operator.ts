@@ -23,6 +23,7 @@ import {
   variable,
 } from './common.ts'
 import { TemplateChart } from './template-chart.ts'
+import { operatorTwinsVariable } from './twins.ts'
 
 const ENVIRONMENT = '/spec/template/spec/containers/0/env'
 
@@ -89,7 +90,12 @@ export class OperatorChart extends TemplateChart {
       },
     })
     this.fill(deployment, { '/spec/replicas': plain('operator.replicas'), ...podValues('operator') })
-    const variables = [...operatorProtection[ENVIRONMENT], apiVariable, objectMetricsVariable]
+    const variables = [
+      ...operatorProtection[ENVIRONMENT],
+      apiVariable,
+      operatorTwinsVariable,
+      objectMetricsVariable,
+    ]
     this.append(deployment, { ...operatorProtection, ...operatorApiPort, [ENVIRONMENT]: variables })
   }
 }

@@ -4,6 +4,7 @@ import type { Construct } from 'constructs'
 import { GROUP } from '#crds/common/names.ts'
 import { KINDS } from '#crds/definition.ts'
 import { API_GROUP, SUBRESOURCES } from '#federation/wire/subresources.ts'
+import { TWINS_CA_CONFIG_MAP, TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
 import { API_TLS_SECRET } from '#operator/api/names.ts'
 import { SOURCE_SECRETS } from '#hub/models/source-secrets.ts'
 import { AGENT_ACCESS_SECRET } from '#operator/device-profile/agent-access.ts'
@@ -18,6 +19,7 @@ import {
 } from './common.ts'
 import { action, block, onlyIf } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
+import { accessReviewRule } from './twins.ts'
 
 const RBAC = 'rbac.authorization.k8s.io'
 const plurals = KINDS.map(({ plural }) => plural)
@@ -64,13 +66,13 @@ const operatorRules: Rule[] = [
   {
     apiGroups: [''],
     resources: ['secrets'],
-    resourceNames: [hubTls, signingKey, API_TLS_SECRET],
+    resourceNames: [hubTls, signingKey, API_TLS_SECRET, TWINS_TLS_SECRET],
     verbs: ['get'],
   },
   {
     apiGroups: [''],
     resources: ['configmaps'],
-    resourceNames: [trust, deletedCampaigns],
+    resourceNames: [trust, deletedCampaigns, TWINS_CA_CONFIG_MAP],
     verbs: ['get', 'patch'],
   },
   { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['create'] },
@@ -140,7 +142,7 @@ export class RbacChart extends TemplateChart {
     const operator = this.addClusterRole('operator', operatorClusterRules)
     this.append(operator, { '/rules': [onlyIf(IS_PROTECTED, agentAccessRule)] })
     const hub = this.addClusterRole('hub', hubClusterRules)
-    this.append(hub, { '/rules': [onlyIf('.Values.hub.sourceSecrets', sourceSecretsRule)] })
+    this.append(hub, { '/rules': [onlyIf('.Values.hub.sourceSecrets', sourceSecretsRule), accessReviewRule] })
     this.addRole('operator', operatorRules)
     for (const role of userRoles) this.addUserRole(role)
   }

@@ -51,7 +51,7 @@ describe('helm template', () => {
       const clusterWide = kind.startsWith('Cluster') || kind === 'CustomResourceDefinition'
       expect([kind, metadata.namespace]).toEqual([kind, clusterWide ? undefined : 'tributary-system'])
     }
-    expect(objects).toHaveLength(24)
+    expect(objects).toHaveLength(28)
   })
 
   it('exposes the hub as a NodePort by default, or as a LoadBalancer', async () => {
@@ -288,7 +288,7 @@ describe('helm template', () => {
   })
 
   it('accepts global values from a parent chart', async () => {
-    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(24)
+    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(28)
   })
 })
 
@@ -316,7 +316,8 @@ describe('NetworkPolicies', () => {
     const fromOperator = { from: [{ podSelector: operator?.['podSelector'] }], ports: tcp(8443) }
     expect(operator?.['ingress']).toEqual([metrics, { ports: tcp(10250) }])
     expect(operator?.['egress']).toEqual([{ ports: tcp(443, 6443) }, dns, toHub])
-    expect(hub?.['ingress']).toEqual([fromOperator, { ports: tcp(8443) }, metrics])
+    const twins = { from: [{ namespaceSelector: {} }], ports: tcp(8444) }
+    expect(hub?.['ingress']).toEqual([fromOperator, { ports: tcp(8443) }, metrics, twins])
     expect(hub?.['egress']).toHaveLength(3)
   })
 
@@ -330,12 +331,28 @@ describe('NetworkPolicies', () => {
     const { operator, hub } = await policies({
       hubFrom,
       metricsFrom: [],
+      twinsFrom: [],
       hubEgress: [],
       apiServerPorts: [16443],
     })
     expect(operator?.['ingress']).toEqual([{ ports: tcp(10250) }])
     expect(hub?.['ingress']).toEqual([expect.anything(), { from: hubFrom, ports: tcp(8443) }])
     expect(hub?.['egress']).toEqual([{ ports: tcp(16443) }, dns])
+  })
+})
+
+describe('twins API', () => {
+  it('stays inside the cluster when the hub has a load balancer', async () => {
+    const objects = await renderChart(withAddress({ hub: { service: { type: 'LoadBalancer' } } }))
+    const { spec } = find(objects, 'Service', 'tributary-twins')
+    expect(spec).toMatchObject({ type: 'ClusterIP', ports: [{ port: 8444, targetPort: 'twins' }] })
+    expect(find(objects, 'Service', 'tributary-hub').spec).toMatchObject({ ports: [{ port: 8443 }] })
+  })
+
+  it('leaves no port, Service or permission to review access with twins.enabled=false', async () => {
+    const off = { twins: { enabled: false }, api: { enabled: false }, crds: { install: false } }
+    const objects = await renderChart(withAddress({ ...off, networkPolicy: { enabled: true } }))
+    expect(JSON.stringify(objects)).not.toMatch(/"tributary-twins"|8444|TRIBUTARY_TWINS|accessreviews/)
   })
 })
 
@@ -377,6 +394,7 @@ describe('container configuration', () => {
       TRIBUTARY_ORPHAN_GRACE_SECONDS: 3600,
       TRIBUTARY_ALLOWED_SOURCES: ['*'],
       TRIBUTARY_SOURCE_SECRETS: true,
+      TRIBUTARY_TWINS_LIMITS: { requestsPerSecond: 100, readers: 512, readersPerAccount: 256 },
     })
     const serving = getEnvironment(getPodSpec(objects, 'agent'), provided)
     expect(Object.keys(serving)).toEqual(Object.keys(ServingSettings.shape))

@@ -5,7 +5,7 @@ import { CollectorSettings } from '#operator/pods/collector-settings.ts'
 import { Hub } from './hub-values.ts'
 import { Monitoring } from './monitoring/values.ts'
 import { protectionValues } from './protection-values.ts'
-import { Api, Authorities, NetworkPolicy, Proxy } from './network-values.ts'
+import { Api, Authorities, NetworkPolicy, Proxy, Twins } from './network-values.ts'
 import { Trainers } from './trainer-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
 
@@ -179,6 +179,7 @@ export const Values = z.strictObject({
     .describe('Log level of the operator and the hub.'),
   operator: Operator,
   api: Api,
+  twins: Twins,
   hub: Hub,
   agent: Agent,
   training: Training,

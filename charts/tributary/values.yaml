@@ -86,6 +86,22 @@ api:
   # 10250.
   enabled: true
 
+# The twins API, from which applications read the devices' latest predictions. Callers need the ClusterRole
+# tributary-twins-reader.
+twins:
+  # If true, the hub serves it behind the ClusterIP Service tributary-twins, port 8444.
+  enabled: true
+  # Limits of the twins API. A request beyond them gets status 429.
+  limits:
+    # Requests per second of one service account, with bursts of twice as many. Also limits the requests from
+    # one address that have no recently verified token.
+    requestsPerSecond: 100
+    # Open streams and unfinished pages. Also limits the connections from one address; all addresses together
+    # may have twice as many.
+    readers: 512
+    # Open streams and unfinished pages of one service account.
+    readersPerAccount: 256
+
 # The hub, which receives and merges updates, and stores and distributes model versions.
 hub:
   # Required. The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843.
@@ -320,6 +336,9 @@ networkPolicy:
   # Peers that may connect to the hub's port 8443 besides the operator. A NodePort or load balancer may
   # replace the edge node's address with its own. Empty: all.
   hubFrom: []
+  # Peers that may connect to the twins API on port 8444. Defaults to all pods. Empty: none.
+  twinsFrom:
+    - namespaceSelector: {}
   # Additional egress rules of the hub, for model sources, registries, buckets and its proxy. Defaults to
   # everything except link-local addresses. Empty: none. apiServerPorts, including 443, stay open: restrict
   # model sources with hub.allowedSources.

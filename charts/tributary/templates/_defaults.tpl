@@ -10,6 +10,12 @@ operator:
   priorityClassName: ""
 api:
   enabled: true
+twins:
+  enabled: true
+  limits:
+    requestsPerSecond: 100
+    readers: 512
+    readersPerAccount: 256
 hub:
   allowedSources:
     - "*"
@@ -71,6 +77,8 @@ networkPolicy:
   metricsFrom:
     - namespaceSelector: {}
   hubFrom: []
+  twinsFrom:
+    - namespaceSelector: {}
   hubEgress:
     - to:
         - namespaceSelector: {}

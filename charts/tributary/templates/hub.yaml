@@ -98,6 +98,14 @@ spec:
               value: {{ join "," .Values.proxy.exceptions | quote }}
             - name: NODE_EXTRA_CA_CERTS
               value: {{ ternary "/etc/tributary/authorities/ca.crt" "" (ne .Values.authorities.configMap "") | quote }}
+            {{- if .Values.twins.enabled }}
+            - name: TRIBUTARY_TWINS_TLS_FOLDER
+              value: /etc/tributary/twins-tls
+            {{- end }}
+            {{- if .Values.twins.enabled }}
+            - name: TRIBUTARY_TWINS_LIMITS
+              value: {{ .Values.twins.limits | toJson | quote }}
+            {{- end }}
           image: {{ include "tributary.image" (list .Values.image.operator .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.operator.pullPolicy }}
           livenessProbe:
@@ -112,6 +120,10 @@ spec:
               name: hub
             - containerPort: 8080
               name: health
+            {{- if .Values.twins.enabled }}
+            - name: twins
+              containerPort: 8444
+            {{- end }}
           readinessProbe:
             httpGet:
               path: /readyz
@@ -153,6 +165,11 @@ spec:
               readOnly: true
             - mountPath: /var/lib/tributary
               name: data
+            {{- if .Values.twins.enabled }}
+            - name: twins-tls
+              mountPath: /etc/tributary/twins-tls
+              readOnly: true
+            {{- end }}
           {{- with .Values.hub.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
@@ -215,6 +232,13 @@ spec:
           hostPath:
             path: {{ .Values.hub.persistence.hostPath | quote }}
             type: Directory
+        {{- end }}
+        {{- if .Values.twins.enabled }}
+        - name: twins-tls
+          secret:
+            secretName: tributary-twins-tls
+            defaultMode: 288
+            optional: true
         {{- end }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:

@@ -107,6 +107,16 @@ spec:
         - protocol: TCP
           port: 8080
     {{- end }}
+    {{- if and .Values.twins.enabled .Values.networkPolicy.twinsFrom }}
+    -
+      {{- with .Values.networkPolicy.twinsFrom }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      ports:
+        - protocol: TCP
+          port: 8444
+    {{- end }}
   egress:
     {{- with (include "tributary.apiServerRule" . | fromYaml) }}
     -

@@ -90,6 +90,10 @@ spec:
             - name: TRIBUTARY_API_PORT
               value: "10250"
             {{- end }}
+            {{- if .Values.twins.enabled }}
+            - name: TRIBUTARY_TWINS_API
+              value: "true"
+            {{- end }}
             {{- if .Values.monitoring.enabled }}
             - name: TRIBUTARY_OBJECT_METRICS
               value: {{ .Values.monitoring.objects | toJson | quote }}

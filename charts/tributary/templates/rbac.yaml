@@ -219,6 +219,14 @@ rules:
     verbs:
       - get
   {{- end }}
+  {{- if .Values.twins.enabled }}
+  - apiGroups:
+      - authorization.k8s.io
+    resources:
+      - subjectaccessreviews
+    verbs:
+      - create
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -266,6 +274,7 @@ rules:
       - tributary-hub-tls
       - tributary-signing-key
       - tributary-api-tls
+      - tributary-twins-tls
     resources:
       - secrets
     verbs:
@@ -275,6 +284,7 @@ rules:
     resourceNames:
       - tributary-trust
       - tributary-deleted-campaigns
+      - tributary-twins-ca
     resources:
       - configmaps
     verbs:
