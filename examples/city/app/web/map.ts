@@ -10,6 +10,7 @@ interface Point {
   readonly y: number
 }
 
+/** Leaves room for markers beside the outer streets. */
 const MARGIN = 80
 const JUNCTION_RADIUS = 25
 /** Distances from the middle of the street. */
@@ -146,5 +147,6 @@ function showLegend(): void {
     ...(['incident', 'relief', 'station'] as const).map((kind) =>
       item(drawMarker(kind, middle), MARKERS[kind].name),
     ),
+    html('li', {}, 'Traffic keeps right.'),
   )
 }
