@@ -9,8 +9,11 @@ import { createDataCommand } from './data/command.ts'
 import { createExportCommand } from './export/command.ts'
 import { createModelCommand } from './model/command.ts'
 import { createNewCommand } from './new/command.ts'
+import { createNodeCommand } from './node/command.ts'
+import { createPlanCommand } from './plan/command.ts'
 import { createPullCommand } from './pull/command.ts'
 import { createPushCommand } from './push/command.ts'
+import { createReplayCommand } from './replay/command.ts'
 import { createRolloutCommand } from './rollout/command.ts'
 import { createRunCommand } from './run/command.ts'
 import { createServeCommand } from './serve/command.ts'
@@ -29,7 +32,10 @@ export function createProgram(dependencies: Dependencies): Command {
     .enablePositionalOptions()
   program.addCommand(createNewCommand())
   program.addCommand(createRunCommand(dependencies))
+  program.addCommand(createNodeCommand())
+  program.addCommand(createReplayCommand(dependencies), { hidden: true })
   program.addCommand(createSimulateCommand(dependencies))
+  program.addCommand(createPlanCommand())
   program.addCommand(createStatusCommand(dependencies))
   program.addCommand(createWhyCommand(dependencies))
   program.addCommand(createCompareCommand())

@@ -6,9 +6,17 @@ export const TRAINER_FILES = ['*.py', 'Containerfile', 'README.md', 'pyproject.t
 /** Relative to python/: what pip needs to install tributary-fl. */
 export const PYTHON_PACKAGE_FILES = ['pyproject.toml', 'README.md', 'src/**/*.py', 'src/*/py.typed']
 
+/** Relative to examples/city. */
+export const CITY_FILES = [
+  '{*.onnx,README.md,tributary-run.yaml,cluster/*.yaml}',
+  'app/{!(*.test).ts,*.json}',
+  'app/web/{!(*.test).ts,*.css,*.html}',
+]
+
 /** Relative to the checkout. */
 export const SHIPPED_FILES = [
   'examples/*/{manifests/*,data/*,model.onnx,model.safetensors}',
   ...TRAINER_FILES.map((glob) => `examples/{flower,detection}/${glob}`),
+  ...CITY_FILES.map((glob) => `examples/city/${glob}`),
   ...PYTHON_PACKAGE_FILES.map((glob) => `python/${glob}`),
 ]

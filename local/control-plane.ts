@@ -15,7 +15,7 @@ import { createSubresourceClient } from '#operator/hub-client/subresource-client
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { runHub } from '#hub/hub.ts'
 import { createModelSource, type ModelSource, SourceUnreachableError } from '#hub/models/source.ts'
-import type { RunningHub } from '#hub/options.ts'
+import type { HubOptions, RunningHub } from '#hub/options.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { readConfigMap } from '#operator/kube/config-map.ts'
 import { createKubeMetrics, type KubeMetrics } from '#operator/kube/metrics.ts'
@@ -23,6 +23,7 @@ import type { Random } from '#operator/kube/types.ts'
 import { startCaches, type Caches } from '#operator/runtime/caches.ts'
 import type { DetailReader } from '#operator/runtime/detail-reader.ts'
 import { startControllers, type OperatorOptions } from '#operator/controllers.ts'
+import { CollectorSettings } from '#operator/pods/collector-settings.ts'
 import type { Clock } from '#lib/clock.ts'
 import type { AgentSettings } from './agent-pod.ts'
 import { createLocalKubeClient } from './kube/client.ts'
@@ -35,6 +36,8 @@ export interface ControlPlaneOptions {
   /** Local model files, keyed by the storageUri that they replace. */
   readonly downloads: ReadonlyMap<string, string>
   readonly allowedTrainers?: OperatorOptions['allowedTrainers']
+  /** If set, the operator also writes the collectors' DaemonSets. */
+  readonly twinsApi?: HubOptions['twinsApi']
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
@@ -49,6 +52,7 @@ export interface ControlPlane {
   readonly agents: AgentSettings
   /** Nodes and versions, as the aggregated API of a cluster serves them. */
   readonly details: DetailReader
+  readonly twinsUrl: string | undefined
   stopOperator(): Promise<void>
   stopHub(): Promise<void>
 }
@@ -58,6 +62,7 @@ const OPERATOR = 'tributary-operator'
 const AGENT = 'tributary-agent'
 /** Path on each node; matches the chart. */
 const CAMPAIGNS_DIR = '/var/lib/tributary-campaigns'
+const POD_SETTINGS = { image: 'local', imagePullPolicy: 'Never', campaignsFolder: CAMPAIGNS_DIR } as const
 
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   const { clock, random, log, registry } = options
@@ -80,14 +85,10 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   const operatorOptions: OperatorOptions = {
     ...{ client, hub: control, instance: 'local', clock, random, log, metrics, registry },
     allowedTrainers: options.allowedTrainers,
+    // Each pod gets the port of its own agent when it is created.
+    collectors: options.twinsApi && { collector: CollectorSettings.parse({}), agentPort: 0 },
     installation: { namespace: NAMESPACE, ownerReferences: [] },
-    podSettings: {
-      image: 'local',
-      imagePullPolicy: 'Never',
-      campaignsFolder: CAMPAIGNS_DIR,
-      hubAddress,
-      hubCertificateAuthority: authority,
-    },
+    podSettings: { ...POD_SETTINGS, hubAddress, hubCertificateAuthority: authority },
   }
   const watches = startCaches(operatorOptions)
   // There is only one operator, so leader election is skipped.
@@ -106,6 +107,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
       hubCertificateAuthority: authority,
     },
     details: createLocalDetailReader({ client, hub: subresources, clock, getCaches: () => watches.caches }),
+    twinsUrl: hub.twinsPort === undefined ? undefined : `https://127.0.0.1:${hub.twinsPort}`,
     stopOperator: async () => {
       await operator.stop()
       await watches.stop()
@@ -123,7 +125,7 @@ interface StartedHub {
 }
 
 async function startHub(
-  { directory, compilerEntry, downloads, clock, log, registry }: ControlPlaneOptions,
+  { directory, compilerEntry, downloads, twinsApi, clock, log, registry }: ControlPlaneOptions,
   client: KubeClient,
   { keys }: TokenIssuer,
 ): Promise<StartedHub> {
@@ -150,6 +152,7 @@ async function startHub(
     clock,
     logger: log,
     registry,
+    twinsApi,
     port: 0,
     healthPort: 0,
     host: '127.0.0.1',

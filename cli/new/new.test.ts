@@ -1,10 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
+import { readPrograms } from '#local/folder/programs.ts'
 import { DEVICES, EXAMPLES } from './examples.ts'
-import { writeExample } from './new.ts'
+import { writeCity, writeExample } from './new.ts'
 
 let parent: string
 beforeEach(() => {
@@ -18,6 +19,27 @@ it.each(EXAMPLES)('writes the %s example as a valid campaign folder', async (exa
   const campaign = await readCampaignFolder(folder)
   expect([...campaign.data.keys()]).toEqual(DEVICES)
   expect(campaign.rounds).toHaveLength(1)
+})
+
+it('writes the city with its nodes, its programs, and every file that they import', async () => {
+  const folder = join(parent, 'city')
+  writeCity(folder, ['w', 'x', 'y', 'z'])
+  const { nodes, rounds } = await readCampaignFolder(folder)
+  expect(nodes.map(({ metadata }) => metadata.name)).toEqual(['w', 'x', 'y', 'z'])
+  expect(rounds).toHaveLength(2)
+  expect((await readPrograms(folder)).map(({ name }) => name)).toEqual(['replay', 'app'])
+  const imports = globSync(join(folder, '**/*.ts')).flatMap((file) =>
+    [...readFileSync(file, 'utf8').matchAll(/ from '(?!node:)(.+?)'/g)].map(([, path]) =>
+      join(dirname(file), path!),
+    ),
+  )
+  expect(imports.length).toBeGreaterThan(10)
+  expect(imports.filter((path) => !path.startsWith(folder) || !existsSync(path))).toEqual([])
+})
+
+it('writes no city with the wrong number of nodes', () => {
+  expect(() => writeCity(join(parent, 'city'), ['a', 'b'])).toThrow('2 nodes: expected 4')
+  expect(existsSync(join(parent, 'city'))).toBe(false)
 })
 
 it('rejects a directory that is not empty', async () => {

@@ -10,15 +10,17 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { basename, join } from 'node:path'
+import { stringify } from 'yaml'
+import { buildNodes, NODES } from '../../examples/city/nodes.ts'
 import { prepare as prepareDetection } from '../../examples/detection/scenes.ts'
 import { prepare as prepareDigits } from '../../examples/digits/samples.ts'
 import { prepare as prepareLights } from '../../examples/lights/frames.ts'
 import { prepare as prepareMachines } from '../../examples/machines/logs.ts'
 import { getExampleDir, type Prepare, type PreparedData } from '../../examples/prepared.ts'
-import { PYTHON_PACKAGE_FILES, TRAINER_FILES } from '../../examples/shipped-files.ts'
+import { CITY_FILES, PYTHON_PACKAGE_FILES, TRAINER_FILES } from '../../examples/shipped-files.ts'
 import { prepare as prepareSirens } from '../../examples/sirens/clips.ts'
 import { prepare as prepareTraffic } from '../../examples/traffic/samples.ts'
-import { TRAINER_EXAMPLES, type Example } from './examples.ts'
+import { CITY, TRAINER_EXAMPLES, type Example } from './examples.ts'
 
 export { getUnit } from '../../examples/prepared.ts'
 
@@ -41,14 +43,32 @@ export interface NewRequest {
 
 /** Rejects before writing anything if the directory is not empty. */
 export async function writeExample({ example, folder, devices, seed }: NewRequest): Promise<PreparedData> {
-  if (existsSync(folder) && readdirSync(folder).length > 0)
-    throw new Error(`${folder} is not empty; pass another folder after the example name`)
+  checkEmpty(folder)
   const prepared = await PREPARE[example]({ nodes: devices, outDir: join(folder, 'data'), seed })
   renameSync(prepared.test.path, join(folder, basename(prepared.test.path)))
   writeManifests(example, folder)
   copyFiles(['model.{onnx,safetensors}'], getExampleDir(example), folder)
   if (TRAINER_EXAMPLES.includes(example)) writeTrainer(example, folder)
   return prepared
+}
+
+/** Returns the number of nodes. Throws before writing anything if the directory is not empty or a name is invalid. */
+export function writeCity(folder: string, devices: readonly string[] = NODES): number {
+  checkEmpty(folder)
+  // Kubernetes reads YAML 1.1, in which a name such as `no` needs quotes.
+  const nodes = buildNodes(devices).map((node) => stringify(node, { version: '1.1' }))
+  writeManifests(CITY, folder)
+  const note = '# The nodes of a local run. Delete this file before you apply the manifests to a cluster.\n'
+  writeFileSync(join(folder, 'manifests', 'nodes.yaml'), note + nodes.join('---\n'))
+  copyFiles(CITY_FILES, getExampleDir(CITY), folder)
+  // Without it, a package.json in a parent directory could declare the application to be CommonJS.
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }\n')
+  return nodes.length
+}
+
+function checkEmpty(folder: string): void {
+  if (existsSync(folder) && readdirSync(folder).length > 0)
+    throw new Error(`${folder} is not empty; pass another folder after the example name`)
 }
 
 /** The folder gets its own copy of tributary-fl, because an image can be built only from files in its context. */

@@ -1,7 +1,8 @@
 import { formatCommand } from '#local/folder/trainers.ts'
-import { TRAINER_EXAMPLES, type Example } from './examples.ts'
+import { CITY, TRAINER_EXAMPLES, type Example } from './examples.ts'
 
-export function formatNextSteps(example: Example, folder: string): string {
+export function formatNextSteps(example: Example | typeof CITY, folder: string): string {
+  if (example === CITY) return `Next: tributary run ${formatCommand([folder])} --allow-programs`
   if (!TRAINER_EXAMPLES.includes(example)) return `Next: tributary run ${formatCommand([folder])}`
   const commands = [
     formatCommand(['cd', folder]),

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { addDashboardOptions } from '../dashboard/options.ts'
+import { addLiveOptions } from './live/options.ts'
 import type { RunFlags } from './process.ts'
 import type { Dependencies } from '../dependencies.ts'
 
@@ -25,8 +26,9 @@ export function createRunCommand(dependencies: Dependencies): Command {
       'save the merged model, its signed manifest, each final status and all objects to this directory',
     )
     .option('--plot <file>', "write an SVG plot of each FederatedRound's metric per round")
-  return addDashboardOptions(command).action(async (folder: string, flags: RunFlags) => {
-    const root = await mkdtemp(join(tmpdir(), 'tributary-run-'))
+  return addDashboardOptions(addLiveOptions(command)).action(async (folder: string, flags: RunFlags) => {
+    const { STATE_DIR_PREFIX } = await import('#local/node-switches.ts')
+    const root = await mkdtemp(join(tmpdir(), STATE_DIR_PREFIX))
     const { warmCompileCache } = await import('./compile-cache.ts')
     dependencies.environment['NODE_COMPILE_CACHE'] = await warmCompileCache(join(root, 'code'))
     const { runAndExit } = await import('./process.ts')

@@ -1,10 +1,12 @@
-// Starts a local campaign. The hub and operator run in this process; training pods and agents are child processes.
+// Starts a local campaign. The hub and operator run in this process; training pods, agents and collectors are child processes.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { Registry } from 'prom-client'
 import { buildAgentPod } from '#local/agent-pod.ts'
-import { startControlPlane, type ControlPlane } from '#local/control-plane.ts'
+import { listLiveSensors } from '#local/collectors/connections.ts'
+import { runDaemonSets, type CollectorOptions } from '#local/collectors/daemon-sets.ts'
+import { startControlPlane, type ControlPlane, type ControlPlaneOptions } from '#local/control-plane.ts'
 import { linkDatasets } from '#local/device-data.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { isServedBy } from '#local/folder/nodes.ts'
@@ -14,7 +16,8 @@ import { LocalTrainers, type LocalTrainersOptions, type TrainerRecord } from '#l
 import { toDataProfile } from '#operator/runtime/views.ts'
 import type { Fetch } from '#federation/storage/http/client.ts'
 import type { Clock } from '#lib/clock.ts'
-import { configMaps, nodes, pods } from '#operator/kube/resources.ts'
+import type { KubeClient } from '#operator/kube/api.ts'
+import { configMaps, nodes, pods, type Node } from '#operator/kube/resources.ts'
 import type { Random } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
@@ -27,34 +30,53 @@ export interface LocalRuntime {
   readonly fetch: Fetch
   /** Entry module of every child process. */
   readonly entry: URL
-  /** Executable and arguments of the edge program. */
-  readonly program: readonly string[]
+  /** Executable and arguments of the `tributary` command. */
+  readonly cli: readonly string[]
   readonly environment: Readonly<Record<string, string>>
-  /** The user's whole environment, which only trainers inherit. */
+  /** The user's whole environment, which only trainers and the folder's programs inherit. */
   readonly userEnvironment: LocalTrainersOptions['environment']
 }
 
-export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches' | 'details'> {
-  /** Base URL of each serving node's agent, by node name. */
+export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches' | 'details' | 'twinsUrl'> {
+  /** Base URL of the agent of each node that serves a model and is not stopped, by node name. */
   readonly agents: ReadonlyMap<string, string>
   /** For each device, the data set paths that match no file. */
   readonly missing: ReadonlyMap<string, readonly string[]>
   /** Public key (PEM) that verifies published models. */
   readonly signingPublicKey: string
+  readonly power: Pick<LocalNodes, 'isOff' | 'switchOff' | 'switchOn'>
   listTrainers(): readonly TrainerRecord[]
   stop(): Promise<void>
 }
 
-/** `root` is an empty directory for the campaign's state. Without `trainerOptions`, no container trainer starts. */
+/** What a run needs to collect readings. */
+export interface LiveSetup extends Pick<ControlPlaneOptions, 'twinsApi'> {
+  readonly collectors: CollectorOptions
+  readonly collectorNodes: ReadonlySet<string>
+  /** The campaigns that are created with `suspend`. */
+  readonly suspended: ReadonlySet<CampaignFolder['rounds'][number]>
+  /** Called when the devices' data is on their disks, before any process starts. */
+  readonly afterLinking: () => Promise<void>
+}
+
+interface Extras {
+  /** Without it, no container trainer starts. */
+  readonly trainers?: LocalTrainersOptions | undefined
+  /** Without it, no collector starts. */
+  readonly live?: LiveSetup | undefined
+}
+
+/** `root` is a new directory for the campaign's state. */
 export async function startLocalCampaign(
   folder: CampaignFolder,
   root: string,
   runtime: LocalRuntime,
-  trainerOptions?: LocalTrainersOptions,
+  { trainers: trainerOptions, live }: Extras,
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
-  const missing = await linkAllDatasets(folder, devices)
-  const { clock, random, log, entry, program, environment } = runtime
+  const missing = await linkAllDatasets(folder, devices, live)
+  await live?.afterLinking()
+  const { clock, random, log, entry, cli, environment } = runtime
   const shared = { clock, random, log }
   const plane = await startControlPlane({
     ...shared,
@@ -63,10 +85,12 @@ export async function startLocalCampaign(
     directory: join(root, 'hub'),
     downloads: folder.downloads,
     allowedTrainers: trainerOptions && 'All',
+    twinsApi: live?.twinsApi,
   })
-  const { client, issuer, metrics, caches, details } = plane
+  const { client, issuer, metrics, caches, details, twinsUrl } = plane
   const trainers = trainerOptions && new LocalTrainers(trainerOptions)
-  const local = new LocalNodes({
+  const program = [...cli, 'edge']
+  const power = new LocalNodes({
     ...shared,
     client,
     issuer,
@@ -76,28 +100,55 @@ export async function startLocalCampaign(
     environment,
     trainers,
   })
+  let stopDaemonSets: (() => Promise<void>) | undefined
   const stop = async (): Promise<void> => {
-    // Stop the operator first, or it would recreate the pods.
+    // Stop the controllers first, or they would recreate the pods.
+    await stopDaemonSets?.()
     await plane.stopOperator()
-    await local.stop()
+    await power.stop()
     trainers?.close()
     await plane.stopHub()
   }
   try {
-    const agents = await createObjects(folder, plane, clock.now())
-    const { signingPublicKey } = plane.agents
-    const listTrainers = () => trainers?.records ?? []
-    return { client, caches, details, agents, missing, signingPublicKey, listTrainers, stop }
+    const agentPorts = await createNodes(folder, plane, { now: clock.now(), live })
+    stopDaemonSets = live && runDaemonSets({ ...live.collectors, client, caches, agentPorts, log })
+    await applyManifests(folder, client, live)
+    return {
+      ...{ client, caches, details, twinsUrl, missing, power, stop },
+      signingPublicKey: plane.agents.signingPublicKey,
+      listTrainers: () => trainers?.records ?? [],
+      get agents() {
+        return listAgents(folder, agentPorts, power)
+      },
+    }
   } catch (error) {
     await stop()
     throw error
   }
 }
 
+function listAgents(
+  folder: CampaignFolder,
+  ports: ReadonlyMap<string, number>,
+  power: LocalNodes,
+): Map<string, string> {
+  const names = folder.nodes.filter((node) => isServing(folder, node)).map(({ metadata }) => metadata.name)
+  return new Map(
+    names
+      .filter((name) => !power.isOff(name))
+      .map((name) => [name, `http://127.0.0.1:${ports.get(name) ?? 0}`]),
+  )
+}
+
+const isServing = ({ models }: CampaignFolder, node: Node): boolean =>
+  models.some((model) => isServedBy(model, node))
+
 async function linkAllDatasets(
   { nodes: all, data, profiles }: CampaignFolder,
   root: string,
+  live: LiveSetup | undefined,
 ): Promise<Map<string, readonly string[]>> {
+  const collected = new Set(live && profiles.flatMap((profile) => listCollectedPaths(profile, live)))
   const missing = new Map<string, readonly string[]>()
   for (const { metadata } of all) {
     const { name, labels = {} } = metadata
@@ -106,32 +157,55 @@ async function linkAllDatasets(
     const datasets = profiles
       .filter(({ spec }) => matchesSelector(spec.nodeSelector, labels))
       .flatMap((profile) => toDataProfile(profile).spec.datasets)
-    const missingPaths = dataDir === undefined ? [] : linkDatasets(getDiskDir(root, name), dataDir, datasets)
+    const unlinked = dataDir === undefined ? [] : linkDatasets(getDiskDir(root, name), dataDir, datasets)
+    const missingPaths = unlinked.filter((path) => !collected.has(path))
     if (missingPaths.length > 0) missing.set(name, missingPaths)
   }
   return missing
 }
 
-/** Creates the agents before the models, because an EdgeModel without agents emits a warning. */
-async function createObjects(
+function listCollectedPaths(
+  profile: CampaignFolder['profiles'][number],
+  { collectors }: LiveSetup,
+): string[] {
+  const sensors = listLiveSensors(profile.spec, collectors.connect).map(({ name }) => name)
+  const names = profile.spec.datasets
+    .filter(({ sensor = '' }) => sensors.includes(sensor))
+    .map(({ name }) => name)
+  return toDataProfile(profile).spec.datasets.flatMap(({ name, hostPath }) =>
+    names.includes(name) ? [hostPath] : [],
+  )
+}
+
+/** Returns each agent's port. Agents come before the models, because an EdgeModel without agents emits a warning. */
+async function createNodes(
   folder: CampaignFolder,
   { client, agents: settings }: ControlPlane,
-  now: number,
-): Promise<Map<string, string>> {
+  { now, live }: { now: number; live: LiveSetup | undefined },
+): Promise<Map<string, number>> {
   const lastTransitionTime = formatTimestamp(now)
   const status = { conditions: [{ type: 'Ready', status: 'True' as const, lastTransitionTime }] }
   for (const node of folder.nodes) await client.create(nodes, { ...node, status })
-  const serving = folder.nodes.filter((node) => folder.models.some((model) => isServedBy(model, node)))
-  const ports = await findFreePorts(serving.length)
-  const agents = new Map<string, string>()
-  for (const [index, { metadata }] of serving.entries()) {
-    const port = ports[index] ?? 0
-    await client.create(pods, buildAgentPod(metadata.name, port, settings))
-    agents.set(metadata.name, `http://127.0.0.1:${port}`)
-  }
+  const withAgent = folder.nodes.filter(
+    (node) => isServing(folder, node) || live?.collectorNodes.has(node.metadata.name),
+  )
+  const free = await findFreePorts(withAgent.length)
+  const ports = new Map(withAgent.map(({ metadata }, index) => [metadata.name, free[index] ?? 0]))
+  for (const [node, port] of ports) await client.create(pods, buildAgentPod(node, port, settings))
+  return ports
+}
+
+async function applyManifests(
+  folder: CampaignFolder,
+  client: KubeClient,
+  live: LiveSetup | undefined,
+): Promise<void> {
   for (const map of folder.configMaps) await client.apply(configMaps, map)
-  for (const profile of folder.profiles) await client.apply(deviceProfiles, profile)
+  // A collector's configuration includes its models, and it restarts if they come later.
   for (const model of folder.models) await client.apply(edgeModels, model)
-  for (const round of folder.rounds) await client.apply(federatedRounds, round)
-  return agents
+  for (const profile of folder.profiles) await client.apply(deviceProfiles, profile)
+  for (const round of folder.rounds) {
+    const spec = { ...round.spec, ...(live?.suspended.has(round) && { suspend: true }) }
+    await client.apply(federatedRounds, { ...round, spec })
+  }
 }

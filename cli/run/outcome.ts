@@ -18,16 +18,20 @@ interface WaitOptions {
   readonly now: () => number
   readonly onPoll: () => void
   readonly isDoomed?: IsDoomed
+  /** When a node was last seen stopped. It may come back, so the wait for nodes counts from then. */
+  readonly getLastOutageMs?: () => number
 }
 
 /** Rejects with the signal's reason if aborted. Calls `onPoll` every second and once at the end. */
 export async function waitForOutcome(
   { campaigns, models }: Pick<Caches, 'campaigns' | 'models'>,
-  { signal, now, onPoll, isDoomed }: WaitOptions,
+  { signal, now, onPoll, isDoomed, getLastOutageMs = () => -Infinity }: WaitOptions,
 ): Promise<Outcome> {
   return await new Promise((resolve, reject) => {
     const poll = (): void => {
-      const outcome = getOutcome(campaigns.list(), models.list(), now(), isDoomed)
+      // At time 0, no wait has timed out.
+      const time = now() - getLastOutageMs() > NODE_WAIT_TIMEOUT_MS ? now() : 0
+      const outcome = getOutcome(campaigns.list(), models.list(), time, isDoomed)
       if (outcome === undefined) return
       onPoll()
       cleanUp()

@@ -10,10 +10,11 @@ import { createFetch } from '#federation/storage/http/client.ts'
 import { createClock } from '#lib/clock.ts'
 import type { DashboardFlags } from '../dashboard/options.ts'
 import type { Dependencies } from '../dependencies.ts'
+import type { LiveFlags } from './live/options.ts'
 import type { LocalRuntime } from './local-campaign.ts'
 import { runFolder } from './run.ts'
 
-export interface RunFlags extends DashboardFlags {
+export interface RunFlags extends DashboardFlags, LiveFlags {
   serve?: true
   allowTrainer?: true
   out?: string
@@ -69,7 +70,7 @@ function createLocalRuntime({ entry, environment, now, random }: Dependencies): 
     log: pino({ ...LOG_FORMAT, level }, pino.destination(STANDARD_ERROR)),
     fetch: createFetch(environment),
     entry,
-    program: [process.execPath, ...process.execArgv, fileURLToPath(entry), 'edge'],
+    cli: [process.execPath, ...process.execArgv, fileURLToPath(entry)],
     environment: Object.fromEntries(variables.filter(([, value]) => value !== '')),
     userEnvironment: environment,
   }

@@ -10,6 +10,7 @@ import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-
 import { downloadModels } from '#local/folder/download-models.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
+import { readPrograms, type Program } from '#local/folder/programs.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { events } from '#operator/kube/resources.ts'
 import { validateCandidates } from '#simulation/candidates.ts'
@@ -22,8 +23,11 @@ import { formatTable } from '../output/table.ts'
 import { getServingAgents } from './agent-results.ts'
 import { formatClusterCommands, formatMemoryNote, formatMissingData, CLUSTER_DIFFERENCES } from './notes.ts'
 import { readDataReports } from './data-reports.ts'
+import type { LiveFlags } from './live/options.ts'
+import { describeConnections, planLive, validateLive } from './live/plan.ts'
 import { startLocalCampaign, type LocalCampaign, type LocalRuntime } from './local-campaign.ts'
 import { MetricHistory } from './metric-history.ts'
+import { followNodeSwitches } from './node-switches.ts'
 import { waitForOutcome, type Outcome } from './outcome.ts'
 import { getLatestVersion, saveResults } from './results.ts'
 import { printTestResults, readTestSets, type TestSets } from './test-results.ts'
@@ -36,8 +40,9 @@ import {
 import { TrainerIncidents } from './trainer-incidents.ts'
 import { formatLocalResults } from './trainer-results.ts'
 import { findMissingTrainers, prepareTrainers, validateTrainers } from './trainers.ts'
+import { createWaitReporter } from './waits.ts'
 
-export interface RunOptions extends DashboardFlags {
+export interface RunOptions extends DashboardFlags, LiveFlags {
   readonly folder: string
   /** Empty directory for the campaign's state. */
   readonly root: string
@@ -55,27 +60,29 @@ export interface RunOptions extends DashboardFlags {
 /** Returns true if all campaigns complete and all agents respond. An invalid folder throws before anything starts. */
 export async function runFolder(options: RunOptions): Promise<boolean> {
   const { folder: path, runtime: machine, out, print } = options
-  const folder = await downloadModels(await readCampaignFolder(path, { serve: options.serve }), {
+  const programs = await readPrograms(path)
+  // With programs, the missing consent is the error to show.
+  const serve = options.serve ?? (programs.length > 0 && !options.collect)
+  const folder = await downloadModels(await readCampaignFolder(path, { serve }), {
     ...{ dir: options.root, signal: options.signal, print },
     ...{ fetch: machine.fetch, environment: machine.userEnvironment, now: () => machine.clock.now() },
   })
-  const errors = folder.rounds.flatMap((round) => [
-    ...validateNotSuspended(round),
-    ...validateCandidates(folder, round),
-  ])
-  // It comes first because it causes the built-in engine's complaints about the data set.
-  errors.unshift(...(await findMissingTrainers(folder)))
-  errors.push(...validateTrainers(folder, options.allowTrainer ?? false))
-  if (errors.length > 0) throw new InvalidFolderError(errors)
+  await validateRun(folder, programs, options)
   if (out !== undefined) await validateOutDir(out)
   const tests = await raceAbort(readTestSets(folder), options.signal)
-  print(formatIntro(folder))
+  const plan = planLive(folder, programs, options)
+  await using live = plan && (await (await import('./live/live.ts')).openLive(folder, plan, options))
+  print([formatIntro(folder), ...describeConnections(folder, plan)].join('\n'))
+  if (programs.length > 0 && !options.allowPrograms)
+    print('note: the programs are skipped; --allow-programs runs them')
   for (const line of new Set([...tests.values()].flatMap(({ warnings }) => warnings)))
     print(`warning: ${line}`)
   await using dashboard = await openDashboard(options, print)
   const trainers = await prepareTrainers(folder, { out, print, environment: machine.userEnvironment })
-  const campaign = await startLocalCampaign(folder, options.root, machine, trainers)
+  const campaign = await startLocalCampaign(folder, options.root, machine, { trainers, live: live?.setup })
   try {
+    await using _switches = followNodeSwitches(campaign, folder, options)
+    await using _attached = live?.attach(campaign)
     await using _shown = dashboard && (await showRun(dashboard, campaign, options))
     const context = { ...options, folder, tests, incidents: new TrainerIncidents() }
     const isCompleted = await monitorCampaign(campaign, context)
@@ -84,6 +91,24 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
   } finally {
     await campaign.stop()
   }
+}
+
+async function validateRun(
+  folder: CampaignFolder,
+  programs: readonly Program[],
+  options: RunOptions,
+): Promise<void> {
+  const errors = [
+    // It comes first because it causes the built-in engine's complaints about the data set.
+    ...(await findMissingTrainers(folder)),
+    ...folder.rounds.flatMap((round) => [
+      ...validateNotSuspended(round),
+      ...validateCandidates(folder, round),
+    ]),
+    ...validateTrainers(folder, options.allowTrainer ?? false),
+    ...validateLive(folder, programs, options),
+  ]
+  if (errors.length > 0) throw new InvalidFolderError(errors)
 }
 
 async function showRun(
@@ -168,6 +193,8 @@ async function followCampaigns(
     folder.rounds.map(({ metadata }) => metadata.name),
   )
   const showCrashLoops = createCrashLoopReporter(print)
+  const showWait = createWaitReporter(print)
+  let lastOutageMs = -Infinity
   const unsubscribe = caches.campaigns.subscribe(({ object }) => {
     history.add(object)
     context.incidents.add(object)
@@ -177,9 +204,16 @@ async function followCampaigns(
       signal,
       now: () => runtime.clock.now(),
       isDoomed: (round) => cannotStart(round, campaign.listTrainers()),
+      getLastOutageMs: () => lastOutageMs,
       onPoll: () => {
-        for (const round of caches.campaigns.values()) {
+        if (folder.nodes.some(({ metadata }) => campaign.power.isOff(metadata.name)))
+          lastOutageMs = runtime.clock.now()
+        // A campaign is suspended only while it waits for readings, which has its own message.
+        for (const round of caches.campaigns.list(
+          ({ spec, status }) => !spec.suspend && status?.phase !== 'Suspended',
+        )) {
           progress.show(round)
+          showWait(round)
           showCrashLoops(round, campaign.listTrainers())
         }
       },

@@ -73,7 +73,7 @@ export async function prepareTrainers(
 }
 
 /** The logs outlive the run's state directory, because errors refer to them. */
-async function createLogDir(out: string | undefined): Promise<string> {
+export async function createLogDir(out: string | undefined): Promise<string> {
   if (out === undefined) return await mkdtemp(join(tmpdir(), 'tributary-logs-'))
   const dir = join(out, 'logs')
   await withFileErrors(dir, 'write', () => mkdir(dir, { recursive: true }))

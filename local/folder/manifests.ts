@@ -15,6 +15,8 @@ import { escapeControlChars } from './escape.ts'
 
 /** Configures the virtual devices of a simulation. Not a manifest. */
 export const FLEET_FILE = 'fleet.yaml'
+/** Lists the folder's own programs. Not a manifest. */
+export const RUN_FILE = 'tributary-run.yaml'
 export const MANIFESTS_DIR = 'manifests'
 export const DATA_DIR = 'data'
 
@@ -32,7 +34,9 @@ export interface ValidatedFile {
 export async function findManifests(folder: string): Promise<{ place: string; files: string[] }> {
   const list = (dir: string): Promise<string[]> => withFileErrors(dir, 'read', () => readdir(dir))
   const place = (await list(folder)).includes(MANIFESTS_DIR) ? join(folder, MANIFESTS_DIR) : folder
-  const names = (await list(place)).filter((name) => /\.(ya?ml|json)$/.test(name) && name !== FLEET_FILE)
+  const names = (await list(place)).filter(
+    (name) => /\.(ya?ml|json)$/.test(name) && name !== FLEET_FILE && name !== RUN_FILE,
+  )
   if (names.length === 0) throw new InvalidFolderError([`${place}: no manifests found; expected .yaml files`])
   return { place, files: names.sort().map((name) => join(place, name)) }
 }

@@ -41,6 +41,8 @@ const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
   [HANDOVER_DIR]: (folder) => `--handover-folder=${folder}`,
   [STATE_DIR]: (folder) => `--state-folder=${folder}`,
   [TRAINER_DIR]: (folder) => `--trainer-folder=${folder}`,
+  '/readings': (folder) => `--readings-folder=${folder}`,
+  '/certificates': (folder) => `--certificates-folder=${folder}`,
 }
 
 const ADDRESS = '127.0.0.1'
@@ -63,7 +65,12 @@ export function buildPodCommand(pod: Pod, location: PodLocation): Command {
       ...(args[0] === 'aggregate' ? [`--host=${ADDRESS}`] : []),
       ...mounts.flatMap(({ mountPath, folder }) => FLAGS[mountPath]?.(folder) ?? []),
     ],
-    environment: buildEnvironment(container, pod, location, mounts),
+    environment: {
+      // A collector's configuration has no paths, but topics may look like them.
+      ...buildEnvironment(container, pod, location, args[0] === 'collect' ? [] : mounts),
+      // All edge controllers share one address, so a fixed port would fit only one of them.
+      ...(args[0] === 'aggregate' && { TRIBUTARY_PORT: '0' }),
+    },
     folders: mounts.map(({ folder }) => folder),
     tokenFile: token && join(token.folder, 'token'),
   }

@@ -33,10 +33,10 @@ export class ContainerProcess {
   }
 
   /** Resolves when the process has exited. */
-  async stop(): Promise<void> {
+  async stop(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
     const { graceMs, clock } = this.#options
     this.#stopping.abort()
-    this.#process?.kill('SIGTERM')
+    this.#process?.kill(signal)
     const cancel = clock.after(graceMs, () => this.#process?.kill('SIGKILL'))
     await this.#done
     cancel()

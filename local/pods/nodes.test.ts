@@ -9,9 +9,9 @@ import { createTokenIssuer } from '#federation/coordinator/server/token-issuer.t
 import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { pinToNode } from '#operator/federated-round/training-pod/training-pod.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
-import { pods, type Pod } from '#operator/kube/resources.ts'
+import { nodes, pods, type Pod } from '#operator/kube/resources.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
-import { toPodView } from '#operator/runtime/views.ts'
+import { toNodeView, toPodView } from '#operator/runtime/views.ts'
 import { createClock } from '#lib/clock.ts'
 import { createLocalKubeClient } from '../kube/client.ts'
 import { ObjectStore } from '../kube/store.ts'
@@ -106,6 +106,24 @@ describe('LocalNodes', () => {
       restartCount: 3,
       lastState: { terminated: { exitCode: 1, reason: 'Error', message: 'third' } },
     })
+  })
+
+  it('starts no pod on a node that is off, and restarts its pods when it is back', async () => {
+    const getReady = async () => toNodeView((await client.get(nodes, { name: 'a' }))!).ready
+    const running = join(work, 'running')
+    await client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' } })
+    await local.switchOff('a')
+    await create()
+    expect(await getReady()).toBe('Unknown')
+    expect((await current())?.status?.phase).toBe('Pending')
+    await local.switchOn('a')
+    await expect.poll(() => existsSync(running)).toBe(true)
+    await local.switchOff('a')
+    rmSync(running)
+    expect((await current())?.status?.phase).toBe('Running')
+    await local.switchOn('a')
+    await expect.poll(() => existsSync(running)).toBe(true)
+    expect(await getReady()).toBe('True')
   })
 
   it('stops the process and removes the pod when the pod is deleted', async () => {

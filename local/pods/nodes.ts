@@ -5,8 +5,9 @@ import type { TokenIssuer } from '#federation/coordinator/server/token-issuer.ts
 import type { KubeClient } from '#operator/kube/api.ts'
 import { startInformer, type Informer } from '#operator/kube/informer.ts'
 import type { KubeMetrics } from '#operator/kube/metrics.ts'
-import { pods, type Pod } from '#operator/kube/resources.ts'
+import { nodes, pods, type Pod } from '#operator/kube/resources.ts'
 import { toKey, type Logger, type Random } from '#operator/kube/types.ts'
+import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { toPodView } from '#operator/runtime/views.ts'
 import type { Clock } from '#lib/clock.ts'
 import { buildPodCommand } from './command.ts'
@@ -42,6 +43,7 @@ export class LocalNodes {
   readonly #running = new Map<string, Promise<PodProcess>>()
   readonly #unsubscribe: () => void
   readonly #removing = new Set<string>()
+  readonly #offNodes = new Set<string>()
   #isStopping = false
 
   constructor(options: LocalNodesOptions) {
@@ -60,7 +62,48 @@ export class LocalNodes {
     await Promise.all(running.map(async (each) => each.status === 'fulfilled' && (await each.value.stop())))
   }
 
+  isOff(node: string): boolean {
+    return this.#offNodes.has(node)
+  }
+
+  /** Kills the node's processes. As on a cluster, its pods keep their last status and cannot finish terminating. */
+  async switchOff(node: string): Promise<void> {
+    this.#offNodes.add(node)
+    await this.#setReady(node, 'Unknown')
+    for (const { metadata } of this.#listPods(node)) {
+      const { uid = '' } = metadata
+      const process = await this.#running.get(uid)?.catch(() => undefined)
+      await process?.kill()
+      this.#running.delete(uid)
+    }
+  }
+
+  /** Call only after `switchOff` has resolved. */
+  async switchOn(node: string): Promise<void> {
+    this.#offNodes.delete(node)
+    for (const pod of this.#listPods(node)) this.#syncPod(pod)
+    await this.#setReady(node, 'True')
+  }
+
+  #listPods(node: string): readonly Pod[] {
+    return this.#informer.cache.list((pod) => toPodView(pod).node === node)
+  }
+
+  async #setReady(name: string, status: 'True' | 'Unknown'): Promise<void> {
+    const { client, clock } = this.#options
+    const conditions = [{ type: 'Ready', status, lastTransitionTime: formatTimestamp(clock.now()) }]
+    await client.applyStatus(nodes, {
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name },
+      status: { conditions },
+    })
+  }
+
   #syncPod(pod: Pod): void {
+    const { node, phase, deleting } = toPodView(pod)
+    const hasEnded = !deleting && (phase === 'Succeeded' || phase === 'Failed')
+    if (this.#offNodes.has(node) || hasEnded) return
     const { uid = '', deletionTimestamp } = pod.metadata
     const known = this.#running.get(uid)
     const work =

@@ -62,6 +62,11 @@ export class PodProcess {
     await this.#stopSidecar()
   }
 
+  /** Ends the processes as a power cut would. */
+  async kill(): Promise<void> {
+    await Promise.all([this.#main.stop('SIGKILL'), this.#sidecar?.stop('SIGKILL')])
+  }
+
   async #stopSidecar(): Promise<void> {
     await this.#sidecar?.stop()
     // An exit on request is no failure, whatever its code.
