@@ -13,7 +13,7 @@ export interface Row {
 export const REASONS = {
   FederatedRound: {
     HubUnreachable: {
-      conditions: ['ModelReady', 'ControllersAvailable', 'Progressing'],
+      conditions: ['ModelReady', 'ParticipantsAvailable', 'ControllersAvailable', 'Progressing'],
       meaning:
         'The hub does not respond. The message describes the problem with its pod or node: see [operations.md](../guides/operations.md).',
     },

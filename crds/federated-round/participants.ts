@@ -79,3 +79,7 @@ export const participantsRules: Rule[] = [
     { fieldPath: '.participants.overProvision' },
   ),
 ]
+
+/** A campaign that waits for one of these reasons is doing what it was told: no deadline runs, and no alert fires. */
+export const isPauseReason = (reason: string | undefined): boolean =>
+  reason === 'OutsideWindow' || reason === 'DataAllowanceUsed' || reason === 'LowCharge'

@@ -51,7 +51,7 @@ export const Transfer = z
       .meta(validations(rule('self >= 0.001', 'must be from 0.001 to 1')))
       .optional()
       .describe(
-        "Share of a node's link.bandwidth (from its DeviceProfile) for all uploads of the campaign together, and for each download; at least 1 KiB/s. An edge controller uses its node's share or, if that node does not train, the lowest in its zone. Unlimited if unset.",
+        "Share of a node's link (from its DeviceProfile): of its upload rate for all uploads of the campaign together, and of its download rate for each download; at least 1 KiB/s. An edge controller uses its node's share or, if that node does not train, the lowest in its zone. Unlimited if unset.",
       ),
   })
   .prefault({})

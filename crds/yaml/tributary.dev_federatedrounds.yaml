@@ -1833,9 +1833,10 @@ spec:
                             - Int8
                             - Int4
                     linkFraction:
-                      description: Share of a node's link.bandwidth (from its DeviceProfile) for all uploads of the campaign
-                        together, and for each download; at least 1 KiB/s. An edge controller uses its node's
-                        share or, if that node does not train, the lowest in its zone. Unlimited if unset.
+                      description: "Share of a node's link (from its DeviceProfile): of its upload rate for all uploads of the
+                        campaign together, and of its download rate for each download; at least 1 KiB/s. An
+                        edge controller uses its node's share or, if that node does not train, the lowest in
+                        its zone. Unlimited if unset."
                       type: number
                       minimum: 0
                       exclusiveMinimum: true

@@ -1,6 +1,7 @@
 // Decides a FederatedRound's actions and status as a pure function of one observation. Every action is idempotent, so
 // the next reconcile recovers from a crash between any two actions.
 import { FINALIZER } from '#crds/common/names.ts'
+import { isPauseReason } from '#crds/federated-round/participants.ts'
 import type { PodView } from '../runtime/types.ts'
 import type { RoundPlan } from '#federation/wire/generated/tributary.ts'
 import { deleteAllPods, deletePods, decideDeletion } from './deletion.ts'
@@ -18,6 +19,7 @@ import { updateRecord } from './restore/update-record.ts'
 import { describeRejection, getReportedRejection } from './training-pod/rejected-pods.ts'
 import { discardRestoredProgress, findLostProgress } from './restore/restore.ts'
 import type { Situation } from './situation.ts'
+import type { Waiting } from './waiting.ts'
 import { assessSituation } from './situation.ts'
 import { buildStatus } from './status/status.ts'
 import { hasRequiredModel } from './task-plan.ts'
@@ -29,6 +31,9 @@ import type { Placement } from './edge-controllers/placement.ts'
 
 /** Maximum interval between reconciles of a running campaign, to catch changes that depend only on time. */
 const REQUEUE_MS = 15_000
+
+/** Training pods are deleted for a longer pause, and the campaign is reconciled only this often. */
+const LONG_PAUSE_MS = 600_000
 
 const REJECTED_POD_RETRY_MS = 60_000
 const RECORD_RETRY_MS = 300_000
@@ -99,10 +104,27 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
     case 'backingOff':
       return deletePods([...new Set([...findTrainersToStop(observation), ...findHungPods(observation)])])
     case 'waiting':
+      return planWaiting(observation, placed, situation)
     case 'hubUnreachable':
     case 'hubOutdated':
       return deletePods(findTrainersToStop(observation))
   }
+}
+
+function planWaiting(
+  observation: Observation,
+  placed: Placement[],
+  { reason, nextStart = 0 }: Waiting,
+): Action[] {
+  const { hub, now, pods } = observation
+  // A plan without a round makes the hub compile the model, and only then are its sizes exact.
+  const needsSizes = reason === 'TooSlow' || reason === 'DataAllowanceTooSmall'
+  const isCompilable = needsSizes && hub.kind === 'known' && !hub.state.current
+  const withdrawal = isPauseReason(reason) ? withdrawFirstRound(observation, placed) : []
+  return [
+    ...(isCompilable ? [applyPlanWithoutRound(observation, placed)] : withdrawal),
+    ...deletePods(nextStart - now > LONG_PAUSE_MS ? pods : findTrainersToStop(observation)),
+  ]
 }
 
 function planPublishing(observation: Observation, placed: Placement[], round: number): Action {
@@ -183,7 +205,7 @@ function createPods(observation: Observation, wanted: readonly Candidate[]): Act
   const modelUid = observation.model?.signedUid ?? observation.model?.uid
   return wanted
     .filter((candidate) => !present.has(candidate.node.name))
-    .map(({ node, ...rest }): Action => {
+    .map(({ node, link: _link, ...rest }): Action => {
       const replacedIn = getHungAttempt(observation, node.name)
       const pod = {
         name: getPodName(observation.campaign, node.name),
@@ -255,10 +277,14 @@ function getRequeueDelay(
   const deadlines = [
     ...(retainUntil === undefined ? [] : [retainUntil - observation.now]),
     ...(active === undefined ? [] : [observation.campaign.createdAt + active * 1000 - observation.now]),
-    ...(situation.kind === 'waiting' || situation.kind === 'backingOff'
-      ? [situation.until - observation.now]
-      : []),
-    ...(situation.kind === 'suspended' ? [] : [REQUEUE_MS]),
+    ...listDelays(situation, observation.now),
   ]
   return deadlines.length === 0 ? undefined : Math.max(100, Math.min(...deadlines))
+}
+
+function listDelays(situation: Situation, now: number): number[] {
+  if (situation.kind === 'suspended') return []
+  if (situation.kind === 'backingOff') return [situation.until - now, REQUEUE_MS]
+  if (situation.kind !== 'waiting') return [REQUEUE_MS]
+  return [situation.until - now, situation.nextStart === undefined ? REQUEUE_MS : LONG_PAUSE_MS]
 }

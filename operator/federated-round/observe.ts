@@ -26,6 +26,7 @@ import {
 } from '../runtime/views.ts'
 import type { FederatedRound } from '../runtime/types.ts'
 import type { AllowedTrainers } from './allowed-trainers.ts'
+import { listPlannedFields } from './planner/facts.ts'
 import type { ModelView, Observation } from './types.ts'
 import { getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
 import { identifyCampaign, parseRecord } from './restore/record.ts'
@@ -65,7 +66,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const others = await fetchUncachedControllers(sources, campaign, controllers)
   const { modelRef } = campaign.spec
   const model = modelRef && sources.models.get({ namespace: campaign.namespace, name: modelRef.name })
-  const observed: Observation = {
+  const basics: Observation = {
     now: sources.now(),
     campaign,
     model: model && !model.metadata.deletionTimestamp ? await fetchModelView(sources.hub, model) : undefined,
@@ -80,10 +81,18 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     allowedTrainers: sources.allowedTrainers,
     hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid)),
   }
+  const observed = { ...basics, ...(await fetchPlanning(sources, basics)) }
   // Only training has a completion record. Other tasks publish nothing, so they may run again after a restore.
   return observed.hub.kind === 'known' && isTrainingSpec(campaign.spec)
     ? { ...observed, ...(await fetchCompletionRecord(sources, campaign)) }
     : observed
+}
+
+/** Follows the campaign's state, so that the nodes' history includes every attempt that is seen to have ended. */
+async function fetchPlanning({ hub }: Sources, observed: Observation): Promise<Partial<Observation>> {
+  if (observed.hub.kind !== 'known' || listPlannedFields(observed).length === 0) return {}
+  const response = await tryHubCall(() => hub.getPlanning(observed.campaign.uid))
+  return response.kind === 'unreachable' ? { hub: response } : { planning: response.state }
 }
 
 /** Treats a failed lookup as an unreachable hub. The campaign may already be complete, so it must not start. */
@@ -133,6 +142,7 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
       message: describeAdmission(model, state),
       agents: state.agents,
     },
+    parameterCount: state.parameterCount,
     // Agents store safetensors versions without loading them.
     servedBytes: isWeightsOnly(state) ? undefined : model.spec.serving && state.versions[0]?.size,
     ignoresRollout: model.spec.rollout !== undefined && state.rollout === undefined,

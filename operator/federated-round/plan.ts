@@ -21,6 +21,7 @@ import { getPlanningLimit } from './memory.ts'
 import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
 import { findNode } from './participants/pool.ts'
+import { listPlannedFields } from './planner/facts.ts'
 import { buildEvaluationSettings, buildTaskPlan } from './task-plan.ts'
 import { buildTrainerSettings } from './trainer-plan.ts'
 
@@ -54,6 +55,7 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     tiers: parts.tiers,
     lateUpdates: LATE_UPDATES[campaign.spec.lateUpdates],
     ...toPodLimit(observed),
+    ...(listPlannedFields(observed).length > 0 && { tracksNodes: true }),
   }
 }
 
@@ -94,6 +96,8 @@ export function rebuildRoundPlan(observed: Observation, round: RoundState, pool:
     deadlineSeconds: observed.campaign.spec.completion.deadlineSeconds,
     rounds: getRounds(observed.campaign.spec),
     population: Math.max(pool, round.participants.length),
+    ...(round.enoughUpdates !== undefined && { enoughUpdates: round.enoughUpdates }),
+    ...(round.probing && { probing: round.probing }),
   }
 }
 
@@ -101,6 +105,8 @@ export function rebuildRoundPlan(observed: Observation, round: RoundState, pool:
 export function isBuffered({ aggregation }: FederatedRoundSpec): boolean {
   return aggregation.strategy.type === 'FedBuff'
 }
+
+export const hasSurvey = (observed: Observation): boolean => buildSurveyPlan(observed).survey !== undefined
 
 /** Omitted unless needed, so that the plan stays identical to that of older releases. */
 function buildSurveyPlan({ model, campaign }: Observation): Pick<TrainingPlan, 'survey'> {

@@ -1,7 +1,7 @@
 // Reads a campaign's progress from the hub's state. Pure.
 import { getBestMetric, getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { Reason } from '#crds/reasons.ts'
-import type { EvaluationSummary, RoundState } from '#federation/wire/generated/tributary.ts'
+import type { EvaluationSummary, ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './types.ts'
 
@@ -106,4 +106,25 @@ export function getPublishedVersion({ hub }: Observation, roundNumber = 0): numb
 export function findRoundBelowQuorum({ hub }: Observation): RoundState | undefined {
   const current = hub.kind === 'known' ? hub.state.current : undefined
   return current?.phase === Phase.SHORT ? current : undefined
+}
+
+const OPEN_PHASES: Phase[] = [Phase.SURVEYING, Phase.COLLECTING, Phase.MERGING, Phase.EVALUATING]
+
+export function findOpenRound({ hub }: Observation): RoundState | undefined {
+  const current = hub.kind === 'known' ? hub.state.current : undefined
+  return current && OPEN_PHASES.includes(current.phase) ? current : undefined
+}
+
+/** Lists nodes whose update carries over to the next attempt or, with FedBuff, to the next round. */
+export function listCarriedNodes(observed: Observation): string[] {
+  const failed = findRoundBelowQuorum(observed)
+  const carriesOver = ({ round, updateAccepted, countsNext }: ParticipantState): boolean =>
+    failed ? round === failed.round && updateAccepted : countsNext
+  return getParticipantStates(observed)
+    .filter(carriesOver)
+    .map(({ node }) => node)
+}
+
+export function getParticipantStates({ hub }: Observation): ParticipantState[] {
+  return hub.kind === 'known' ? hub.state.participants : []
 }

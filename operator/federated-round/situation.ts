@@ -6,11 +6,12 @@
 //   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
 import type { Reason } from '#crds/reasons.ts'
 import type { CampaignState, RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
-import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { isConditionTrue, formatTimestamp } from '../runtime/conditions.ts'
+import { isConditionTrue } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
 import {
   findLastDoneRound,
+  findOpenRound,
+  listCarriedNodes,
   getPublishedVersion,
   findRoundBelowQuorum,
   findCompletion,
@@ -27,7 +28,10 @@ import { findChartDenial, findDatasetDenial } from './participants/trainer-acces
 import { formatNodeFailure } from './status/node-failure.ts'
 import { listUnsupportedFields } from './task-plan.ts'
 import { isHubTooOld } from './trainer-plan.ts'
-import { countNodes, listCarriedNodes, planNextRound } from './next-round.ts'
+import { planNextRound } from './next-round.ts'
+import { findShortage } from './planner/shortage.ts'
+import { findWindowProblem } from './planner/windows.ts'
+import { type Waiting, waitOrTimeOut } from './waiting.ts'
 
 export type Situation =
   | {
@@ -38,7 +42,7 @@ export type Situation =
       restored?: CampaignResult
     }
   | { kind: 'hubUnreachable'; message: string }
-  | { kind: 'waiting'; reason: Reason; message: string; since: number; until: number }
+  | Waiting
   | { kind: 'suspended' }
   | { kind: 'backingOff'; round: RoundState; until: number }
   | { kind: 'running'; round: RoundState }
@@ -71,6 +75,7 @@ const CHECKS: Check[] = [
   checkSuspended,
   checkAttemptsExhausted,
   checkBackoff,
+  checkWindows,
   checkEnoughNodes,
 ]
 
@@ -144,7 +149,7 @@ function checkTrainer(observed: Observation): Situation | undefined {
   const blocked =
     denial === undefined
       ? toHubOutdated('spec.trainer')
-      : waitOrTimeOut(observed, 'TrainerNotAllowed', denial)
+      : waitOrTimeOut(observed, { reason: 'TrainerNotAllowed', message: denial })
   return checkSuspended(observed) ?? blocked
 }
 
@@ -152,20 +157,18 @@ function checkModelAdmitted(observed: Observation): Situation | undefined {
   const name = observed.campaign.spec.modelRef?.name
   if (name === undefined) return undefined
   if (!observed.model)
-    return waitOrTimeOut(
-      observed,
-      'ModelNotFound',
-      `EdgeModel ${name} not found in namespace ${observed.campaign.namespace}`,
-    )
+    return waitOrTimeOut(observed, {
+      reason: 'ModelNotFound',
+      message: `EdgeModel ${name} not found in namespace ${observed.campaign.namespace}`,
+    })
   switch (observed.model.admitted) {
     case 'Refused':
       return toFailed('ModelRefused', `EdgeModel ${name} was rejected: ${observed.model.message}`)
     case 'NotYet':
-      return waitOrTimeOut(
-        observed,
-        'ModelNotReady',
-        `EdgeModel ${name} is not admitted yet: ${observed.model.message}`,
-      )
+      return waitOrTimeOut(observed, {
+        reason: 'ModelNotReady',
+        message: `EdgeModel ${name} is not admitted yet: ${observed.model.message}`,
+      })
     case 'Yes':
       return undefined
   }
@@ -197,11 +200,9 @@ function formatSuspect({ outliers, current }: CampaignState): string {
   return nodes.length > 0 ? '; status.outliers lists nodes that stood out in earlier rounds' : ''
 }
 
-function checkRoundOpen({ hub }: Observation): Situation | undefined {
-  if (hub.kind !== 'known' || !hub.state.current) return undefined
-  const open: Phase[] = [Phase.SURVEYING, Phase.COLLECTING, Phase.MERGING, Phase.EVALUATING]
-  const current = hub.state.current
-  return open.includes(current.phase) ? { kind: 'running', round: current } : undefined
+function checkRoundOpen(observed: Observation): Situation | undefined {
+  const round = findOpenRound(observed)
+  return round && { kind: 'running', round }
 }
 
 function checkHubOutdated(observed: Observation): Situation | undefined {
@@ -257,34 +258,18 @@ function checkBackoff(observed: Observation): Situation | undefined {
   return observed.now < until ? { kind: 'backingOff', round: short, until } : undefined
 }
 
+function checkWindows(observed: Observation): Situation | undefined {
+  const message = findWindowProblem(observed)
+  return message === undefined ? undefined : waitOrTimeOut(observed, { reason: 'WindowInvalid', message })
+}
+
 function checkEnoughNodes(observed: Observation): Situation | undefined {
-  const profileError = findProfileError(observed)
-  if (profileError) return waitOrTimeOut(observed, profileError.reason, profileError.message)
-  const { isEnough, message } = countNodes(observed, listCarriedNodes(observed))
-  return isEnough ? undefined : waitOrTimeOut(observed, 'NotEnoughNodes', message)
+  const shortage = findProfileError(observed) ?? findShortage(observed, listCarriedNodes(observed))
+  return shortage && waitOrTimeOut(observed, shortage)
 }
 
 export function formatBlocker(round: RoundState): string {
   return round.message === '' ? '' : `: ${round.message}`
-}
-
-function waitOrTimeOut(observed: Observation, reason: Reason, message: string): Situation {
-  const recorded = observed.campaign.status?.waitingSince
-  const since = recorded === undefined ? observed.now : Date.parse(recorded)
-  const until = since + observed.campaign.spec.startDeadlineSeconds * 1000
-  if (observed.now >= until) {
-    return toFailed(
-      'StartDeadlineExceeded',
-      `timed out after ${observed.campaign.spec.startDeadlineSeconds} s (startDeadlineSeconds): ${message}`,
-    )
-  }
-  return {
-    kind: 'waiting',
-    reason,
-    message: `${message}; waiting until ${formatTimestamp(until)}`,
-    since,
-    until,
-  }
 }
 
 function toFailed(reason: Reason, message: string): Situation {

@@ -3,6 +3,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import { getBestMetric, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { MEAN_METRICS, type EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { CampaignPlan } from '#federation/wire/generated/tributary.ts'
+import { listPlannedFields } from './planner/facts.ts'
 import type { Observation } from './types.ts'
 
 export function buildTaskPlan(spec: FederatedRoundSpec): Pick<CampaignPlan, 'task' | 'bestBy'> {
@@ -41,9 +42,12 @@ const NEWER_FIELDS: Record<string, (spec: FederatedRoundSpec) => boolean> = {
   publish: ({ publish }) => publish === 'BestRound',
 }
 
-export function listUnsupportedFields({ hub, campaign }: Observation): string[] {
-  if (hub.kind !== 'known' || hub.state.supportsTasks) return []
-  return Object.entries(NEWER_FIELDS).flatMap(([field, isUsed]) =>
-    isUsed(campaign.spec) ? [`spec.${field}`] : [],
-  )
+export function listUnsupportedFields(observed: Observation): string[] {
+  const { hub, campaign, planning } = observed
+  if (hub.kind !== 'known') return []
+  const newer = hub.state.supportsTasks ? [] : Object.entries(NEWER_FIELDS)
+  return [
+    ...newer.flatMap(([field, isUsed]) => (isUsed(campaign.spec) ? [`spec.${field}`] : [])),
+    ...(planning ? [] : listPlannedFields(observed)),
+  ]
 }

@@ -3,9 +3,11 @@ import type {
   AgentState,
   CampaignPlan,
   CampaignState,
+  PlanningState,
   PublishRequest,
   SurveyPlan,
 } from '#federation/wire/generated/tributary.ts'
+import type { RateLimits } from '#crds/device-profile/link.ts'
 import type { HubResult } from '../hub-client/hub-result.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '../runtime/types.ts'
 import type { AllowedTrainers } from './allowed-trainers.ts'
@@ -26,6 +28,7 @@ export interface ModelView {
   classNames?: readonly string[] | undefined
   /** The file size of the newest version. Absent if no agent serves the model. */
   servedBytes?: number | undefined
+  parameterCount?: number
   /** Set only if the model reconstructs its input. */
   anomalyQuantile?: number | undefined
   /** The number of columns, classes and labels to survey. */
@@ -44,6 +47,8 @@ export interface Observation {
   /** Edge controller pods, including those of earlier epochs. */
   edgeControllers: EdgeControllerView[]
   hub: HubResult<CampaignState>
+  /** Absent if the campaign uses no field that needs it (planner/facts.ts), or the hub is unreachable or too old. */
+  planning?: PlanningState | undefined
   /** The hub's completion record for this namespace, name and spec. Absent if the hub is unreachable or too old. */
   recorded?: {
     text: string
@@ -74,7 +79,7 @@ export type Action =
   | { kind: 'rememberDeletion'; uid: string }
   | { kind: 'publishVersion'; request: PublishRequest }
 
-export interface TrainingPod {
+export interface TrainingPod extends RateLimits {
   name: string
   node: string
   dataset: NodeDataset
@@ -82,17 +87,13 @@ export interface TrainingPod {
   modelUid?: string
   /** Set if the pod replaces one whose trainer hung (stopped-trainers.ts). */
   replacedIn?: string
-  /** Bandwidth limit for transfers; unlimited if absent. */
-  bytesPerSecond?: number
 }
 
-export interface EdgeControllerPod {
+export interface EdgeControllerPod extends RateLimits {
   name: string
   node: string
   zone: string
   epoch: number
-  /** Bandwidth limit for transfers to and from the hub; unlimited if absent. */
-  bytesPerSecond?: number
 }
 
 export interface Decision {

@@ -15,6 +15,7 @@ import type {
   ModelPlan,
   ModelState,
   ModelVersion,
+  PlanningState,
   PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
 import { HubRpc, type CallOptions } from './rpc.ts'
@@ -36,6 +37,8 @@ export interface HubClient {
   /** No-op if the hub already has this plan. */
   applyCampaign(plan: CampaignPlan): Promise<void>
   getCampaign(uid: string): Promise<CampaignState>
+  /** What the hub knows about the nodes, for selecting a campaign's participants. Undefined for an older hub. */
+  getPlanning(uid: string): Promise<PlanningState | undefined>
   /** The hub's completion record, or '' if none exists. Undefined for an older hub and in a simulation. */
   getCompletion(identity: CampaignIdentity): Promise<string | undefined>
   /** The next page of a campaign's round log, oldest first. Empty at its end, or if the hub has no such log. */
@@ -88,6 +91,7 @@ export function createControlClient(options: HubClientOptions, now: () => number
     },
     applyCampaign: (plan) => apply(plan.uid, { $case: 'campaign', value: plan }),
     getCampaign: (uid) => states.campaign(uid),
+    getPlanning: (uid) => states.planning(uid),
     getCompletion: async (identity) => {
       const { campaign } = await rpc.readState({
         kind: Change_Kind.CAMPAIGN,

@@ -1,14 +1,17 @@
 // Caches the hub's model and campaign states and fetches only changes. Requests for an object run serially.
+import { status as Code } from '@grpc/grpc-js'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import {
   Change_Kind as Kind,
   type CampaignState,
   type ModelState,
+  type PlanningState,
   type StateChanges,
   type StateRequest,
 } from '#federation/wire/generated/tributary.ts'
+import { HubError } from './rpc.ts'
 
-type CachedState = Pick<StateChanges, 'version' | 'plan' | 'model' | 'campaign'>
+type CachedState = Pick<StateChanges, 'version' | 'plan' | 'model' | 'campaign' | 'planning'>
 
 const EMPTY_STATE: CachedState = { version: '', plan: '', model: undefined, campaign: undefined }
 
@@ -51,6 +54,16 @@ export class StateCache {
     return requireState((await this.#latest(Kind.CAMPAIGN, uid)).campaign)
   }
 
+  /** Undefined for an older hub, which rejects this kind or answers with the campaign's state. */
+  async planning(uid: string): Promise<PlanningState | undefined> {
+    try {
+      return (await this.#latest(Kind.PLANNING, uid)).planning
+    } catch (error) {
+      if (error instanceof HubError && error.code === Code.INVALID_ARGUMENT) return undefined
+      throw error
+    }
+  }
+
   /** Digest of the hub's current plan, if the hub has reported it since the last plan was sent. */
   getPlanDigest(uid: string): string | undefined {
     return this.#entries.get(uid)?.known.plan
@@ -63,17 +76,22 @@ export class StateCache {
 
   forget(uid: string): void {
     this.#entries.delete(uid)
+    this.#entries.delete(toKey(Kind.PLANNING, uid))
   }
 
   async #latest(kind: Kind, uid: string): Promise<CachedState> {
-    const entry = this.#entries.get(uid) ?? new Entry((version) => this.#read({ kind, uid, version }))
-    this.#entries.set(uid, entry)
+    const key = toKey(kind, uid)
+    const entry = this.#entries.get(key) ?? new Entry((version) => this.#read({ kind, uid, version }))
+    this.#entries.set(key, entry)
     const latest = await entry.latest()
     // The hub does not know the object, or is an older release without incremental state.
-    if (latest.version === '' && latest.plan === '') this.#entries.delete(uid)
+    if (latest.version === '' && latest.plan === '') this.#entries.delete(key)
     return latest
   }
 }
+
+/** A campaign has two states under one UID. */
+const toKey = (kind: Kind, uid: string): string => (kind === Kind.PLANNING ? `${uid}/planning` : uid)
 
 function requireState<State>(state: State | undefined): State {
   if (!state) throw new Error('the hub response contains no state')
@@ -82,7 +100,7 @@ function requireState<State>(state: State | undefined): State {
 
 /** Applies the changes and returns the full state, with nodes sorted by name. */
 function applyChanges(known: CachedState, changes: StateChanges): CachedState {
-  const { version, plan, whole, gone, model, campaign } = changes
+  const { version, plan, whole, gone, model, campaign, planning } = changes
   const before = whole ? EMPTY_STATE : known
   return {
     version,
@@ -92,6 +110,10 @@ function applyChanges(known: CachedState, changes: StateChanges): CachedState {
       ...campaign,
       participants: mergeNodeStates(before.campaign?.participants, campaign.participants, gone),
       current: carryOverParticipants(campaign.current, before.campaign?.current),
+    },
+    planning: planning && {
+      ...planning,
+      nodes: mergeNodeStates(before.planning?.nodes, planning.nodes, gone),
     },
   }
 }

@@ -1,5 +1,6 @@
 // The metrics of a FederatedRound. Pure.
 import { findCondition } from '#crds/common/find-condition.ts'
+import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { getRounds } from '#crds/federated-round/spec-access.ts'
 import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
 import { hasEnded } from '../runtime/views.ts'
@@ -12,6 +13,7 @@ export const MAX_ALERT_WINDOW_SECONDS = 86_400
 
 export function listCampaignSamples(campaign: FederatedRoundResource): ObjectSample[] {
   const { spec, status: { phase = 'Pending', round = 0, updates, participants = [] } = {} } = campaign
+  const { nextStart, excluded = {} } = campaign.status ?? {}
   const reason = getReadyReason(campaign)
   const problems = findTopReasons(participants.map((node) => [node.reason, 1]))
   return [
@@ -23,6 +25,15 @@ export function listCampaignSamples(campaign: FederatedRoundResource): ObjectSam
     ['tributary_campaign_last_progress_timestamp_seconds', findLastProgress(campaign)],
     ['tributary_campaign_deadline_seconds', getRoundSeconds(campaign)],
     ['tributary_campaign_failure_timestamp_seconds', findFailureTime(campaign), { reason }],
+    [
+      'tributary_campaign_next_start_timestamp_seconds',
+      nextStart === undefined ? undefined : toUnixSeconds(nextStart),
+    ],
+    ...Object.entries(excluded).map(([reason, count]): ObjectSample => [
+      'tributary_campaign_excluded_nodes',
+      count,
+      { reason },
+    ]),
     ...problems.map(([reason, count]): ObjectSample => [
       'tributary_campaign_problem_nodes',
       count,
@@ -57,14 +68,17 @@ export function findFailureTime(campaign: FederatedRoundResource): number | unde
 
 /**
  * Undefined if no progress is expected. A suspension or an outage of the hub must not count once it has ended. One of
- * Progressing and Reconciling then becomes True, depending on whether the campaign runs or waits.
+ * Progressing and Reconciling then becomes True, depending on whether the campaign runs or waits. After a pause,
+ * which leaves Reconciling True, a wait for nodes starts at waitingSince.
  */
 function findLastProgress(campaign: FederatedRoundResource): number | undefined {
-  const { metadata, spec, status: { conditions = [], history = [] } = {} } = campaign
-  const isSuspended = spec.suspend || getReadyReason(campaign) === 'Suspended'
+  const { metadata, spec, status: { conditions = [], history = [], waitingSince } = {} } = campaign
+  const reason = getReadyReason(campaign)
+  const isSuspended = spec.suspend || reason === 'Suspended' || isPauseReason(reason)
   if (hasEnded(campaign) || isSuspended || metadata.deletionTimestamp !== undefined) return undefined
   const changes = conditions
     .filter(({ type, status }) => status === 'True' && ['Progressing', 'Reconciling'].includes(type))
     .map(({ lastTransitionTime }) => lastTransitionTime)
-  return Math.max(...[metadata.creationTimestamp, history[0]?.completedAt, ...changes].map(toUnixSeconds))
+  const times = [metadata.creationTimestamp, history[0]?.completedAt, waitingSince, ...changes]
+  return Math.max(...times.map(toUnixSeconds))
 }

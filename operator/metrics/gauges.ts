@@ -13,8 +13,16 @@ export const OBJECT_GAUGES = {
     help: 'Nodes in status.participants, which lists at most 50, for the three most frequent reasons.',
     labels: ['reason'],
   },
+  tributary_campaign_excluded_nodes: {
+    help: 'Nodes that are not asked, as in status.excluded.',
+    labels: ['reason'],
+  },
+  tributary_campaign_next_start_timestamp_seconds: {
+    help: 'When the next round can start. Present while the campaign waits for a window or a data allowance.',
+    labels: [],
+  },
   tributary_campaign_last_progress_timestamp_seconds: {
-    help: 'When the last round completed, or the campaign last started, resumed or began to wait. Absent if it is suspended or has ended.',
+    help: 'When the last round completed, or the campaign last started, resumed or began to wait. Absent if it is suspended, waits for a window, allowance or charge, or has ended.',
     labels: [],
   },
   tributary_campaign_deadline_seconds: {

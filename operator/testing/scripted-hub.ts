@@ -18,6 +18,7 @@ import type {
   Change,
   CollectionRequest,
   ModelPlan,
+  PlanningState,
   PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
 import type { HubClient, HubListener } from '#operator/hub-client/hub-client.ts'
@@ -156,6 +157,10 @@ export class ScriptedHub implements HubClient {
       this.#notify(ChangeKind.MODEL, model.plan)
       return created
     })
+  }
+
+  getPlanning(): Promise<PlanningState> {
+    return this.#respond(() => ({ nodes: [] }))
   }
 
   readCollection({ profile }: CollectionRequest): Promise<CollectionState> {

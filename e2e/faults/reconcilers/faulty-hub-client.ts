@@ -9,6 +9,7 @@ import type {
   ModelPlan,
   ModelState,
   ModelVersion,
+  PlanningState,
   PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
 import type { HubClient, HubListener } from '#operator/hub-client/hub-client.ts'
@@ -87,6 +88,10 @@ export class FaultyHubClient implements HubClient {
   publishVersion(request: PublishRequest): Promise<ModelVersion> {
     const detail = `round ${String(request.round)}`
     return this.#call('publishVersion', detail, () => this.#options.hub.publishVersion(request))
+  }
+
+  getPlanning(): Promise<PlanningState | undefined> {
+    return this.#call('getPlanning', '', () => this.#options.hub.getPlanning())
   }
 
   readCollection(request: CollectionRequest): Promise<CollectionState | undefined> {

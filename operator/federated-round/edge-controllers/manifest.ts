@@ -1,5 +1,6 @@
 // Builds the manifest of an edge controller pod. It uses the host network, because the zone's training pods and agents
 // reach it at the node's address. It persists accepted updates in a host directory (see the threat model).
+import type { RateLimits } from '#crds/device-profile/link.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { containerSecurity, podSecurity, TOKEN_DIR } from '#operator/pods/edge-pod.ts'
@@ -52,7 +53,7 @@ export function buildEdgeControllerPod(
       ...(priorityClassName === undefined ? {} : { priorityClassName }),
       securityContext: podSecurity,
       initContainers: [{ ...buildPrepareContainer(campaign, settings), resources: controller.resources }],
-      containers: [buildContainer(campaign, { ...controller, ...pod }, settings)],
+      containers: [buildContainer(campaign, { ...controller, zone: pod.zone, limits: pod }, settings)],
       volumes: [buildCampaignToken(campaign), ...buildHostVolumes(campaign, pod.zone, settings)],
     },
   }
@@ -61,7 +62,7 @@ export function buildEdgeControllerPod(
 interface ContainerOptions {
   zone: string
   port?: number | undefined
-  bytesPerSecond?: number | undefined
+  limits: RateLimits
   resources: Container['resources']
 }
 
@@ -104,7 +105,7 @@ function buildHostVolumes(
 
 function buildEnv(
   campaign: FederatedRound,
-  { zone, port = 0, bytesPerSecond }: ContainerOptions,
+  { zone, port = 0, limits }: ContainerOptions,
   settings: PodSettings,
 ): EnvironmentVariable[] {
   return [
@@ -112,6 +113,6 @@ function buildEnv(
     { name: 'TRIBUTARY_TIER', value: zone },
     { name: 'TRIBUTARY_NODE_ADDRESS', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
     { name: 'TRIBUTARY_PORT', value: String(port) },
-    ...buildRateLimitEnv(bytesPerSecond),
+    ...buildRateLimitEnv(limits),
   ]
 }

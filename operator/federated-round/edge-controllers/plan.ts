@@ -44,6 +44,6 @@ function getZoneQuorum({ minUpdates }: Zones, participants: number): number {
   return Math.max(1, Math.min(wanted, participants))
 }
 
-function getZoneDeadline({ deadlineSeconds }: Zones, roundSeconds: number): number {
+export function getZoneDeadline({ deadlineSeconds }: Zones, roundSeconds: number): number {
   return deadlineSeconds ?? Math.max(1, Math.floor(roundSeconds * 0.8))
 }

@@ -1,4 +1,5 @@
 // Decides which edge controller pods to create and delete for the given placements. Pure.
+import type { RateLimits } from '#crds/device-profile/link.ts'
 import type { EdgeControllerView } from '#operator/runtime/types.ts'
 import type { Action, Observation } from '../types.ts'
 import { getPoolByName } from '../participants/pool.ts'
@@ -31,13 +32,12 @@ export function createEdgeControllers(observed: Observation, placements: Placeme
 }
 
 /** Uses the node's bandwidth limit. Non-training nodes get the zone's lowest limit, as links are often shared. */
-function getControllerRateLimit(
-  observed: Observation,
-  node: string,
-  members: string[],
-): { bytesPerSecond?: number } {
+function getControllerRateLimit(observed: Observation, node: string, members: string[]): RateLimits {
   const pool = getPoolByName(observed)
-  const limits = (pool.has(node) ? [node] : members).map((name) => pool.get(name)?.bytesPerSecond ?? Infinity)
-  const bytesPerSecond = Math.min(...limits)
-  return bytesPerSecond < Infinity ? { bytesPerSecond } : {}
+  const nodes = (pool.has(node) ? [node] : members).flatMap((name) => pool.get(name) ?? [])
+  const up = Math.min(...nodes.map((each) => each.bytesPerSecond ?? Infinity))
+  const down = Math.min(
+    ...nodes.map((each) => each.downloadBytesPerSecond ?? each.bytesPerSecond ?? Infinity),
+  )
+  return up < Infinity ? { bytesPerSecond: up, ...(down !== up && { downloadBytesPerSecond: down }) } : {}
 }

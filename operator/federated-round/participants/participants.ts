@@ -3,9 +3,8 @@
 import { hash } from 'node:crypto'
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { DataProfile, FederatedRound, NodeView } from '#operator/runtime/types.ts'
-import { parseQuantity } from '#crds/common/quantity.ts'
+import { getRateLimits, type Link, type RateLimits } from '#crds/device-profile/link.ts'
 import { getContainerTrainer, getSeed } from '#crds/federated-round/spec-access.ts'
-import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import {
   buildNodeDataset,
@@ -17,11 +16,11 @@ import {
 import { getStatisticsDataConfig } from '../training-pod/statistics-config.ts'
 import { findDataMismatch } from './data-mismatch.ts'
 
-export interface Candidate {
+export interface Candidate extends RateLimits {
   node: NodeView
   dataset: NodeDataset
-  /** Bandwidth limit for the node's transfers. */
-  bytesPerSecond?: number
+  /** The same object for all nodes of a profile. */
+  link?: Link
 }
 
 /** Lists the nodes that have the data set, sorted by name. If several profiles match a node, the first wins. */
@@ -43,7 +42,8 @@ export function findCandidates(
         dataset: hasTrainer
           ? buildTrainerDataset(declared)
           : buildNodeDataset(declared, config, profile.spec.datasets),
-        ...getRateLimit(campaign, profile),
+        ...getRateLimits(profile.spec.link, campaign.spec.transfer.linkFraction),
+        ...(profile.spec.link && { link: profile.spec.link }),
       }
       const isReadable = hasTrainer
         ? declared.allowTrainers === true
@@ -72,36 +72,34 @@ export function isLinkUnknown({ spec }: FederatedRound, profile: DataProfile): b
   return wanted && profile.spec.link === undefined
 }
 
-function getRateLimit({ spec }: FederatedRound, profile: DataProfile): { bytesPerSecond?: number } {
-  const bandwidth = parseQuantity(profile.spec.link?.bandwidth)
-  const { linkFraction } = spec.transfer
-  if (bandwidth === undefined || linkFraction === undefined) return {}
-  return { bytesPerSecond: Math.max(MIN_BYTES_PER_SECOND, Math.floor(bandwidth * linkFraction)) }
-}
-
 function findDataset({ datasets }: DataProfile['spec'], name: string) {
   return datasets.find((entry) => entry.name === name)
 }
 
-/** Samples up to `perRound` nodes. Nodes in `keep` (still training, or update accepted) are always included. */
+/** Fills up to `places` at random. Nodes in `keep` (still training, or update accepted) are always included. */
 export function sampleParticipants(
   campaign: FederatedRound,
   usable: readonly Candidate[],
-  attempt: { round: number; attempt: number; keep: string[] },
+  attempt: { round: number; attempt: number; keep: string[]; places: number },
 ): string[] {
   const kept = new Set(attempt.keep)
   const others = usable.map(({ node }) => node).filter(({ name }) => !kept.has(name))
-  const wanted = (campaign.spec.participants.perRound ?? Infinity) - attempt.keep.length
-  const salt = `${campaign.uid}/${getSeed(campaign.spec)}/${attempt.round}/${attempt.attempt}`
+  const wanted = attempt.places - attempt.keep.length
   const sampled = others
-    .map((node) => ({
-      name: node.name,
-      rank: hash('sha256', `${salt}/${node.name}`),
-    }))
+    .map(({ name }) => ({ name, rank: rankNode(campaign, attempt, name) }))
     .sort((a, b) => compareNames(a.rank, b.rank))
     .slice(0, Math.max(0, wanted))
     .map((entry) => entry.name)
   return [...attempt.keep, ...sampled].sort(compareNames)
+}
+
+/** A node's place in a random order, as hex digits. */
+export function rankNode(
+  campaign: FederatedRound,
+  { round, attempt }: { round: number; attempt: number },
+  node: string,
+): string {
+  return hash('sha256', `${campaign.uid}/${getSeed(campaign.spec)}/${round}/${attempt}/${node}`)
 }
 
 /** Lists nodes still training for an earlier round. Skips disconnected pods, so that they do not occupy a slot. */

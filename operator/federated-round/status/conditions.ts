@@ -1,5 +1,6 @@
 // Computes a FederatedRound's conditions from the observation and the assessed situation. Pure.
 import { isValidReason, type Reason } from '#crds/reasons.ts'
+import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '#operator/runtime/conditions.ts'
@@ -12,7 +13,9 @@ import type { Situation } from '../situation.ts'
 import { buildControllerConditions } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
 import { findProfileError } from '../participants/profile-errors.ts'
-import { countNodes } from '../next-round.ts'
+import { countNodes } from '../planner/shortage.ts'
+import { assessNodes, isPermanent } from '../planner/exclusions.ts'
+import { listPlannedFields } from '../planner/facts.ts'
 
 export function buildConditions(
   observed: Observation,
@@ -62,10 +65,8 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
       return { status: 'False', reason: getFinalReason(situation), message: situation.message }
     case 'hubUnreachable':
       return hubUnreachable(situation.message)
-    case 'waiting': {
-      const reason = isValidReason('ModelReady', situation.reason) ? 'WaitingForModel' : 'WaitingForNodes'
-      return { status: 'False', reason, message: situation.message }
-    }
+    case 'waiting':
+      return { status: 'False', reason: getWaitingReason(situation.reason), message: situation.message }
     case 'suspended':
       return {
         status: 'False',
@@ -106,6 +107,11 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
   }
 }
 
+function getWaitingReason(reason: Reason): Reason {
+  if (isPauseReason(reason)) return reason
+  return isValidReason('ModelReady', reason) ? 'WaitingForModel' : 'WaitingForNodes'
+}
+
 function getFinalReason({ outcome, reason }: Extract<Situation, { kind: 'ended' }>): Reason {
   if (outcome === 'Failed') return 'Failed'
   return reason === 'TargetReached' ? reason : 'Completed'
@@ -141,7 +147,7 @@ function describeTask({ attempt, wanted, minimumUpdates, deadlineUnixMs }: Round
 function describeCollecting(round: RoundState, buffered: boolean): string {
   const { wanted, participants, minimumUpdates } = round
   const deadline = formatTimestamp(round.deadlineUnixMs)
-  return buffered
+  return buffered || round.enoughUpdates !== undefined
     ? `${participants.length} nodes training; the round closes after ${wanted} updates, or at ${deadline} with at least ${minimumUpdates}`
     : `${wanted} nodes training; the round closes when all updates arrive, or at ${deadline} with at least ${minimumUpdates}`
 }
@@ -181,10 +187,22 @@ function evaluateParticipants(observed: Observation, situation: Situation): Cond
   }
   const profileError = findProfileError(observed)
   if (profileError) return { status: 'False', ...profileError }
-  const { isEnough, message } = countNodes(observed)
-  return isEnough
-    ? { status: 'True', reason: 'EnoughNodes', message }
-    : { status: 'False', reason: 'NotEnoughNodes', message }
+  if (situation.kind === 'hubUnreachable' && listPlannedFields(observed).length > 0)
+    return hubUnreachable(situation.message)
+  const { shortage, message } = countNodes(observed, listWorkingNodes(observed, situation))
+  return shortage
+    ? { status: 'False', reason: shortage.reason, message: shortage.message }
+    : { status: 'True', reason: 'EnoughNodes', message }
+}
+
+/** A round uses up charge and allowance. That is no shortage until another round is due. */
+function listWorkingNodes(observed: Observation, situation: Situation): string[] {
+  const { hub } = observed
+  if (hub.kind !== 'known' || situation.kind === 'suspended' || situation.kind === 'backingOff') return []
+  const { excluded } = assessNodes(observed)
+  return (hub.state.current?.participants ?? []).filter(
+    (node) => excluded.has(node) && !isPermanent(excluded.get(node)),
+  )
 }
 
 function evaluateOutcome(

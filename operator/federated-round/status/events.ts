@@ -1,5 +1,7 @@
 // Derives a FederatedRound's events from two consecutive statuses. A crash may lose events, not conditions.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type { Condition } from '#crds/common/kubernetes.ts'
+import { isPauseReason } from '#crds/federated-round/participants.ts'
 import type { StatusEvent } from '#operator/runtime/status-events.ts'
 import { conditionEvents, nodeEvents } from '#operator/runtime/status-events.ts'
 import { WARNING_TYPES } from './warnings.ts'
@@ -15,13 +17,13 @@ export function deriveEvents(
     ...(isRestored
       ? []
       : [roundStartedEvents, roundDoneEvents, publishEvents].flatMap((find) => find(before, after))),
-    // These reasons are normal while a pod starts, so emit no events for them.
-    ...nodeEvents(before?.participants, after.participants, ['PodPending', 'NotConnected']),
+    // These reasons are normal while a pod starts, or concern all nodes alike, so emit no events for them.
+    ...nodeEvents(before?.participants, after.participants, ['PodPending', 'NotConnected', 'OutsideWindow']),
     ...conflictEvents(before, after),
     ...dataDroppedEvents(before, after),
     ...outlierEvents(before, after),
     ...controllerReplacedEvents(before, after),
-    ...conditionEvents(before?.conditions, after.conditions, {
+    ...conditionEvents(before?.conditions, after.conditions?.filter(isNoteworthy), {
       warnWhenFalse: ['ParticipantsAvailable', 'ControllersAvailable', ...WARNING_TYPES],
       normalWhenTrue: ['Complete'],
       warnWhenTrue: ['Failed'],
@@ -29,9 +31,14 @@ export function deriveEvents(
         Progressing: ['HubUnreachable', 'PodsGivenUp', 'DiskFull', 'PodsRejected', 'HubOutdated'],
         ModelReady: ['ModelNotFound'],
       },
-      normalReasons: { Progressing: ['Suspended'] },
+      normalReasons: { Progressing: ['Suspended', 'OutsideWindow', 'DataAllowanceUsed', 'LowCharge'] },
     }),
   ]
+}
+
+/** A pause is no problem, and Progressing already reports it. */
+function isNoteworthy({ type, reason }: Condition): boolean {
+  return type !== 'ParticipantsAvailable' || !isPauseReason(reason)
 }
 
 function restartEvents(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): StatusEvent[] {

@@ -1,5 +1,5 @@
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
-import { getParticipantStates } from '../next-round.ts'
+import { getParticipantStates } from '../progress.ts'
 import { getReportedRejection } from '../training-pod/rejected-pods.ts'
 import type { Observation } from '../types.ts'
 import { listParticipantIssues } from './participant-issues.ts'

@@ -11,6 +11,7 @@ import { isBuffered } from '../plan.ts'
 import { getBlockedNodes, findNode, getPoolByName } from '../participants/pool.ts'
 import { getBlockerFinder, describePending } from '../participants/availability.ts'
 import type { Cause } from '../participants/availability.ts'
+import { assessNodes, listExclusions } from '../planner/exclusions.ts'
 import { findChartDenial, getDeniedNodes } from '../participants/trainer-access.ts'
 import { diagnoseTrainer, explainFailure, MAX_ISSUE_LENGTH, withLogPointer } from './trainer-issues.ts'
 
@@ -24,6 +25,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
   const pods = new Map(observed.pods.map((pod) => [pod.node, pod]))
   const selected = new Set(current?.participants)
   const findBlocker = getBlockerFinder(observed)
+  const exclusions = listExclusions(observed)
   const hasTrainer = getContainerTrainer(observed.campaign.spec) !== undefined
   const found: ParticipantIssue[] = []
   for (const name of listNodesToCheck(observed, participants, selected)) {
@@ -31,6 +33,7 @@ export function listParticipantIssues(observed: Observation): ParticipantIssue[]
     const facts = {
       node,
       blocker: node && findBlocker(node),
+      exclusion: exclusions.get(name),
       pod: pods.get(name),
       state: states.get(name),
       round: selected.has(name) ? current : undefined,
@@ -57,8 +60,17 @@ function listNodesToCheck(
   const reported = [...mismatched, ...hung].map(({ node }) => node)
   const failed = states.filter(({ node, failureReason }) => failureReason !== '' && selected.has(node))
   const denied = [...getDeniedNodes(observed).keys()]
+  // Those that only wait for the window come last, so that they hide no other reason.
+  const excluded = [...assessNodes(observed).excluded.keys()]
   // In this order, because many slow, offline or denied nodes would otherwise hide every failure.
-  const groups = [failed.map(({ node }) => node), [...selected, ...reported], blocked, denied]
+  const groups = [
+    failed.map(({ node }) => node),
+    [...selected, ...reported],
+    blocked,
+    denied,
+    excluded,
+    [...listExclusions(observed).keys()],
+  ]
   return [...new Set(groups.flatMap((names) => names.sort(compareNames)))]
 }
 
@@ -87,6 +99,8 @@ export function mergePreviousIssues(
 interface NodeFacts {
   node: NodeView | undefined
   blocker: Cause | undefined
+  /** Why the node would not be asked in the next round. */
+  exclusion: Cause | undefined
   pod: PodView | undefined
   state: ParticipantState | undefined
   /** The current round; undefined if the node is not a participant. */
@@ -97,16 +111,22 @@ interface NodeFacts {
 
 function diagnoseNode(facts: NodeFacts): Cause | undefined {
   if (facts.blocker) return facts.blocker
-  const { round, state } = facts
-  if (!round) return diagnoseColumns(state)
-  const roundState = state?.round === round.round ? state : undefined
-  if (roundState?.updateAccepted) return diagnoseColumns(state)
+  const { round, state, exclusion } = facts
+  const roundState = state?.round === round?.round ? state : undefined
+  if (!round || roundState?.updateAccepted) return diagnoseColumns(state) ?? exclusion
   if (!facts.node) return { reason: 'NodeGone', message: 'the node was deleted or no longer matches' }
-  if (roundState && roundState.failureReason !== '')
+  if (roundState?.failureReason)
     return { reason: roundState.failureReason, message: roundState.failureMessage }
+  return diagnoseDelay(facts, round)
+}
+
+/** Explains why a participant that has not failed has no update. */
+function diagnoseDelay(facts: NodeFacts, round: RoundState): Cause | undefined {
+  const { exclusion, state, buffered } = facts
+  if (exclusion && (exclusion.reason === 'TooSlow' || !isOpen(round))) return exclusion
   const podIssue = diagnosePod(facts)
   if (podIssue) return podIssue
-  if (isOpen(round) || facts.buffered) return undefined
+  if (isOpen(round) || buffered || state?.cutOff) return undefined
   return { reason: 'Late', message: describeLateness(round) }
 }
 

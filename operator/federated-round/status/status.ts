@@ -16,6 +16,7 @@ import { findLostProgress } from '../restore/restore.ts'
 import type { Situation } from '../situation.ts'
 import { listDeclaredMetrics } from '../trainer-plan.ts'
 import { buildSurveyStatus } from './survey.ts'
+import { buildWaitingStatus } from './waiting.ts'
 import { buildZonesStatus } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
 
@@ -43,7 +44,7 @@ export function buildStatus(
     ...progress,
     ...buildCommon(warnings),
     restarted: campaign.status?.restarted,
-    waitingSince: getWaitingSince(situation, campaign.status),
+    ...buildWaitingStatus(observed, situation),
     participants: buildParticipants(observed, situation),
   })
 }
@@ -95,15 +96,6 @@ function buildParticipants(
   if (situation.kind === 'ended' && situation.outcome === 'Complete') return previous
   const found = listParticipantIssues(observed)
   return isHubStateMissing(observed) ? mergePreviousIssues(found, previous ?? []) : found
-}
-
-/** Keeps waitingSince while the hub is unreachable, so that the start deadline keeps running. */
-function getWaitingSince(
-  situation: Situation,
-  previous: FederatedRoundStatus | undefined,
-): string | undefined {
-  if (situation.kind === 'hubUnreachable') return previous?.waitingSince
-  return situation.kind === 'waiting' ? formatTimestamp(situation.since) : undefined
 }
 
 /** A finished campaign's status is final, regardless of later changes to nodes or model. */

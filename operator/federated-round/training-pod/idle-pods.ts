@@ -2,6 +2,7 @@
 // its campaign directory, and the node gets a new pod when it is selected again.
 import type { ParticipantState, RoundPlan } from '#federation/wire/generated/tributary.ts'
 import type { PodView } from '#operator/runtime/types.ts'
+import { assessNodes } from '../planner/exclusions.ts'
 import type { Observation } from '../types.ts'
 
 /** A pod is deleted after this many idle rounds. In the last rounds, pods stay so that they can clean up. */
@@ -9,7 +10,8 @@ const IDLE_ROUNDS = 5
 /** A longer limit for zones that use late updates, because nodes must resend updates that a controller loses. */
 const IDLE_ROUNDS_WITH_RESEND = 10
 
-export function findIdlePods({ campaign, hub, pods }: Observation, round: RoundPlan): PodView[] {
+export function findIdlePods(observed: Observation, round: RoundPlan): PodView[] {
+  const { campaign, hub, pods } = observed
   if (hub.kind !== 'known' || round.rounds - round.round < IDLE_ROUNDS) return []
   const { hierarchy, lateUpdates } = campaign.spec
   const mayResend = hierarchy.type === 'Zones' && lateUpdates !== 'Drop'
@@ -20,6 +22,8 @@ export function findIdlePods({ campaign, hub, pods }: Observation, round: RoundP
       .filter((state) => !selected.has(state.node) && isIdle(state) && (state.idleRounds ?? 0) >= limit)
       .map(({ node }) => node),
   )
+  // A probe that had to start a pod first could never keep up with the other nodes.
+  for (const { node } of assessNodes(observed).slow) idle.delete(node.name)
   return pods.filter(({ node }) => idle.has(node))
 }
 

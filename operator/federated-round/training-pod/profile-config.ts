@@ -1,14 +1,17 @@
 // The data set location and bandwidth limit from a DeviceProfile. A training pod is replaced if they change.
+import type { RateLimits } from '#crds/device-profile/link.ts'
 import type { EnvironmentVariable, Pod, PodSpec, Volume } from '#operator/kube/resources.ts'
 import { memoize } from '#lib/memoize.ts'
 import type { TrainingPod } from '../types.ts'
 
-type ProfileConfig = Pick<TrainingPod, 'dataset' | 'bytesPerSecond'>
+type ProfileConfig = Pick<TrainingPod, 'dataset' | keyof RateLimits>
 
 export const DATA_DIR = '/data'
 export const DATA_VOLUME = 'data'
 const DATASET = 'TRIBUTARY_DATASET'
 const BYTES_PER_SECOND = 'TRIBUTARY_BYTES_PER_SECOND'
+const DOWNLOAD_BYTES_PER_SECOND = 'TRIBUTARY_DOWNLOAD_BYTES_PER_SECOND'
+const VARIABLES = [DATASET, BYTES_PER_SECOND, DOWNLOAD_BYTES_PER_SECOND]
 
 export type DatasetLocation = Pick<TrainingPod['dataset'], 'hostPath' | 'files'>
 
@@ -32,8 +35,8 @@ export function getDataSource(
   return { path: splitDatasetPath(dataset).dir, type: 'DirectoryOrCreate' }
 }
 
-export function buildProfileEnv({ dataset, bytesPerSecond }: ProfileConfig): EnvironmentVariable[] {
-  return [{ name: DATASET, value: serializeDataset(dataset) }, ...buildRateLimitEnv(bytesPerSecond)]
+export function buildProfileEnv(config: ProfileConfig): EnvironmentVariable[] {
+  return [{ name: DATASET, value: serializeDataset(config.dataset) }, ...buildRateLimitEnv(config)]
 }
 
 /** Memoized, because all nodes of a profile share the same data set object. */
@@ -44,14 +47,20 @@ const serializeDataset = memoize((dataset: ProfileConfig['dataset']): string => 
   return JSON.stringify({ labelColumns, path, ...others, ...(others.labels && { files }) })
 })
 
-export function buildRateLimitEnv(bytesPerSecond: number | undefined): EnvironmentVariable[] {
-  return bytesPerSecond === undefined ? [] : [{ name: BYTES_PER_SECOND, value: String(bytesPerSecond) }]
+export function buildRateLimitEnv({
+  bytesPerSecond,
+  downloadBytesPerSecond,
+}: RateLimits): EnvironmentVariable[] {
+  const limits = { [BYTES_PER_SECOND]: bytesPerSecond, [DOWNLOAD_BYTES_PER_SECOND]: downloadBytesPerSecond }
+  return Object.entries(limits).flatMap(([name, limit]) =>
+    limit === undefined ? [] : [{ name, value: String(limit) }],
+  )
 }
 
 /** Extracts the fields of a pod that `actualConfigKey` reads. */
 export function pickProfileFields({ spec }: Pod): Pick<PodSpec, 'containers' | 'volumes'> {
   const [container] = spec?.containers ?? []
-  const env = container?.env?.filter(({ name }) => name === DATASET || name === BYTES_PER_SECOND)
+  const env = container?.env?.filter(({ name }) => VARIABLES.includes(name))
   return {
     containers: container ? [{ name: container.name, image: container.image, env }] : [],
     volumes: spec?.volumes?.filter(({ name }) => name === DATA_VOLUME),
@@ -69,7 +78,7 @@ export function desiredConfigKey(config: ProfileConfig, hasTrainer = false): str
 }
 
 function toConfigKey(source: Volume['hostPath'], environment: readonly EnvironmentVariable[]): string {
-  const values = [DATASET, BYTES_PER_SECOND].map((wanted) => {
+  const values = VARIABLES.map((wanted) => {
     return environment.find(({ name }) => name === wanted)?.value
   })
   return JSON.stringify([source?.path, source?.type === 'File', ...values])

@@ -2,7 +2,7 @@
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#lib/memoize.ts'
 import type { PodView } from '#operator/runtime/types.ts'
-import { getParticipantStates } from '../next-round.ts'
+import { getParticipantStates } from '../progress.ts'
 import { getPoolByName, isOutdated } from '../participants/pool.ts'
 import { findChartDenial } from '../participants/trainer-access.ts'
 import type { Observation } from '../types.ts'

@@ -1,0 +1,101 @@
+// Decides which of the usable nodes are not asked in the next round, and why. Pure.
+import { formatTimestamp } from '#operator/runtime/conditions.ts'
+import { memoize } from '#lib/memoize.ts'
+import type { Cause } from '../participants/availability.ts'
+import type { Candidate } from '../participants/participants.ts'
+import { getUsableNodes } from '../participants/pool.ts'
+import { findCompletion, findLastDoneRound, findOpenRound, listCarriedNodes } from '../progress.ts'
+import type { Observation } from '../types.ts'
+import { checkAllowance } from './allowance.ts'
+import { findFacts, listPlannedFields } from './facts.ts'
+import { checkSpeed, type Slowness } from './node-time.ts'
+import { findNextOpening } from './windows.ts'
+
+export interface Exclusion extends Cause {
+  reason: 'TooSlow' | 'DataAllowanceUsed' | 'LowCharge' | 'OutsideWindow'
+  /** When it ends by itself: Infinity if never, undefined if unknown. */
+  untilMs?: number
+}
+
+export interface Assessment {
+  /** The nodes that may be drawn, sorted by name. */
+  eligible: readonly Candidate[]
+  /** Nodes that were too slow in the past. They are asked because the quorum needs them. */
+  recalled: readonly Candidate[]
+  /** Nodes that are excluded for their speed alone, and so may be probed. */
+  slow: readonly Candidate[]
+  excluded: ReadonlyMap<string, Exclusion>
+}
+
+interface Verdict {
+  node: Candidate
+  slowness: Slowness | undefined
+  hold: Exclusion | undefined
+}
+
+export const isPermanent = (exclusion: Exclusion | undefined): boolean => exclusion?.untilMs === Infinity
+
+/** Ignores the windows, which concern all nodes alike. */
+export const assessNodes = memoize((observed: Observation): Assessment => {
+  const usable = getUsableNodes(observed)
+  if (listPlannedFields(observed).length === 0)
+    return { eligible: usable, recalled: [], slow: [], excluded: new Map() }
+  const verdicts = usable.map((node) => judge(observed, node))
+  const recalls = needsSlowNodes(observed, verdicts)
+  const groups = { eligible: [] as Candidate[], recalled: [] as Candidate[], slow: [] as Candidate[] }
+  const excluded = new Map<string, Exclusion>()
+  for (const { node, slowness, hold } of verdicts) {
+    const tooSlow = slowness && !(recalls && slowness.linkSuffices) ? toTooSlow(slowness) : undefined
+    const exclusion = isPermanent(hold) ? hold : (tooSlow ?? hold)
+    if (exclusion) excluded.set(node.node.name, exclusion)
+    if (!hold) groups[chooseGroup(tooSlow, slowness)].push(node)
+  }
+  return { ...groups, excluded }
+})
+
+const toTooSlow = ({ message }: Slowness): Exclusion => ({ reason: 'TooSlow', message, untilMs: Infinity })
+
+function chooseGroup(tooSlow: Exclusion | undefined, slowness: Slowness | undefined) {
+  if (tooSlow) return 'slow'
+  return slowness ? 'recalled' : 'eligible'
+}
+
+function judge(observed: Observation, node: Candidate): Verdict {
+  const allowance = checkAllowance(observed, node)
+  const hold = isPermanent(allowance) ? allowance : (checkCharge(observed, node) ?? allowance)
+  return { node, slowness: checkSpeed(observed, node), hold }
+}
+
+/** Without rounds there are no probes, so one outage would otherwise exclude its nodes for ever. */
+function needsSlowNodes(observed: Observation, verdicts: readonly Verdict[]): boolean {
+  const others = new Set(listCarriedNodes(observed))
+  for (const { node, slowness, hold } of verdicts)
+    if (!slowness && !isPermanent(hold)) others.add(node.node.name)
+  return others.size < observed.campaign.spec.completion.minUpdates
+}
+
+function checkCharge(observed: Observation, { node }: Candidate): Exclusion | undefined {
+  const { minCharge } = observed.campaign.spec.participants
+  const { onMains, chargePercent } = findFacts(observed, node.name)?.power ?? {}
+  if (minCharge === undefined || onMains || chargePercent === undefined) return undefined
+  if (chargePercent >= Number.parseInt(minCharge, 10)) return undefined
+  return { reason: 'LowCharge', message: `the battery is at ${chargePercent}%, minCharge is ${minCharge}` }
+}
+
+/** Why each usable node would not be asked if a round were to start now. A running round ignores the windows. */
+export const listExclusions = memoize((observed: Observation): ReadonlyMap<string, Exclusion> => {
+  const { eligible, recalled, excluded } = assessNodes(observed)
+  const untilMs = isBetweenRounds(observed) ? findNextOpening(observed) : undefined
+  if (untilMs === undefined) return excluded
+  const message = `the next window opens at ${formatTimestamp(untilMs)}`
+  const outside: Exclusion = { reason: 'OutsideWindow', message, untilMs }
+  return new Map([
+    ...excluded,
+    ...[...eligible, ...recalled].map(({ node }) => [node.name, outside] as const),
+  ])
+})
+
+function isBetweenRounds(observed: Observation): boolean {
+  const done = findLastDoneRound(observed)
+  return !findOpenRound(observed) && !(done && findCompletion(observed, done))
+}

@@ -1,0 +1,66 @@
+// The time that a node needs for a round: estimated from its link, then the median of its last measured times. Pure.
+import { explainTooSlow } from '#crds/estimate/explain.ts'
+import { formatDeadline, formatSeconds } from '#crds/estimate/format.ts'
+import { estimateRound } from '#crds/estimate/round.ts'
+import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { memoize } from '#lib/memoize.ts'
+import { getZoneDeadline } from '../edge-controllers/plan.ts'
+import type { Candidate } from '../participants/participants.ts'
+import type { Observation } from '../types.ts'
+import { findFacts } from './facts.ts'
+import { perLink } from './round-cost.ts'
+
+export interface Slowness {
+  message: string
+  /** The declared link could make the deadline, so the delay may have been temporary. */
+  linkSuffices: boolean
+}
+
+/** A node without measured times has not delivered yet, so it needs the downloads of a first round. */
+const estimate = perLink((input) => {
+  const explanations = new Map<number, string | undefined>()
+  return {
+    seconds: estimateRound(input, 'First').seconds,
+    explain: (deadline: number): string | undefined => {
+      if (!explanations.has(deadline)) explanations.set(deadline, explainTooSlow(input, deadline))
+      return explanations.get(deadline)
+    },
+  }
+})
+
+const getZones = memoize(getZoneSettings)
+
+/** A zone closes before the round does. */
+export function getDeadlineSeconds({ campaign: { spec } }: Observation, { node }: Candidate): number {
+  const zones = getZones(spec.hierarchy)
+  const { deadlineSeconds } = spec.completion
+  return zones && node.labels[zones.nodeLabel] ? getZoneDeadline(zones, deadlineSeconds) : deadlineSeconds
+}
+
+/** Undefined for a node without a declared link that has not been asked yet. */
+export function getExpectedSeconds(observed: Observation, { node, link }: Candidate): number | undefined {
+  const { seconds = [], cutOffSeconds = 0 } = findFacts(observed, node.name)?.history ?? {}
+  const typical = getMedian(seconds) ?? (link && estimate(observed, link).seconds)
+  return cutOffSeconds > (typical ?? 0) ? cutOffSeconds : typical
+}
+
+/** Undefined if the node can make the deadline, or if the campaign asks slow nodes too. */
+export function checkSpeed(observed: Observation, candidate: Candidate): Slowness | undefined {
+  if (!observed.campaign.spec.participants.selection) return undefined
+  const deadline = getDeadlineSeconds(observed, candidate)
+  const declared = candidate.link && estimate(observed, candidate.link).explain(deadline)
+  const { seconds = [] } = findFacts(observed, candidate.node.name)?.history ?? {}
+  const median = getMedian(seconds)
+  if (median !== undefined && median < deadline) return undefined
+  if (declared !== undefined) return { message: declared, linkSuffices: false }
+  if (median === undefined) return undefined
+  const rounds = seconds.length === 1 ? 'its last round' : `the median of its last ${seconds.length} rounds`
+  const message = `${rounds} took at least ${formatSeconds(median)}, the deadline is ${formatDeadline(deadline)}`
+  return { message, linkSuffices: true }
+}
+
+function getMedian(values: readonly number[]): number | undefined {
+  const sorted = values.toSorted((a, b) => a - b)
+  const [low, high] = [sorted[(values.length - 1) >> 1], sorted[values.length >> 1]]
+  return low === undefined || high === undefined ? undefined : (low + high) / 2
+}

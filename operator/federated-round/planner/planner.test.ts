@@ -1,0 +1,405 @@
+import { describe, expect, it } from 'vitest'
+import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { type NodeFacts, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { aHubState, aNode, aParticipant, aPod, aRoundState, T0 } from '#operator/testing/builders.ts'
+import { aFleet, type FleetOptions, nameNodes, someFacts } from '#operator/testing/planning.ts'
+import { decide } from '../decide.ts'
+import { deriveEvents } from '../status/events.ts'
+import type { Observation } from '../types.ts'
+
+/** The draws of release 0.2.0 in rounds 1, 2 and 40. */
+const RELEASED_DRAWS = [
+  ['n00008', 'n00059', 'n00097'],
+  ['n00037', 'n00059', 'n00094'],
+  ['n00003', 'n00074', 'n00097'],
+]
+const HOUR = 3_600_000
+const RANDOM = { selection: { type: 'Random' } }
+const UTILITY = { selection: { type: 'Utility' } }
+const SLOW_UPLOAD = { bandwidth: '1M', uploadBandwidth: 2500 }
+const NIGHT = { windows: [{ schedule: '0 22 * * *', durationSeconds: 28_800, timeZone: 'Asia/Seoul' }] }
+
+function run(observed: Observation) {
+  const decision = decide(observed)
+  const status = FederatedRoundStatus.parse(decision.status)
+  const [plan] = decision.actions.flatMap((action) => (action.kind === 'applyCampaign' ? [action.plan] : []))
+  return {
+    ...decision,
+    status,
+    plan,
+    asked: plan?.round?.participants,
+    pods: decision.actions.flatMap((action) => (action.kind === 'createPod' ? [action.pod.node] : [])),
+    available: status.conditions?.find(({ type }) => type === 'ParticipantsAvailable'),
+    failure: status.conditions?.find(({ type, status }) => type === 'Failed' && status === 'True')?.reason,
+  }
+}
+
+const plan = (options: FleetOptions, changes?: Partial<Observation>) => run(aFleet(options, changes))
+
+/** Reconciles at each time with only the status of the previous one, as a restarted operator would. */
+function replay(steps: [time: string, observed: Observation][]) {
+  let status: FederatedRoundStatus | undefined
+  return steps.map(([time, observed]) => {
+    const result = run({ ...observed, now: Date.parse(time), campaign: { ...observed.campaign, status } })
+    status = result.status
+    return result
+  })
+}
+
+describe('a random draw', () => {
+  it.each([{}, RANDOM])('with %j is that of earlier releases', (fields) => {
+    const draws = [undefined, 1, 39].map(
+      (done) =>
+        plan({ nodes: nameNodes(100), participants: { perRound: 3, ...fields }, ...(done && { done }) })
+          .asked,
+    )
+    expect(draws).toEqual(RELEASED_DRAWS)
+  })
+
+  it('without the new fields asks slow nodes, and adds nothing to plan or status', () => {
+    const { asked, plan: sent, status } = plan({ links: { a: SLOW_UPLOAD } }, { planning: undefined })
+    expect(asked).toEqual(['a', 'b', 'c'])
+    expect(JSON.stringify([sent, status])).not.toMatch(/tracksNodes|enoughUpdates|probing|excluded|nextStart/)
+  })
+
+  it.each([
+    [10, 1.3, 13],
+    [10, 1.1, 11],
+    [3, 1.01, 4],
+    [10, 3, 20],
+  ])('of %d over-provisioned by %d asks %d of 20 nodes', (perRound, overProvision, count) => {
+    const round = plan({ nodes: nameNodes(20), participants: { perRound, overProvision } }).plan?.round
+    expect([round?.participants.length, round?.enoughUpdates]).toEqual([count, perRound])
+  })
+
+  it('does not call a node late that was cut off', () => {
+    const current = aRoundState({ phase: Phase.EVALUATING, participants: ['a', 'b'], enoughUpdates: 2 })
+    const hub = aHubState({ current, participants: [aParticipant('a', { cutOff: true }), aParticipant('b')] })
+    const result = plan(
+      { participants: { perRound: 2, overProvision: 1.5 } },
+      { hub, pods: [aPod('a'), aPod('b')] },
+    )
+    expect(result.status.participants).toMatchObject([{ node: 'b', reason: 'Late' }])
+    expect(result.plan?.round?.enoughUpdates).toBe(2)
+  })
+})
+
+it.each<FleetOptions>([
+  { participants: RANDOM },
+  { participants: { minCharge: '40%' } },
+  { participants: { perRound: 2, overProvision: 1.5 } },
+  { links: { a: { bandwidth: '1M', bytesPerDay: '1G' } } },
+])('waits for a hub that would ignore %j', (options) => {
+  const { status, actions } = plan(options, { planning: undefined })
+  expect([status.conditions?.[0]?.reason, actions]).toEqual(['HubOutdated', []])
+})
+
+describe('a slow node', () => {
+  const measured = (node: string, seconds: number[], askedRound = 5) =>
+    someFacts(node, { seconds, askedRound })
+
+  it('is not asked, gets no pod, and the status says why', () => {
+    const { asked, pods, status, available } = plan({ links: { a: SLOW_UPLOAD }, participants: RANDOM })
+    expect([asked, pods, status.excluded]).toEqual([['b', 'c'], ['b', 'c'], { TooSlow: 1 }])
+    const message = 'uploading 6.7 MB at 2.5 kB/s takes 44 min, the deadline is 10 min; Int4 would take 2 min'
+    expect(status.participants).toEqual([{ node: 'a', reason: 'TooSlow', message }])
+    expect(available?.message).toBe('2 of 3 matching nodes can train, a round needs 2; not asked: 1 TooSlow')
+  })
+
+  it('is asked with Int4', () => {
+    const spec = { transfer: { upload: { codec: { type: 'Int4' } } } }
+    expect(plan({ links: { a: SLOW_UPLOAD }, participants: RANDOM, spec }).asked).toEqual(['a', 'b', 'c'])
+  })
+
+  it("must make its zone's deadline", () => {
+    const nodes = [aNode('a', { labels: { node: 'a', zone: 'east' } }), aNode('b'), aNode('c')]
+    const spec = { hierarchy: { type: 'Zones', zones: { nodeLabel: 'zone' } } }
+    const options = { links: { a: { bandwidth: '25k' } }, participants: RANDOM }
+    expect(plan(options, { nodes }).asked).toEqual(['a', 'b', 'c'])
+    expect(plan({ ...options, spec }, { nodes }).asked).toEqual(['b', 'c'])
+  })
+
+  it('that the quorum needs blocks the campaign before any pod exists, until exact sizes fit', () => {
+    const fleet = aFleet({ links: { a: SLOW_UPLOAD, b: SLOW_UPLOAD }, participants: { ...RANDOM } })
+    const [first, last] = replay([
+      ['2026-01-01T00:00Z', fleet],
+      ['2026-01-01T01:00Z', fleet],
+    ])
+    expect(first).toMatchObject({
+      pods: [],
+      plan: { round: undefined },
+      available: { status: 'False', reason: 'TooSlow' },
+    })
+    expect(last?.failure).toBe('StartDeadlineExceeded')
+    const sizes = { parameterBytes: 4000, updateBytes: 4000, graphBytes: 6e6, stateBytes: 0 }
+    expect(run({ ...fleet, planning: { nodes: [], sizes } }).asked).toEqual(['a', 'b', 'c'])
+  })
+
+  it.each([
+    [[600], false],
+    [[20, 600], true],
+    [[600, 20, 600], false],
+    [[600, 20, 20], true],
+  ])('with the times %j is asked: %s', (seconds, isAsked) => {
+    const { asked } = plan({ facts: [measured('a', seconds)], participants: RANDOM, done: 5 })
+    expect(asked?.includes('a')).toBe(isAsked)
+  })
+
+  it('is asked once a measured time has replaced the estimate', () => {
+    const options = { links: { a: SLOW_UPLOAD }, facts: [measured('a', [30])], participants: RANDOM, done: 5 }
+    expect(plan(options).asked).toEqual(['a', 'b', 'c'])
+  })
+
+  it('is asked again if the quorum needs it', () => {
+    const facts = [measured('a', [600]), measured('b', [600])]
+    const { asked, available } = plan({ facts, participants: RANDOM, done: 5 })
+    expect(asked).toEqual(['a', 'b', 'c'])
+    expect(available?.message).toContain('2 that missed the deadline are asked again')
+  })
+
+  it('is probed after ten rounds, and the round waits no longer than for the others', () => {
+    const facts = [measured('a', [600]), measured('b', [7]), measured('c', [11.5])]
+    const rounds = [14, 15].map((done) => plan({ facts, participants: RANDOM, done }).plan?.round)
+    expect(rounds[0]?.participants).toEqual(['b', 'c'])
+    expect(rounds[1]).toMatchObject({
+      participants: ['a', 'b', 'c'],
+      probing: { nodes: ['a'], waitSeconds: 12 },
+    })
+  })
+
+  it('is probed again at once after it has passed a probe', () => {
+    const facts = [someFacts('a', { seconds: [600, 600, 9], askedRound: 16, updateRound: 16 })]
+    expect(plan({ facts, participants: RANDOM, done: 16 }).plan?.round?.probing?.nodes).toEqual(['a'])
+  })
+
+  it('waits its turn behind those that were asked longer ago', () => {
+    const facts = [measured('a', [600], 5), measured('d', [600], 3)]
+    const { asked } = plan({ nodes: ['a', 'b', 'c', 'd'], facts, participants: RANDOM, done: 30 })
+    expect(asked).toEqual(['b', 'c', 'd'])
+  })
+})
+
+describe('Utility', () => {
+  const nodes = nameNodes(100)
+  const known = (node: string, changes = {}) =>
+    someFacts(node, { seconds: [10], loss: 1, samples: 100, askedRound: 1, updateRound: 1, ...changes })
+  const participants = { perRound: 10, ...UTILITY }
+
+  /** The share of the places in 20 rounds that go to the first half of the nodes. */
+  function getShare(facts: NodeFacts[]): number {
+    const asked = Array.from(
+      { length: 20 },
+      (_, round) => plan({ nodes, facts, participants, done: 100 + round }).asked,
+    )
+    expect(asked.map((each) => new Set(each).size)).toEqual(Array(20).fill(10))
+    return asked.flat().filter((node = '') => node < 'n00050').length / 200
+  }
+
+  it.each([{ loss: 3 }, { samples: 300 }, { seconds: [2] }])('prefers nodes with %j', (better) => {
+    const facts = nodes.map((node, index) => known(node, { askedRound: 90, ...(index < 50 && better) }))
+    expect(getShare(facts)).toBeGreaterThan(0.8)
+  })
+
+  it('keeps a fifth of the places for nodes that it has never asked', () => {
+    expect(getShare(nodes.slice(50).map((node) => known(node)))).toBe(0.2)
+  })
+
+  it('does not keep exploring nodes that fail', () => {
+    const facts = nodes.map((node, index) => (index < 50 ? someFacts(node, { askedRound: 90 }) : known(node)))
+    expect(getShare(facts)).toBeLessThan(0.1)
+  })
+
+  it('draws the same from the same facts in any order', () => {
+    const facts = nodes.map((node, index) => known(node, { loss: index % 7, seconds: [1 + (index % 5)] }))
+    const { asked } = plan({ nodes, facts, participants, done: 3 })
+    expect(
+      plan({ nodes: nodes.toReversed(), facts: facts.toReversed(), participants, done: 3 }).asked,
+    ).toEqual(asked)
+    expect(plan({ nodes, facts, participants, done: 4 }).asked).not.toEqual(asked)
+  })
+
+  it.each([1e300, -5, 0, undefined])('fills the round although all nodes report the loss %s', (loss) => {
+    const facts = nodes.map((node) => known(node, { loss, samples: 1e9 }))
+    expect(plan({ nodes, facts, participants, done: 3 }).asked).toHaveLength(10)
+  })
+})
+
+describe('a data allowance', () => {
+  const link = { bandwidth: '1M', bytesPerDay: '50M' }
+  const used = (node: string, ...entries: [megabytes: number, hour: number][]) =>
+    someFacts(node, undefined, {
+      usage: entries.map(([size, hour]) => ({ bytes: size * 1e6, expiresUnixMs: T0 + hour * HOUR })),
+    })
+
+  it('excludes a node until enough of its bytes have expired', () => {
+    const facts = [used('a', [99, 0], [5, 2], [20, 3], [20, 9]), used('b', [30, 1])]
+    const { asked, status } = plan({ links: { a: link, b: link }, facts })
+    expect(asked).toEqual(['b', 'c'])
+    const message =
+      'used 45 MB of 50 MB in the last day, and a round needs 20 MB; available again at 2026-01-01T03:00:00Z'
+    expect(status.participants).toEqual([{ node: 'a', reason: 'DataAllowanceUsed', message }])
+  })
+
+  it('pauses the campaign until a quorum has allowance again', () => {
+    const fleet = aFleet({
+      links: { a: link, b: link, c: link },
+      facts: [used('a', [50, 9]), used('b', [50, 2]), used('c', [50, 5])],
+    })
+    const [, paused, started] = replay([
+      ['2026-01-01T00:00Z', fleet],
+      ['2026-01-01T04:59Z', fleet],
+      ['2026-01-01T05:00Z', fleet],
+    ])
+    expect(paused).toMatchObject({
+      requeueAfterMs: 60_000,
+      status: { nextStart: '2026-01-01T05:00:00Z' },
+      available: { reason: 'DataAllowanceUsed' },
+    })
+    expect([started?.asked, started?.status.nextStart]).toEqual([['b', 'c'], undefined])
+  })
+
+  it('that never holds a round lets the start deadline run', () => {
+    const small = { ...link, bytesPerDay: '10M' }
+    const fleet = aFleet({ links: { a: small, b: small } })
+    const [first, last] = replay([
+      ['2026-01-01T00:00Z', fleet],
+      ['2026-01-01T01:00Z', fleet],
+    ])
+    expect(first?.available?.reason).toBe('DataAllowanceTooSmall')
+    expect(first?.available?.message).toContain(
+      'a: a round needs 20 MB, more than the 10 MB of link.bytesPerDay',
+    )
+    expect(last?.failure).toBe('StartDeadlineExceeded')
+  })
+
+  it('that the running round has used up is no shortage', () => {
+    const options = { links: { a: link, b: link }, facts: [used('a', [50, 9]), used('b', [50, 9])] }
+    expect(plan(options, { hub: aHubState({ current: aRoundState() }) }).available?.status).toBe('True')
+  })
+})
+
+describe('minCharge', () => {
+  const participants = { minCharge: '40%' }
+  const powered = (node: string, chargePercent: number, onMains = false) =>
+    someFacts(node, undefined, { power: { chargePercent, onMains } })
+
+  it('excludes only nodes on battery with less', () => {
+    const facts = [powered('a', 39), powered('b', 40), powered('c', 5, true)]
+    const { asked, status, available } = plan({ nodes: ['a', 'b', 'c', 'd'], facts, participants })
+    expect(asked).toEqual(['b', 'c', 'd'])
+    expect(status.participants).toEqual([
+      { node: 'a', reason: 'LowCharge', message: 'the battery is at 39%, minCharge is 40%' },
+    ])
+    expect(available?.message).toContain('minCharge does not apply to 1 that report no battery charge')
+  })
+
+  it('stops the start deadline without resetting it', () => {
+    const missing = aFleet({ nodes: ['a'], participants })
+    const empty = aFleet({ facts: [powered('a', 1), powered('b', 1)], participants })
+    const results = replay([
+      ['2026-01-01T00:00Z', missing],
+      ['2026-01-01T00:40Z', empty],
+      ['2026-01-03T00:00Z', { ...empty, hub: { kind: 'unreachable', message: 'down' }, planning: undefined }],
+      ['2026-01-05T00:00Z', missing],
+      ['2026-01-05T00:19Z', missing],
+      ['2026-01-05T00:20Z', missing],
+    ])
+    const reasons = [
+      'NotEnoughNodes',
+      'LowCharge',
+      'HubUnreachable',
+      'NotEnoughNodes',
+      'NotEnoughNodes',
+      'StartDeadlineExceeded',
+    ]
+    expect(results.map(({ available }) => available?.reason)).toEqual(reasons)
+  })
+
+  it('keeps the status of 10,000 nodes small', () => {
+    const nodes = nameNodes(10_000)
+    const { status } = plan({ nodes, facts: nodes.map((node) => powered(node, 1)), participants })
+    expect([status.excluded, status.participants?.length]).toEqual([{ LowCharge: 10_000 }, 50])
+    expect(JSON.stringify(status).length).toBeLessThan(10_000)
+  })
+})
+
+describe('windows', () => {
+  const vienna = (schedule: string, durationSeconds: number) => ({
+    schedule,
+    durationSeconds,
+    timeZone: 'Europe/Vienna',
+  })
+  const utc = (schedule: string, durationSeconds: number) => ({ schedule, durationSeconds })
+
+  it.each([
+    ['before it opens', NIGHT.windows, '2026-01-01T12:59Z', '2026-01-01T13:00:00Z'],
+    ['as it opens', NIGHT.windows, '2026-01-01T13:00Z', undefined],
+    ['while both deadlines fit', NIGHT.windows, '2026-01-01T20:48Z', undefined],
+    ['when they no longer fit', NIGHT.windows, '2026-01-01T20:49Z', '2026-01-02T13:00:00Z'],
+    [
+      'across windows that touch',
+      [utc('0 1 * * *', 3600), utc('0 2 * * *', 3600)],
+      '2026-01-01T01:59Z',
+      undefined,
+    ],
+    ['in windows that never close', [utc('* * * * *', 60)], '2026-01-01T01:59:59Z', undefined],
+    ['early in a short window', [utc('0 1 * * *', 120)], '2026-01-01T01:01Z', undefined],
+    ['late in a short window', [utc('0 1 * * *', 120)], '2026-01-01T01:01:01Z', '2026-01-02T01:00:00Z'],
+    ['before summer time', [vienna('0 22 * * *', 3600)], '2026-03-28T23:00Z', '2026-03-29T20:00:00Z'],
+    ['before a skipped hour', [vienna('30 2 * * *', 3600)], '2026-03-29T00:00Z', '2026-03-29T01:00:00Z'],
+    ['in a repeated hour', [vienna('30 2 * * *', 1800)], '2026-10-25T01:10Z', '2026-10-26T01:30:00Z'],
+  ])('decide the next start %s', (_, windows, time, nextStart) => {
+    const { status, asked } = plan({ participants: { windows } }, { now: Date.parse(time) })
+    expect([status.nextStart, asked === undefined]).toEqual([nextStart, nextStart !== undefined])
+  })
+
+  it('leave time for a survey', () => {
+    const fleet = aFleet({ participants: NIGHT }, { now: Date.parse('2026-01-01T20:40Z') })
+    const model = fleet.model && { ...fleet.model, survey: { columns: 3, classes: 0 } }
+    expect([run(fleet).asked?.length, run({ ...fleet, model }).asked]).toEqual([3, undefined])
+  })
+
+  it('free the pods, explain every node, and emit one Normal event', () => {
+    const { status, actions, available } = plan({ participants: NIGHT, done: 1 }, { pods: [aPod('a')] })
+    expect(actions.map(({ kind }) => kind)).toEqual(['deletePod'])
+    expect([status.phase, status.excluded, available?.reason]).toEqual([
+      'Waiting',
+      { OutsideWindow: 3 },
+      'OutsideWindow',
+    ])
+    expect(status.participants?.[0]?.message).toBe('the next window opens at 2026-01-01T13:00:00Z')
+    const events = deriveEvents(plan({ done: 1 }).status, status)
+    expect(events).toMatchObject([{ type: 'Normal', reason: 'OutsideWindow' }])
+  })
+
+  it('let a running round finish, but delay its retry', () => {
+    const at = (phase: Phase) =>
+      plan({ participants: NIGHT }, { hub: aHubState({ current: aRoundState({ phase }) }) })
+    expect([at(Phase.COLLECTING).asked?.length, at(Phase.COLLECTING).status.excluded]).toEqual([3, undefined])
+    expect([at(Phase.SHORT).asked, at(Phase.SHORT).available?.reason]).toEqual([undefined, 'OutsideWindow'])
+  })
+
+  it('withdraw a first round that the hub has not opened in time', () => {
+    expect(plan({ participants: NIGHT }, { hub: aHubState() }).plan).toMatchObject({ round: undefined })
+  })
+
+  it('count only their own time towards the start deadline, even if no operator saw them close', () => {
+    const fleet = aFleet({ nodes: ['a'], participants: NIGHT })
+    const times = ['01T00:00', '01T20:30', '02T13:00', '02T13:29', '02T13:30']
+    const results = replay(times.map((time) => [`2026-01-${time}Z`, fleet]))
+    expect(results.map(({ failure }) => failure)).toEqual([...Array<undefined>(4), 'StartDeadlineExceeded'])
+    expect(results[2]?.status.waitedSeconds).toBe(1800)
+  })
+
+  it.each([
+    [
+      { ...utc('0 1 * * *', 60), timeZone: 'Asia/Soul' },
+      'windows[0]: schedule "0 1 * * *" in time zone "Asia/Soul"',
+    ],
+    [utc('0 1 30 2 *', 60), 'windows[0]: schedule "0 1 30 2 *" never fires'],
+  ])('that cannot open, such as %j, are reported', (window, message) => {
+    const { available, actions } = plan({ participants: { windows: [window] } })
+    expect([available?.reason, actions]).toEqual(['WindowInvalid', []])
+    expect(available?.message).toContain(message)
+  })
+})

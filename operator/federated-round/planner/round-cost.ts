@@ -1,0 +1,40 @@
+// The input of the estimator for a campaign's nodes. Pure.
+import type { Link } from '#crds/device-profile/link.ts'
+import { resolveLink } from '#crds/device-profile/link.ts'
+import { getEncoding, type ModelSize } from '#crds/estimate/bytes.ts'
+import type { RoundInput } from '#crds/estimate/round.ts'
+import { memoize } from '#lib/memoize.ts'
+import type { Observation } from '../types.ts'
+
+const FLOAT_BYTES = 4
+
+/** Returns a function that computes once for all nodes of a profile. */
+export function perLink<Result>(
+  compute: (input: RoundInput) => Result,
+): (observed: Observation, link: Link) => Result {
+  const bind = memoize((observed: Observation) => {
+    const { spec } = observed.campaign
+    const shared = { model: getModelSize(observed), encoding: getEncoding(spec) }
+    return memoize((link: Link) =>
+      compute({ ...shared, link: resolveLink(link, spec.transfer.linkFraction) }),
+    )
+  })
+  return (observed, link) => bind(observed)(link)
+}
+
+/** Until the hub has compiled the model, this errs on the small side, so that no node is excluded wrongly. */
+function getModelSize({ planning, model, campaign }: Observation): ModelSize {
+  if (planning?.sizes) {
+    const { parameterBytes, updateBytes, graphBytes, stateBytes } = planning.sizes
+    const exchanged = Math.min(parameterBytes, updateBytes - stateBytes) || parameterBytes
+    const setupBytes = graphBytes + parameterBytes - exchanged
+    return { parameterBytes: exchanged, trainableBytes: exchanged, setupBytes }
+  }
+  const bytes = FLOAT_BYTES * (model?.parameterCount ?? 0)
+  const { training, personalization } = campaign.spec
+  const isPartial =
+    training?.adapters ?? training?.frozenParameters ?? personalization?.type === 'LocalParameters'
+  return isPartial
+    ? { parameterBytes: 0, trainableBytes: 0, setupBytes: bytes }
+    : { parameterBytes: bytes, trainableBytes: bytes, setupBytes: 0 }
+}

@@ -1,0 +1,103 @@
+// Sums up whether enough nodes are left for a round and, if not, whether waiting helps. Pure.
+import type { Reason } from '#crds/reasons.ts'
+import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
+import { formatTimestamp } from '#operator/runtime/conditions.ts'
+import { getPool, getUsableNodes } from '../participants/pool.ts'
+import type { Observation } from '../types.ts'
+import { assessNodes, type Exclusion, isPermanent } from './exclusions.ts'
+import { findFacts } from './facts.ts'
+import { describeShortWindow, findNextOpening, findStart } from './windows.ts'
+
+export interface Shortage {
+  reason: Reason
+  message: string
+  /** The earliest start, if it is known. */
+  nextStart?: number
+}
+
+export interface NodeCount {
+  message: string
+  /** Undefined if there are enough nodes. */
+  shortage: Shortage | undefined
+}
+
+type Excluded = readonly [node: string, exclusion: Exclusion]
+
+/** Checks whether enough nodes can train. Nodes in `kept` always count toward the quorum. */
+export function countNodes(observed: Observation, kept: readonly string[] = []): NodeCount {
+  const { spec } = observed.campaign
+  const { minUpdates } = spec.completion
+  const usable = getUsableNodes(observed)
+  const extra = new Set(kept)
+  const excluded = [...assessNodes(observed).excluded].filter(([node]) => !extra.has(node))
+  for (const { node } of usable) extra.delete(node.name)
+  const able = usable.length - excluded.length
+  const verb = isTrainingSpec(spec) ? 'train' : 'take part'
+  const message = [
+    `${able} of ${getPool(observed).length} matching nodes can ${verb}, a round needs ${minUpdates}`,
+    ...listNotes(observed, excluded),
+  ].join('; ')
+  const missing = minUpdates - able - extra.size
+  return { message, shortage: missing > 0 ? explain(observed, excluded, missing, message) : undefined }
+}
+
+/** Like the shortage of `countNodes`, but outside the windows the campaign waits whatever the nodes' state. */
+export function findShortage(observed: Observation, kept: readonly string[]): Shortage | undefined {
+  const { shortage, message } = countNodes(observed, kept)
+  const opening = findNextOpening(observed)
+  // Nodes may be switched off until the window opens, but their links will be no better.
+  if (opening === undefined || shortage?.reason === 'TooSlow' || shortage?.reason === 'DataAllowanceTooSmall')
+    return shortage
+  const nextStart = shortage?.nextStart ?? opening
+  const wait = `outside spec.participants.windows; the next round starts at ${formatTimestamp(nextStart)}`
+  return { reason: 'OutsideWindow', message: `${wait}; ${message}`, nextStart }
+}
+
+function explain(observed: Observation, excluded: Excluded[], missing: number, message: string): Shortage {
+  if (excluded.length < missing) return { reason: 'NotEnoughNodes', message }
+  const permanent = excluded.filter(([, exclusion]) => isPermanent(exclusion))
+  if (excluded.length - permanent.length < missing) return explainPermanent(permanent, message)
+  const times = excluded.map(([, { untilMs = Infinity }]) => untilMs)
+  const enoughAt = Float64Array.from(times).sort()[missing - 1] ?? Infinity
+  if (enoughAt === Infinity)
+    return { reason: 'LowCharge', message: `${message}; waiting for nodes to charge` }
+  const nextStart = findStart(observed, enoughAt)
+  const wait = `the next round starts at ${formatTimestamp(nextStart)}`
+  return { reason: 'DataAllowanceUsed', message: `${message}; ${wait}`, nextStart }
+}
+
+function explainPermanent(permanent: Excluded[], message: string): Shortage {
+  const slow = permanent.filter(([, { reason }]) => reason === 'TooSlow')
+  const isSlow = 2 * slow.length >= permanent.length
+  const [node, example] = permanent.find(([, { reason }]) => (reason === 'TooSlow') === isSlow) ?? []
+  return {
+    reason: isSlow ? 'TooSlow' : 'DataAllowanceTooSmall',
+    message: `${message}; ${node ?? ''}: ${example?.message ?? ''}`,
+  }
+}
+
+export function countByReason(exclusions: Iterable<Excluded>): Record<string, number> {
+  const counts: Record<string, number> = {}
+  for (const [, { reason }] of exclusions) counts[reason] = (counts[reason] ?? 0) + 1
+  return counts
+}
+
+function listNotes(observed: Observation, excluded: Excluded[]): string[] {
+  const counts = Object.entries(countByReason(excluded)).map(([reason, count]) => `${count} ${reason}`)
+  const { length: recalled } = assessNodes(observed).recalled
+  const unknown = countUnknownCharge(observed)
+  return [
+    counts.length > 0 && `not asked: ${counts.sort().join(', ')}`,
+    recalled > 0 && `${recalled} that missed the deadline are asked again, because the quorum needs them`,
+    unknown > 0 && `minCharge does not apply to ${unknown} that report no battery charge`,
+    describeShortWindow(observed),
+  ].filter((note) => typeof note === 'string')
+}
+
+function countUnknownCharge(observed: Observation): number {
+  if (observed.campaign.spec.participants.minCharge === undefined) return 0
+  return getUsableNodes(observed).filter(({ node }) => {
+    const power = findFacts(observed, node.name)?.power
+    return !power?.onMains && power?.chargePercent === undefined
+  }).length
+}

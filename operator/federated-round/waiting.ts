@@ -1,0 +1,37 @@
+// The situation of a campaign that cannot start its next round yet. Pure.
+import type { Reason } from '#crds/reasons.ts'
+import { formatTimestamp } from '../runtime/conditions.ts'
+import { isPauseReason } from '#crds/federated-round/participants.ts'
+import type { Shortage } from './planner/shortage.ts'
+import { readStartClock, type StartClock } from './planner/start-clock.ts'
+import { findNextOpening } from './planner/windows.ts'
+import type { Observation } from './types.ts'
+
+export interface Waiting extends StartClock {
+  kind: 'waiting'
+  reason: Reason
+  message: string
+  /** When the wait ends or times out; Infinity if unknown. */
+  until: number
+  nextStart?: number | undefined
+}
+
+interface TimedOut {
+  kind: 'ended'
+  outcome: 'Failed'
+  reason: 'StartDeadlineExceeded'
+  message: string
+}
+
+export function waitOrTimeOut(observed: Observation, shortage: Shortage): Waiting | TimedOut {
+  const clock = readStartClock(observed, isPauseReason(shortage.reason))
+  const waiting = { kind: 'waiting', ...shortage, ...clock } as const
+  if (clock.since === undefined)
+    return { ...waiting, until: shortage.nextStart ?? findNextOpening(observed) ?? Infinity }
+  const { startDeadlineSeconds } = observed.campaign.spec
+  const until = clock.since + (startDeadlineSeconds - clock.waitedSeconds) * 1000
+  if (observed.now < until)
+    return { ...waiting, message: `${shortage.message}; waiting until ${formatTimestamp(until)}`, until }
+  const message = `timed out after ${startDeadlineSeconds} s (startDeadlineSeconds): ${shortage.message}`
+  return { kind: 'ended', outcome: 'Failed', reason: 'StartDeadlineExceeded', message }
+}
