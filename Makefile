@@ -8,7 +8,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 # T limits a target to a directory or a file: make test T=operator/kube, make lint T=federation/wire.
 T ?=
 FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent local simulation insights dashboard cli charts build e2e examples bench)
-GENERATED := crds wire chart cli
+GENERATED := crds wire chart cli openapi
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
@@ -23,8 +23,16 @@ demo: deps-demo ## Train and serve a federated model on this machine, without a 
 	node cli/main.ts new traffic $(DEMO)
 	node cli/main.ts run $(DEMO)
 
+demo-city: deps-demo ## Run the smart city on this machine until Ctrl-C: sensors, training, signals, twins and a live map
+	@rm -rf $(DEMO)-city
+	node cli/main.ts new city $(DEMO)-city
+	node cli/main.ts run $(DEMO)-city --allow-programs
+
 demo-cluster: deps-cluster ## Start a real cluster, install Tributary, then train and serve a model on the edge nodes
 	node e2e/demo/main.ts
+
+demo-city-cluster: deps-cluster ## Run the smart city on that cluster until Ctrl-C
+	node e2e/demo/city/main.ts
 
 up: deps-cluster ## Start the cluster (the first run builds Kubernetes, about 12 minutes)
 	node e2e/cluster/main.ts up
@@ -68,6 +76,7 @@ lint: $(LINTS:%=lint-%) ## Check types, lint rules, import boundaries, dead code
 lint-types: deps
 	tsc --noEmit
 	tsc --noEmit --project dashboard/web
+	tsc --noEmit --project examples/city/app/web
 
 lint-rules: deps
 	$(ESLINT) --max-warnings 0 $(or $(T),.)
@@ -104,6 +113,10 @@ generate-chart: deps
 generate-cli: deps
 	node cli/reference/main.ts
 
+generate-openapi: deps
+	node build/openapi/main.ts
+	prettier --write --log-level warn docs/reference/twins.openapi.json
+
 verify-%: deps
 	node build/test-runner/verify.ts $*
 
@@ -138,6 +151,6 @@ clean: ## Remove build and test output, but keep the cluster tools (.tributary)
 help: ## Print this help
 	@awk 'BEGIN { FS = ":.*## " } \
 	  /^##@ / { printf "\n%s\n", substr($$0, 5) } \
-	  /^[a-z0-9-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	  /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: $(shell awk -F: '/^[a-z0-9-]+:/ { print $$1 }' Makefile)
