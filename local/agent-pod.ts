@@ -16,7 +16,17 @@ export interface AgentSettings {
 
 export const MODELS_DIR = '/var/lib/tributary'
 
-export function buildAgentPod(node: string, port: number, settings: AgentSettings): Applied<Pod> {
+export interface AgentPlace {
+  readonly node: string
+  readonly port: number
+  /** Stands in for /sys/class/power_supply, which would give every node this machine's battery. */
+  readonly powerSupplyDir: string
+}
+
+export function buildAgentPod(
+  { node, port, powerSupplyDir }: AgentPlace,
+  settings: AgentSettings,
+): Applied<Pod> {
   const { namespace, serviceAccount, hubAddress, hubCertificateAuthority, signingPublicKey } = settings
   return {
     apiVersion: 'v1',
@@ -40,6 +50,7 @@ export function buildAgentPod(node: string, port: number, settings: AgentSetting
             { name: 'TRIBUTARY_HUB_ADDRESS', value: hubAddress },
             { name: 'TRIBUTARY_HUB_CA', value: hubCertificateAuthority },
             { name: 'TRIBUTARY_SIGNING_PUBLIC_KEY', value: signingPublicKey },
+            { name: 'TRIBUTARY_POWER_SUPPLY_DIR', value: powerSupplyDir },
             { name: 'TRIBUTARY_POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
           ],
           volumeMounts: [

@@ -1,5 +1,5 @@
 // Tests the CLI as users install it: from the npm package, offline, unprivileged and without a checkout.
-import { chown, copyFile, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
+import { chown, copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -58,6 +58,26 @@ it('decodes images with the packaged decoder', async () => {
 it('runs a campaign in child processes', async () => {
   await tributary('new', 'traffic')
   expect(await tributary('run', 'traffic')).toMatch(/^traffic +Completed +10\/10 +4\/4/m)
+})
+
+it("starts the city's collector, replay and application without npm install", async () => {
+  await tributary('new', 'city')
+  // One edge node and no campaign are enough to load every packaged part.
+  const manifests = path.join(home, 'city', 'manifests')
+  for (const name of ['congestion', 'incidents']) await rm(path.join(manifests, `${name}-campaign.yaml`))
+  const nodes = await readFile(path.join(manifests, 'nodes.yaml'), 'utf8')
+  await writeFile(path.join(manifests, 'nodes.yaml'), nodes.replaceAll(/(?<=---[^]*)node-role/g, 'no-role'))
+  const script = [
+    'PORT=0 tributary run city --allow-programs > city.log 2>&1 &',
+    'has() { grep -q "$1" city.log; }',
+    'until has "^app | .*http:" && has "^replay | .*new day" || has "exited with" || ! kill -0 $!; do sleep 0.2; done',
+    'kill $!; wait; cat city.log',
+  ]
+  const searchPath = `${home}/installed/bin:${home}/bin:${SYSTEM_PATH}`
+  const output = await runAsUser(searchPath, ['sh', '-c', script.join('\n')])
+  expect(output).toMatch(/^app \| .*http:/m)
+  expect(output).toMatch(/^replay \| .*new day/m)
+  expect(output).not.toMatch(/exited with|sensors have subscribed/)
 })
 
 it('simulates a campaign in worker threads', async () => {

@@ -1,6 +1,6 @@
 // Starts a local campaign. The hub and operator run in this process; training pods, agents and collectors are child processes.
 import { mkdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { Logger } from 'pino'
 import { Registry } from 'prom-client'
 import { buildAgentPod } from '#local/agent-pod.ts'
@@ -9,6 +9,7 @@ import { runDaemonSets, type CollectorOptions } from '#local/collectors/daemon-s
 import { startControlPlane, type ControlPlane, type ControlPlaneOptions } from '#local/control-plane.ts'
 import { linkDatasets } from '#local/device-data.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+import { DATA_DIR } from '#local/folder/manifests.ts'
 import { isServedBy } from '#local/folder/nodes.ts'
 import { findFreePorts } from '#local/free-ports.ts'
 import { getDiskDir, LocalNodes } from '#local/pods/nodes.ts'
@@ -186,12 +187,17 @@ async function createNodes(
   const lastTransitionTime = formatTimestamp(now)
   const status = { conditions: [{ type: 'Ready', status: 'True' as const, lastTransitionTime }] }
   for (const node of folder.nodes) await client.create(nodes, { ...node, status })
+  // Only agents report the charge.
+  const needsCharge = folder.rounds.some(({ spec }) => spec.participants.minCharge !== undefined)
   const withAgent = folder.nodes.filter(
-    (node) => isServing(folder, node) || live?.collectorNodes.has(node.metadata.name),
+    (node) => needsCharge || isServing(folder, node) || live?.collectorNodes.has(node.metadata.name),
   )
   const free = await findFreePorts(withAgent.length)
   const ports = new Map(withAgent.map(({ metadata }, index) => [metadata.name, free[index] ?? 0]))
-  for (const [node, port] of ports) await client.create(pods, buildAgentPod(node, port, settings))
+  for (const [node, port] of ports) {
+    const powerSupplyDir = resolve(folder.path, DATA_DIR, node, 'power_supply')
+    await client.create(pods, buildAgentPod({ node, port, powerSupplyDir }, settings))
+  }
   return ports
 }
 

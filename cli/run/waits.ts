@@ -1,26 +1,25 @@
-// Says why a campaign waits for its participants' schedule, allowance or charge, and what that means on one machine.
-import { sanitize } from '#insights/sanitize.ts'
+// Adds the local remedy to a campaign's progress line, which says that it waits for a window, an allowance or charge.
 import { toKey } from '#operator/kube/types.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 
 const REMEDIES: Readonly<Record<string, string>> = {
-  OutsideWindow: "A local run follows this machine's clock; to train now, remove participants.windows.",
-  LowCharge: "Every local node reports this machine's battery; plug it in, or remove participants.minCharge.",
+  OutsideWindow: "a local run follows this machine's clock; to train now, remove participants.windows",
+  LowCharge: "a local node's battery is data/<device>/power_supply/; raise its capacity there",
   DataAllowanceUsed:
-    'A local run counts its traffic too; to go on now, raise link.bytesPerDay and run again.',
-  TooSlow: "A local run plans with the profile's link; `tributary plan` compares the codecs.",
+    'a local run counts its traffic too; to finish now, raise link.bytesPerDay and run again',
+  TooSlow: "a local run plans with the profile's link; `tributary plan` compares the codecs",
 }
 
-/** Returns a function that prints a campaign's wait once. */
+/** Returns a function that prints the remedy once for each wait. */
 export function createWaitReporter(print: (line: string) => void): (round: FederatedRoundResource) => void {
   const shown = new Map<string, string | undefined>()
   return ({ metadata, status }) => {
-    const { reason = '', message = '' } =
+    const { reason = '' } =
       status?.conditions?.find((each) => each.type === 'ParticipantsAvailable' && each.status === 'False') ??
       {}
     const remedy = status?.phase === 'Waiting' ? REMEDIES[reason] : undefined
     if (remedy !== undefined && shown.get(toKey(metadata)) !== remedy)
-      print(`${sanitize(`${metadata.name} waits: ${reason}: ${message}`)}\n  ${remedy}`)
+      print(`note: ${metadata.name}: ${remedy}`)
     shown.set(toKey(metadata), remedy)
   }
 }

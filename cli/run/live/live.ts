@@ -53,14 +53,12 @@ export async function openLive(folder: CampaignFolder, plan: LivePlan, options: 
   const devices = join(root, 'devices')
   const twins = await prepareTwinsApi(root, clock.now())
   const gates = listGates(folder, plan, { devices, minSamples, clock })
-  const dirs = plan.collectors.map(({ node, profile: { metadata } }) =>
-    join(
-      getDiskDir(devices, node),
-      getProfileDir(READINGS_DIR, { name: metadata.name, namespace: metadata.namespace ?? '' }),
-    ),
-  )
-  // If they exist first, no link to a directory of the user can take their place.
-  for (const dir of dirs) await mkdir(dir, { recursive: true })
+  const stores = plan.collectors.map(({ node, sensors, profile: { metadata } }) => {
+    const { name, namespace = '' } = metadata
+    return { sensors, dir: join(getDiskDir(devices, node), getProfileDir(READINGS_DIR, { name, namespace })) }
+  })
+  // If these exist first, no link to a directory of the user can take their place.
+  for (const { dir } of stores) await mkdir(dir, { recursive: true })
   const broker = await startBroker(options.brokerPort ?? 0)
   const context = { ...options, folder, plan, broker, twins, minSamples }
   return {
@@ -74,7 +72,9 @@ export async function openLive(folder: CampaignFolder, plan: LivePlan, options: 
       twinsApi: twins.settings,
       suspended: new Set(gates.map(({ round }) => round)),
       afterLinking: async () => {
-        for (const dir of dirs) await copyLinkedReadings(dir)
+        for (const { dir, sensors } of stores)
+          for (const note of await copyLinkedReadings(dir, sensors, clock.now()))
+            options.print(sanitize(note))
       },
     },
     attach: (campaign) => attach(campaign, gates, context),
