@@ -6,6 +6,7 @@ import { FrameSettings } from './frames/settings.ts'
 import { CameraSettings } from './sources/camera/settings.ts'
 import { MqttSettings } from './sources/mqtt/settings.ts'
 import { OpcUaSettings } from './sources/opcua/settings.ts'
+import { ReportingSettings } from './twins/settings.ts'
 import { OfferSettings } from '../offers/settings.ts'
 import { SettingsError } from '../settings-error.ts'
 
@@ -69,6 +70,7 @@ export const CollectionConfiguration = z
     /** Set if the agent requires TLS or tokens. `secret` names the directory with the certificates and tokens. */
     agent: z.strictObject({ secret: z.string().min(1).max(253), tls: z.boolean() }).optional(),
     offers: OfferSettings.optional(),
+    reporting: ReportingSettings.optional(),
   })
   .refine(({ sensors, offers }) => sensors.length > 0 || offers !== undefined, {
     path: ['sensors'],

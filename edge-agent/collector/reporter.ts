@@ -1,19 +1,22 @@
 // Reports to the hub every minute, and within seconds when a problem or fail-safe state changes or a sensor sees its
-// first device. Collection continues while the hub is unreachable.
+// first device. The same stream carries the twins. Collection continues while the hub is unreachable.
 import type { Logger } from 'pino'
 
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import {
   CollectionClient,
-  type CollectorReport,
+  CollectorReport,
   type CollectorReportTaken,
 } from '#federation/wire/generated/tributary.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 
+import type { TwinSender } from './twins/sender.ts'
+
 export interface ReporterOptions {
   readonly hub: HubEndpoint
   readonly report: () => CollectorReport
+  readonly twins?: TwinSender | undefined
   readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number
@@ -25,7 +28,8 @@ const REPORT_MS = 60_000
 const POLL_MS = 5_000
 
 /** Runs until the signal aborts, then rejects with its reason. */
-export async function runReporter({ hub, report, log, random, signal }: ReporterOptions): Promise<never> {
+export async function runReporter(options: ReporterOptions): Promise<never> {
+  const { hub, report, twins, log, random, signal } = options
   let send: (message: CollectorReport) => void = () => {}
   let lastSummary = ''
   let sentMs = 0
@@ -37,6 +41,7 @@ export async function runReporter({ hub, report, log, random, signal }: Reporter
       hasDevices,
       failSafes,
       message.offers,
+      message.reporting,
       ...[...message.sensors, ...message.actuators].map(getProblemKey),
     ])
     if (summary === lastSummary && performance.now() - sentMs < REPORT_MS) return
@@ -56,8 +61,11 @@ export async function runReporter({ hub, report, log, random, signal }: Reporter
         lastSummary = ''
         reportIfDue()
       },
-      onMessage: () => {},
+      onMessage: ({ twins: credit }) => {
+        if (credit) twins?.takeCredit(credit, (batch) => send({ ...CollectorReport.create(), twins: batch }))
+      },
       onRetry: (error, waitMs) => {
+        twins?.disconnect()
         log.warn({ error: error.message, waitMs }, 'hub connection lost; retrying')
       },
       random,

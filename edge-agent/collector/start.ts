@@ -26,6 +26,7 @@ import { OpcUaConnections } from './sources/opcua/opcua.ts'
 import { watchSensor } from './sources/opcua/sensor.ts'
 import { createOpcUaTarget } from './sources/opcua/target.ts'
 import type { SensorSink, Source } from './sources/source.ts'
+import { Reports } from './twins/reports.ts'
 
 export interface CollectOptions {
   readonly configuration: CollectionConfiguration
@@ -51,15 +52,17 @@ export interface CollectOptions {
   readonly signal: AbortSignal
 }
 
-/** Actuator tick interval. Short enough that a fail-safe is sent within a second of its deadline. */
+/** Short enough that a fail-safe is sent within a second of its deadline. A twin waits at most this long for its batch. */
 const TICK_MS = 250
+
+const clock = () => performance.now()
 
 /** Runs until the signal aborts, then persists all rows and rejects with the signal's reason. */
 export async function runCollector(options: CollectOptions): Promise<never> {
   const { configuration, readingsFolder: dir, now, signal, softwareVersion, profile } = options
   const { sensors } = configuration
   const agent = new AgentClient(options.agent, signal, getAgentProtection(options))
-  const predictors = new Predictors({ sensors, agent, now, clock: () => performance.now() })
+  const predictors = new Predictors({ sensors, agent, now, clock })
   const onRow = (row: Row) => {
     predictors.take(row)
   }
@@ -76,7 +79,7 @@ export async function runCollector(options: CollectOptions): Promise<never> {
   const connections = {
     brokers: new MqttConnections(options),
     servers: new OpcUaConnections(options),
-    echoes: new EchoFilter(() => performance.now()),
+    echoes: new EchoFilter(clock),
   }
   const sources = sensors.map((sensor, index) => {
     const confirm = (device: string) => {
@@ -89,24 +92,19 @@ export async function runCollector(options: CollectOptions): Promise<never> {
     const sink = { ...collector.createSink(index), confirm }
     return openSource(sensor, { ...options, ...connections, sink, persist, state: collector.getState(index) })
   })
-  const actuators = new Actuators({
-    ...options,
-    predictors,
-    createTarget: (actuator) => createTarget(actuator, options.node, connections),
-    getDatabasePath: (sensor) => getDatabasePath(sensor, dir),
-  })
-  predictors.restore((sensor) => getDatabasePath(sensor, dir))
+  const { actuators, reports } = createConsumers(options, predictors, connections)
   const ticker = setInterval(() => {
     actuators.tick()
+    reports?.tick()
   }, TICK_MS)
   const offers = await offerModels(options, connections)
   const report = () => ({
-    ...{ profile, softwareVersion, offers: offers?.report() },
+    ...{ profile, softwareVersion, offers: offers?.report(), reporting: reports?.report() },
     sensors: collector.report(now(), sources),
     actuators: actuators.report(),
   })
   // Rejects only when the signal aborts.
-  runReporter({ ...options, report }).catch(() => {})
+  runReporter({ ...options, report, twins: reports?.sender }).catch(() => {})
   try {
     await commits.run(signal)
     throw signal.reason
@@ -124,6 +122,22 @@ interface Connections {
 
 interface SensorContext extends Connections, CollectOptions, Pick<Subscriber, 'persist' | 'state'> {
   readonly sink: SensorSink
+}
+
+function createConsumers(options: CollectOptions, predictors: Predictors, connections: Connections) {
+  const { configuration, readingsFolder, node } = options
+  const getPath = (sensor: Sensor) => getDatabasePath(sensor, readingsFolder)
+  const actuators = new Actuators({
+    ...options,
+    predictors,
+    createTarget: (actuator) => createTarget(actuator, node, connections),
+    getDatabasePath: getPath,
+  })
+  const findActuator = (name: string) => actuators.find(name)
+  const reports =
+    configuration.reporting && new Reports(configuration.reporting, { predictors, findActuator, clock })
+  predictors.restore(getPath)
+  return { actuators, reports }
 }
 
 function getAgentProtection({ configuration, secretsFolder }: CollectOptions): AgentProtection | undefined {

@@ -20,6 +20,8 @@ export interface CollectorSettings {
   readonly agent?: object | undefined
   /** In the format that the operator generates. */
   readonly offers?: object
+  /** In the format that the operator generates. */
+  readonly reporting?: object
   /** Path of the edge program's entry file. */
   readonly program?: string
 }
@@ -27,7 +29,16 @@ export interface CollectorSettings {
 /** @param dir holds the databases (readings/), Secrets (secrets/) and certificates (certificates/) */
 export async function startCollector(
   dir: string,
-  { hub, sensors, actuators = [], agent, offers, agentPort = 8000, program = PROGRAM }: CollectorSettings,
+  {
+    hub,
+    sensors,
+    actuators = [],
+    agent,
+    offers,
+    reporting,
+    agentPort = 8000,
+    program = PROGRAM,
+  }: CollectorSettings,
 ): Promise<EdgeProcess> {
   const flags = ['readings', 'secrets', 'certificates'].flatMap((name) => [
     ...[`--${name}-folder`, join(dir, name)],
@@ -39,7 +50,7 @@ export async function startCollector(
     TRIBUTARY_NODE_NAME: 'edge-a',
     TRIBUTARY_NODE_ADDRESS: '127.0.0.1',
     TRIBUTARY_AGENT_PORT: String(agentPort),
-    TRIBUTARY_COLLECTION: JSON.stringify({ sensors, actuators, agent, offers }),
+    TRIBUTARY_COLLECTION: JSON.stringify({ sensors, actuators, agent, offers, reporting }),
   }
   return await startEdgeProcess(dir, ['collect', ...flags], { hub, environment, program: [program] })
 }

@@ -25,6 +25,7 @@ export interface ActuatorsOptions {
 }
 
 interface RunningActuator {
+  readonly name: string
   readonly loop: ActuatorLoop
   /** Set only if the actuator has a fail-safe. */
   readonly roster: DeviceList | undefined
@@ -46,8 +47,12 @@ export class Actuators {
       const device = getFixedDevice(sensor, options.node)
       if (device !== undefined) loop.register(device)
       for (const name of known) loop.register(name)
-      return [{ loop, roster }]
+      return [{ name: actuator.name, loop, roster }]
     })
+  }
+
+  find(name: string): ActuatorLoop | undefined {
+    return this.#loops.find((each) => each.name === name)?.loop
   }
 
   report(): ActuatorReport[] {

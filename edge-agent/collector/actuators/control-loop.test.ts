@@ -507,7 +507,7 @@ it('does not postpone the fail-safe because of a sampling interval that spans a 
 
 it('triggers the fail-safe when the target cannot represent the set point', async () => {
   const mismatch: Problem = { reason: 'PayloadMismatch', message: 'too large' }
-  const target: LoopOptions['target'] = {
+  const target: TestLoopOptions['target'] = {
     connection,
     problem: undefined,
     checkPayload: (payload) => (payload === '1000000' ? mismatch : undefined),

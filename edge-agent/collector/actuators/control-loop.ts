@@ -1,6 +1,6 @@
 // Sends the prediction for each new row to the row's device as a command. If predictions stop for any reason, the
 // device gets the fail-safe command. Stale and undated rows are counted but not used.
-import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
+import type { ActuatorReport, ActuatorState } from '#federation/wire/generated/tributary.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { LruMap } from '#lib/lru-map.ts'
 
@@ -30,6 +30,8 @@ interface Device {
   failSafeMs: number
   readonly delivery: DeliveryTracker
   readonly backlog: Backlog<Sample>
+  /** The payload that the target last acknowledged. */
+  delivered?: string
 }
 
 type IgnoreReason = 'queued' | 'outdated' | 'backlog'
@@ -64,6 +66,7 @@ export class ActuatorLoop implements Consumer {
   #disconnectedMs: number
   #sendProblem: Problem | undefined
   readonly #failure: RecentProblem
+  readonly #listeners: ((device: string) => void)[] = []
 
   constructor(options: LoopOptions) {
     const { actuator, predictor } = options
@@ -139,7 +142,7 @@ export class ActuatorLoop implements Consumer {
     for (const [name, device] of this.#devices) {
       const state = applyTimeout(actuator, device.state, nowMs)
       if (state !== device.state) device.failSafeMs = nowMs
-      device.state = state
+      this.#setState(name, device, state)
       // Do not resend a state that a pending backlog is about to replace.
       if (device.state.isSilent || !device.backlog.isWaiting) this.#send(name, device, nowMs)
       const sample = device.backlog.release(nowMs)
@@ -158,6 +161,33 @@ export class ActuatorLoop implements Consumer {
       problemReason: problem?.reason ?? '',
       problemMessage: problem?.message ?? '',
     }
+  }
+
+  getState(name: string): ActuatorState | undefined {
+    const device = this.#devices.peek(name)
+    if (!device) return undefined
+    const { state, delivered } = device
+    return {
+      name: this.#options.actuator.name,
+      desired: state.message?.payload,
+      delivered,
+      failSafe: state.isSilent,
+    }
+  }
+
+  onStateChange(listener: (device: string) => void): void {
+    this.#listeners.push(listener)
+  }
+
+  #setState(name: string, device: Device, state: DeviceState): void {
+    const before = device.state
+    device.state = state
+    if (state.isSilent !== before.isSilent || state.message?.payload !== before.message?.payload)
+      this.#notify(name)
+  }
+
+  #notify(name: string): void {
+    for (const listener of this.#listeners) listener(name)
   }
 
   #markSeen(name: string): Device {
@@ -208,12 +238,14 @@ export class ActuatorLoop implements Consumer {
       return
     }
     const isDuplicate = isConfirmation && state.message?.payload === message?.payload
-    device.state = isDuplicate ? { ...state, message } : state
+    this.#setState(name, device, isDuplicate ? { ...state, message } : state)
     device.delivery.recordPrediction()
     this.#send(name, device, clock())
   }
 
-  #send(name: string, { state: { message }, delivery }: Device, nowMs: number): void {
+  #send(name: string, device: Device, nowMs: number): void {
+    const { message } = device.state
+    const { delivery } = device
     const { actuator, target, clock } = this.#options
     const { connection } = target
     if (!message || !connection || !delivery.isDue(message, connection, nowMs)) return
@@ -225,6 +257,9 @@ export class ActuatorLoop implements Consumer {
         end(nowMs - this.#disconnectedMs < SETTLE_MS ? 'unsettled' : 'acknowledged', clock())
         this.#sent += 1
         this.#sendProblem = undefined
+        if (device.delivered === message.payload) return
+        device.delivered = message.payload
+        this.#notify(name)
       },
       (error: unknown) => {
         end('failed', clock())

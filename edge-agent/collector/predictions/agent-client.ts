@@ -11,6 +11,7 @@ import { AgentAccessError, AgentConnection, type AgentProtection } from './agent
 import type { Prediction } from './prediction.ts'
 import type { ModelUse } from './settings.ts'
 import type { SampleRow } from './sample-buffer.ts'
+import { summarize } from './summary.ts'
 
 export interface PredictionRequest {
   /** <namespace>.<name> */
@@ -21,6 +22,7 @@ export interface PredictionRequest {
   readonly sample: readonly SampleRow[]
   /** Total time allowed for the request, including retries. */
   readonly patienceMs: number
+  readonly wantsSummary?: boolean
 }
 
 class PredictionError extends Error {
@@ -39,9 +41,13 @@ const ModelMetadata = z.object({
   inputs: z
     .array(z.object({ parameters: z.object({ content_types: z.array(z.string()).optional() }).optional() }))
     .default([]),
+  outputs: z
+    .array(z.object({ name: z.string(), datatype: z.string(), shape: z.array(z.number()) }))
+    .catch([]),
   parameters: z
     .object({
       classes: z.array(z.string()).optional(),
+      steps: z.number().optional(),
       anomaly: z.boolean().optional(),
       anomaly_threshold: z.number().optional(),
     })
@@ -50,7 +56,15 @@ const ModelMetadata = z.object({
 const InferenceResponse = z.object({
   model_version: z.string(),
   parameters: z.object({ anomaly_threshold: z.number().optional() }).optional(),
-  outputs: z.array(z.object({ shape: z.array(z.number()).default([]), data: z.array(z.unknown()) })).min(1),
+  outputs: z
+    .array(
+      z.object({
+        name: z.string().default(''),
+        shape: z.array(z.number()).default([]),
+        data: z.array(z.unknown()),
+      }),
+    )
+    .min(1),
 })
 
 /** Name of the output that contains the predicted class name. */
@@ -67,6 +81,8 @@ interface Classes {
   readonly names: readonly string[] | undefined
   /** False also if the agent is too old to decode images. */
   readonly takesJpeg: boolean
+  /** The output from which the agent derives the class. */
+  readonly scores: string | undefined
   readonly parameters: z.infer<typeof ModelMetadata>['parameters']
 }
 
@@ -106,13 +122,17 @@ export class AgentClient {
     const { model } = request
     const path = `/v2/models/${encodeURIComponent(model)}`
     const classes = this.#classes.get(model) ?? (await this.#fetchClasses(request, path, signal))
-    if (request.output === 'Anomaly') assertClassifies(model, classes)
+    const isAutoencoder = request.output === 'Anomaly' || classes.parameters?.anomaly === true
+    if (isAutoencoder) assertClassifies(model, classes)
     const { query, body } = buildInferRequest(request, classes)
     const answer = await this.#send(`${path}/infer${query}`, request, { body, signal })
     const result = InferenceResponse.parse(answer)
     if (result.model_version !== classes.version) this.#classes.delete(model)
-    if (request.sample[0]?.jpeg) assertNoMask(model, result)
-    return toPrediction(result, classes.names, request.output)
+    if (request.sample[0]?.jpeg) assertNoMask(request, result)
+    const prediction = toPrediction(result, classes.names, request.output)
+    if (!request.wantsSummary) return prediction
+    const facts = { model, isAutoencoder, modelVersion: Number(result.model_version), names: classes.names }
+    return { ...prediction, summary: summarize(result.outputs, facts) }
   }
 
   async #fetchClasses(request: PredictionRequest, path: string, signal: AbortSignal): Promise<Classes> {
@@ -124,7 +144,8 @@ export class AgentClient {
         `${request.model} is a safetensors file, which the agent cannot run: use an EdgeModel with an ONNX source`,
       )
     const takesJpeg = inputs.some((input) => input.parameters?.content_types?.includes('image/jpeg'))
-    const classes = { version: versions[0], names: parameters?.classes, takesJpeg, parameters }
+    const scores = findScores(metadata)
+    const classes = { version: versions[0], names: parameters?.classes, takesJpeg, parameters, scores }
     this.#classes.set(request.model, classes)
     return classes
   }
@@ -135,7 +156,7 @@ export class AgentClient {
     { body, signal }: { body?: string | Uint8Array; signal: AbortSignal },
   ) {
     const response = await this.#connection.send(path, body, signal)
-    assertReadable(response, request.model)
+    assertReadable(response, request)
     const text = await readStreamBounded(response, MAX_RESPONSE_BYTES)
     if (response.statusCode === 200) return JSON.parse(text.toString()) as unknown
     if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${request.model}`)
@@ -154,16 +175,29 @@ export class AgentClient {
   }
 }
 
+/** A mask's scores are left out, because they would make the response too large. */
+function findScores({ outputs, parameters = {} }: z.infer<typeof ModelMetadata>): string | undefined {
+  const { classes = [], steps = 1, anomaly } = parameters
+  if (anomaly || steps > 1) return undefined
+  const widths = classes.length === 2 ? [-1, 1, 2] : [-1, classes.length]
+  return outputs.find(
+    ({ datatype, shape: [, width = 1, ...others] }) =>
+      datatype.startsWith('FP') && others.length === 0 && widths.includes(width),
+  )?.name
+}
+
 function buildInferRequest(
-  { model, columns, sample }: PredictionRequest,
-  { version, names, takesJpeg }: Classes,
+  { model, columns, sample, wantsSummary }: PredictionRequest,
+  { version, names, takesJpeg, scores }: Classes,
 ): { query: string; body: string | Uint8Array } {
+  const wanted = names && [PREDICT, ...(wantsSummary && scores !== undefined ? [scores] : [])]
   const jpeg = sample[0]?.jpeg
   if (!jpeg) {
-    const inputs = toInputTensors(columns, sample)
-    return { query: '', body: JSON.stringify({ inputs, ...(names && { outputs: [{ name: PREDICT }] }) }) }
+    const outputs = wanted?.map((name) => ({ name }))
+    return { query: '', body: JSON.stringify({ inputs: toInputTensors(columns, sample), outputs }) }
   }
-  if (takesJpeg) return { query: names ? `?outputs=${PREDICT}` : '', body: jpeg }
+  const query = wanted ? `?outputs=${wanted.map((name) => encodeURIComponent(name)).join(',')}` : ''
+  if (takesJpeg) return { query, body: jpeg }
   throw new PredictionError(
     'ModelMismatch',
     `the node's agent takes no images for version ${version} of ${model}: upgrade the agent, and give the EdgeModel an image input`,
@@ -200,23 +234,28 @@ function assertClassifies(model: string, { version, parameters }: Classes): void
     )
 }
 
+const nameUser = ({ wantsSummary }: PredictionRequest): string => (wantsSummary ? 'a report' : 'an actuator')
+
 /** A retry would get the same response, so its size is a fault of the model. */
-function assertReadable(response: IncomingMessage, model: string): void {
+function assertReadable(response: IncomingMessage, request: PredictionRequest): void {
   const bytes = Number(response.headers['content-length'] ?? 0)
   if (response.statusCode !== 200 || bytes <= MAX_RESPONSE_BYTES) return
   response.destroy()
   throw new PredictionError(
     'ModelMismatch',
-    `${model} returns ${bytes} bytes for a sample, but an actuator reads at most ${MAX_RESPONSE_BYTES}: use a model with one class or number per sample`,
+    `${request.model} returns ${bytes} bytes for a sample, but ${nameUser(request)} reads at most ${MAX_RESPONSE_BYTES}: use a model with one class or number per sample`,
   )
 }
 
 /** Values for each pixel, such as a mask or a depth map, must not pass for class scores. */
-function assertNoMask(model: string, { outputs: [first] }: z.infer<typeof InferenceResponse>): void {
+function assertNoMask(
+  request: PredictionRequest,
+  { outputs: [first] }: z.infer<typeof InferenceResponse>,
+): void {
   if (!first || first.shape.filter((size) => size > 1).length <= 1) return
   throw new PredictionError(
     'ModelMismatch',
-    `${model} predicts a value for each pixel, but an actuator needs one for the frame: use a classifier`,
+    `${request.model} predicts a value for each pixel, but ${nameUser(request)} needs one for the frame: use a classifier`,
   )
 }
 
@@ -242,7 +281,10 @@ function parsePrediction(data: readonly unknown[], names: readonly string[] | un
   const level = isNamed ? names.indexOf(first) : data.length === 1 ? Number(first) : argmax(numbers)
   if (level === -1 && isNamed) throw new Error("the model's classes have changed")
   if (Number.isFinite(level)) return { level, name: names?.[level] }
-  throw new PredictionError('ModelMismatch', 'the model returns strings, but an actuator needs numbers')
+  throw new PredictionError(
+    'ModelMismatch',
+    'the model returns strings, but actuators and reports need numbers',
+  )
 }
 
 function argmax(numbers: readonly number[]): number {

@@ -16,12 +16,15 @@ export class CoalescingQueue<Item> {
     return this.#waiting.get(device)
   }
 
-  /** Queues the item. Returns the waiting item that it replaced, if any. */
-  add(device: string, item: Item): Item | undefined {
-    const replaced = this.#waiting.get(device)
+  /** Whether an item of the device would start at once, and leave half of the capacity to others. */
+  isIdle(device: string): boolean {
+    return !this.#busy.has(device) && this.#busy.size < this.#maxConcurrent / 2
+  }
+
+  /** Queues the item, in place of the device's waiting item. */
+  add(device: string, item: Item): void {
     this.#waiting.set(device, item)
     this.#startNext()
-    return replaced
   }
 
   #startNext(): void {

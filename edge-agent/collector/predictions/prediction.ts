@@ -1,4 +1,5 @@
 // What a model predicts for one sample.
+import type { Problem } from '../problems.ts'
 
 export interface Prediction {
   /** Zero-based class index, or the value of a single-output model. Always finite. */
@@ -6,4 +7,17 @@ export interface Prediction {
   readonly name?: string | undefined
   /** Further fields of an event: an anomaly's score and threshold, or all steps of a forecast. */
   readonly details?: Readonly<Record<string, unknown>>
+  /** Only if requested. A problem with it does not concern actuators. */
+  readonly summary?: Summary | Problem
+}
+
+/** The part of a model's output that may leave the node. */
+export interface Summary {
+  readonly modelVersion: number
+  /** The predicted class of each step. */
+  readonly classes?: readonly string[]
+  /** The most likely classes, in descending order. */
+  readonly probabilities?: readonly (readonly [string, number])[]
+  readonly values?: readonly number[]
+  readonly score?: number
 }

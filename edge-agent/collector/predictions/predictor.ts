@@ -21,6 +21,7 @@ export type Arrival =
 export interface Consumer {
   /** Timeout of an inference. The shortest among a sample's consumers applies. */
   readonly patienceMs: number
+  readonly wantsSummary?: boolean
   /** After a restart, it needs the devices that were seen within this time. */
   readonly memoryMs: number
   /** Called for the rows from before a restart, oldest first. */
@@ -114,6 +115,10 @@ export class Predictor {
     if (rows) this.request(device, { rows, overMs: nowMs, heardMs: nowMs, isConfirmation: true }, wanting)
   }
 
+  isIdle(device: string): boolean {
+    return this.#queue.isIdle(device)
+  }
+
   request(device: string, sample: Sample, consumers: readonly Consumer[]): void {
     if (consumers.length === 0) return
     const job: Job = new Map(consumers.map((consumer) => [consumer, sample]))
@@ -144,6 +149,7 @@ export class Predictor {
     const outcome = await this.options.agent.predict({
       model,
       ...(output && { output }),
+      ...(wanting.some(([{ wantsSummary }]) => wantsSummary) && { wantsSummary: true }),
       columns: input?.columns ?? [],
       sample: first[1].rows,
       patienceMs: Math.min(...wanting.map(([{ patienceMs }]) => patienceMs)),

@@ -695,7 +695,10 @@ export interface RoundBasis {
   bestRound?:
     | number
     | undefined;
-  /** All zones together have RoundPlan.enough_updates, so deliver now. Controllers of 0.2.0 and older wait as usual. */
+  /**
+   * With the updates that the zones hold, the round can close: deliver now.
+   * Controllers of 0.2.0 and older wait as usual.
+   */
   hasEnough?: boolean | undefined;
 }
 
@@ -707,7 +710,16 @@ export interface MergedRound {
   /** the zone's nodes that have not yet sent an evaluation */
   evaluators: string[];
   /** see LocalTraining; only with a container trainer */
-  rounds?: number | undefined;
+  rounds?:
+    | number
+    | undefined;
+  /** absent: none */
+  cutOff?: CutOff | undefined;
+}
+
+/** The zone's participants without which the round had enough updates. */
+export interface CutOff {
+  nodes: string[];
 }
 
 /** The cluster's service-account signing keys (RFC 7517), so that a controller can verify tokens offline. */
@@ -951,13 +963,6 @@ export interface DatasetReport {
   model: string;
   problemReason: string;
   problemMessage: string;
-  /** see ActuatorReport */
-  ignored: { [key: string]: number };
-}
-
-export interface DatasetReport_IgnoredEntry {
-  key: string;
-  value: number;
 }
 
 /** Permits one TwinBatch. The hub paces a collector by delaying the next credit. */
@@ -1458,6 +1463,8 @@ export interface CampaignSizes {
   graphBytes: number;
   /** what else a node downloads in every round: SCAFFOLD's control variate */
   stateBytes: number;
+  /** the part of the parameters that is not running state */
+  trainableBytes: number;
 }
 
 export interface Plan {
@@ -1996,6 +2003,14 @@ export interface RoundPlan {
    * Absent: it waits for all. Not with FedBuff or a Task.
    */
   enoughUpdates?: number | undefined;
+  probing?: Probing | undefined;
+}
+
+/** Participants that are probably too slow. A round that could close without them cuts them off. */
+export interface Probing {
+  nodes: string[];
+  /** but not before the attempt has been open for this long */
+  waitSeconds: number;
 }
 
 export interface CampaignState {
@@ -2307,6 +2322,10 @@ export interface RoundState {
   /** see RoundPlan; `wanted` is then at most this */
   enoughUpdates?:
     | number
+    | undefined;
+  /** see RoundPlan; only in CampaignState.current */
+  probing?:
+    | Probing
     | undefined;
   /** participants that were still working when the round had enough updates */
   cutOff?: number | undefined;
@@ -7384,6 +7403,7 @@ function createBaseMergedRound(): MergedRound {
     evaluationDeadlineUnixMs: 0,
     evaluators: [],
     rounds: undefined,
+    cutOff: undefined,
   };
 }
 
@@ -7406,6 +7426,9 @@ export const MergedRound: MessageFns<MergedRound> = {
     }
     if (message.rounds !== undefined) {
       writer.uint32(48).uint32(message.rounds);
+    }
+    if (message.cutOff !== undefined) {
+      CutOff.encode(message.cutOff, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -7471,6 +7494,14 @@ export const MergedRound: MessageFns<MergedRound> = {
             message.rounds = reader.uint32();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.cutOff = CutOff.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7496,6 +7527,64 @@ export const MergedRound: MessageFns<MergedRound> = {
     message.evaluationDeadlineUnixMs = object.evaluationDeadlineUnixMs ?? 0;
     message.evaluators = object.evaluators?.map((e) => e) || [];
     message.rounds = object.rounds ?? undefined;
+    message.cutOff = (object.cutOff !== undefined && object.cutOff !== null)
+      ? CutOff.fromPartial(object.cutOff)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseCutOff(): CutOff {
+  return { nodes: [] };
+}
+
+export const CutOff: MessageFns<CutOff> = {
+  encode(message: CutOff, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodes) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CutOff {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCutOff();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CutOff>): CutOff {
+    return CutOff.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CutOff>): CutOff {
+    const message = createBaseCutOff();
+    message.nodes = object.nodes?.map((e) => e) || [];
     return message;
   },
 };
@@ -9531,7 +9620,7 @@ export const ReportingReport: MessageFns<ReportingReport> = {
 };
 
 function createBaseDatasetReport(): DatasetReport {
-  return { name: "", model: "", problemReason: "", problemMessage: "", ignored: {} };
+  return { name: "", model: "", problemReason: "", problemMessage: "" };
 }
 
 export const DatasetReport: MessageFns<DatasetReport> = {
@@ -9548,9 +9637,6 @@ export const DatasetReport: MessageFns<DatasetReport> = {
     if (message.problemMessage !== "") {
       writer.uint32(34).string(message.problemMessage);
     }
-    globalThis.Object.entries(message.ignored).forEach(([key, value]: [string, number]) => {
-      DatasetReport_IgnoredEntry.encode({ key: key as any, value }, writer.uint32(42).fork()).join();
-    });
     return writer;
   },
 
@@ -9599,17 +9685,6 @@ export const DatasetReport: MessageFns<DatasetReport> = {
             message.problemMessage = reader.string();
             continue;
           }
-          case 5: {
-            if (tag !== 42) {
-              break;
-            }
-
-            const entry5 = DatasetReport_IgnoredEntry.decode(reader, reader.uint32());
-            if (entry5.value !== undefined) {
-              message.ignored[entry5.key] = entry5.value;
-            }
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9631,82 +9706,6 @@ export const DatasetReport: MessageFns<DatasetReport> = {
     message.model = object.model ?? "";
     message.problemReason = object.problemReason ?? "";
     message.problemMessage = object.problemMessage ?? "";
-    message.ignored = (globalThis.Object.entries(object.ignored ?? {}) as [string, number][]).reduce(
-      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
-        if (value !== undefined) {
-          acc[key] = globalThis.Number(value);
-        }
-        return acc;
-      },
-      {},
-    );
-    return message;
-  },
-};
-
-function createBaseDatasetReport_IgnoredEntry(): DatasetReport_IgnoredEntry {
-  return { key: "", value: 0 };
-}
-
-export const DatasetReport_IgnoredEntry: MessageFns<DatasetReport_IgnoredEntry> = {
-  encode(message: DatasetReport_IgnoredEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.key !== "") {
-      writer.uint32(10).string(message.key);
-    }
-    if (message.value !== 0) {
-      writer.uint32(16).uint64(message.value);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): DatasetReport_IgnoredEntry {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseDatasetReport_IgnoredEntry();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.key = reader.string();
-            continue;
-          }
-          case 2: {
-            if (tag !== 16) {
-              break;
-            }
-
-            message.value = longToNumber(reader.uint64());
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create(base?: DeepPartial<DatasetReport_IgnoredEntry>): DatasetReport_IgnoredEntry {
-    return DatasetReport_IgnoredEntry.fromPartial(base ?? {});
-  },
-  fromPartial(object: DeepPartial<DatasetReport_IgnoredEntry>): DatasetReport_IgnoredEntry {
-    const message = createBaseDatasetReport_IgnoredEntry();
-    message.key = object.key ?? "";
-    message.value = object.value ?? 0;
     return message;
   },
 };
@@ -13882,7 +13881,7 @@ export const NodeHistory: MessageFns<NodeHistory> = {
 };
 
 function createBaseCampaignSizes(): CampaignSizes {
-  return { parameterBytes: 0, updateBytes: 0, graphBytes: 0, stateBytes: 0 };
+  return { parameterBytes: 0, updateBytes: 0, graphBytes: 0, stateBytes: 0, trainableBytes: 0 };
 }
 
 export const CampaignSizes: MessageFns<CampaignSizes> = {
@@ -13898,6 +13897,9 @@ export const CampaignSizes: MessageFns<CampaignSizes> = {
     }
     if (message.stateBytes !== 0) {
       writer.uint32(32).uint64(message.stateBytes);
+    }
+    if (message.trainableBytes !== 0) {
+      writer.uint32(40).uint64(message.trainableBytes);
     }
     return writer;
   },
@@ -13947,6 +13949,14 @@ export const CampaignSizes: MessageFns<CampaignSizes> = {
             message.stateBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.trainableBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -13968,6 +13978,7 @@ export const CampaignSizes: MessageFns<CampaignSizes> = {
     message.updateBytes = object.updateBytes ?? 0;
     message.graphBytes = object.graphBytes ?? 0;
     message.stateBytes = object.stateBytes ?? 0;
+    message.trainableBytes = object.trainableBytes ?? 0;
     return message;
   },
 };
@@ -17504,6 +17515,7 @@ function createBaseRoundPlan(): RoundPlan {
     rounds: 0,
     population: 0,
     enoughUpdates: undefined,
+    probing: undefined,
   };
 }
 
@@ -17532,6 +17544,9 @@ export const RoundPlan: MessageFns<RoundPlan> = {
     }
     if (message.enoughUpdates !== undefined) {
       writer.uint32(64).uint32(message.enoughUpdates);
+    }
+    if (message.probing !== undefined) {
+      Probing.encode(message.probing, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -17613,6 +17628,14 @@ export const RoundPlan: MessageFns<RoundPlan> = {
             message.enoughUpdates = reader.uint32();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.probing = Probing.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -17638,6 +17661,76 @@ export const RoundPlan: MessageFns<RoundPlan> = {
     message.rounds = object.rounds ?? 0;
     message.population = object.population ?? 0;
     message.enoughUpdates = object.enoughUpdates ?? undefined;
+    message.probing = (object.probing !== undefined && object.probing !== null)
+      ? Probing.fromPartial(object.probing)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseProbing(): Probing {
+  return { nodes: [], waitSeconds: 0 };
+}
+
+export const Probing: MessageFns<Probing> = {
+  encode(message: Probing, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodes) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.waitSeconds !== 0) {
+      writer.uint32(16).uint32(message.waitSeconds);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Probing {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseProbing();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodes.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.waitSeconds = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Probing>): Probing {
+    return Probing.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Probing>): Probing {
+    const message = createBaseProbing();
+    message.nodes = object.nodes?.map((e) => e) || [];
+    message.waitSeconds = object.waitSeconds ?? 0;
     return message;
   },
 };
@@ -20140,6 +20233,7 @@ function createBaseRoundState(): RoundState {
     noMetrics: undefined,
     partlyEvaluated: undefined,
     enoughUpdates: undefined,
+    probing: undefined,
     cutOff: undefined,
   };
 }
@@ -20211,6 +20305,9 @@ export const RoundState: MessageFns<RoundState> = {
     }
     if (message.enoughUpdates !== undefined) {
       writer.uint32(176).uint32(message.enoughUpdates);
+    }
+    if (message.probing !== undefined) {
+      Probing.encode(message.probing, writer.uint32(194).fork()).join();
     }
     if (message.cutOff !== undefined) {
       writer.uint32(184).uint32(message.cutOff);
@@ -20410,6 +20507,14 @@ export const RoundState: MessageFns<RoundState> = {
             message.enoughUpdates = reader.uint32();
             continue;
           }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.probing = Probing.decode(reader, reader.uint32());
+            continue;
+          }
           case 23: {
             if (tag !== 184) {
               break;
@@ -20469,6 +20574,9 @@ export const RoundState: MessageFns<RoundState> = {
     message.noMetrics = object.noMetrics ?? undefined;
     message.partlyEvaluated = object.partlyEvaluated ?? undefined;
     message.enoughUpdates = object.enoughUpdates ?? undefined;
+    message.probing = (object.probing !== undefined && object.probing !== null)
+      ? Probing.fromPartial(object.probing)
+      : undefined;
     message.cutOff = object.cutOff ?? undefined;
     return message;
   },
