@@ -15,6 +15,7 @@ import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
 import { Authenticator } from '#federation/coordinator/server/identity.ts'
 import { hubMetrics, type HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { NodeLedger } from './fleet/node-ledger.ts'
 import { Mirrors } from './fleet/mirrors.ts'
 import { getModelStage } from './models/model-state.ts'
 import { Models } from './models/models.ts'
@@ -22,6 +23,8 @@ import type { Model } from './models/stored-model.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 import type { HubOptions, RunningHub } from './options.ts'
+import { registerTwinMetrics } from './twins/store/metrics.ts'
+import { Twins } from './twins/store/twins.ts'
 import { startTwinsApi } from './twins/server.ts'
 import { startRetention } from './retention/retention.ts'
 import { createRecoveryService } from './recovery/upload-service.ts'
@@ -81,6 +84,7 @@ export async function runHub(options: HubOptions): Promise<RunningHub> {
 }
 
 class Hub {
+  readonly twins: Twins
   readonly #options: HubOptions
   readonly #blobs: BlobStore
   readonly #spares: SpareFiles
@@ -90,6 +94,7 @@ class Hub {
   readonly #identities: Authenticator
   readonly #metrics: HubMetrics
   readonly #fleet: Fleet
+  readonly #ledger: NodeLedger
   readonly #models: Models
   readonly #campaigns: Campaigns
   readonly #pushes: Pushes
@@ -104,12 +109,14 @@ class Hub {
     const hub = new Hub(options)
     await hub.#blobs.open()
     await hub.#spares.open()
+    await hub.#ledger.load()
     // Campaigns resume as they load. Pause garbage collection to protect the blobs of campaigns not loaded yet.
     await hub.#blobs.hold(async () => {
       await hub.#models.load()
       await hub.#campaigns.load()
     })
     await hub.#pushes.load()
+    await hub.twins.load()
     const { roundTable: table } = options
     const sources = { campaigns: hub.#campaigns, models: hub.#models }
     hub.#roundExport = table && (await RoundExport.start({ ...options, ...sources, table }))
@@ -127,9 +134,15 @@ class Hub {
     this.#options = options
     this.#blobs = new BlobStore(directory)
     this.#spares = new SpareFiles(directory)
+    this.#ledger = new NodeLedger(options)
     this.#identities = new Authenticator(reviewToken, clock)
     this.#metrics = hubMetrics(registry, () => countPhases(this.#campaigns.all()))
+    this.twins = new Twins({
+      ...options,
+      onChange: (plan) => this.#changes.notify(toProfileChange(plan), ''),
+    })
     registerCollectionMetrics(registry, this.#collectors)
+    registerTwinMetrics(registry, this.twins)
     const sweep = (): void => this.#sweep()
     this.#fleet = new Fleet({
       clock,
@@ -140,6 +153,7 @@ class Hub {
     })
     options.memory?.setExpected(
       () => this.#fleet.size + this.#collectors.size + countConnections(this.#campaigns.all()),
+      () => this.twins.bytes,
     )
     this.#models = new Models(directory, {
       blobs: this.#blobs,
@@ -199,20 +213,28 @@ class Hub {
     await this.#stopRetention?.()
     await this.#roundExport?.stop()
     await this.#pushes.stop()
+    await this.twins.stop()
     await this.#campaigns.stop()
     await this.#models.stop()
     await this.#fleet.stop()
+    await this.#ledger.stop()
     await this.#options.compiler.close()
   }
 
   #services(): Parameters<typeof startMuxServer>[0]['services'] {
     const { clock, logger, operatorUsername, agentUsername, tokenKeys, instance } = this.#options
-    const shared = { identities: this.#identities, logger, metrics: this.#metrics, clock }
+    const shared = {
+      identities: this.#identities,
+      logger,
+      metrics: this.#metrics,
+      clock,
+      ledger: this.#ledger,
+    }
     const [models, campaigns] = [this.#models, this.#campaigns]
-    const [collectors, changes] = [this.#collectors, this.#changes]
-    const control = { ...shared, models, campaigns, collectors, changes, operatorUsername, instance }
+    const [collectors, twins, changes] = [this.#collectors, this.twins, this.#changes]
+    const control = { ...shared, models, campaigns, collectors, twins, changes, operatorUsername, instance }
     const collection = {
-      ...{ ...shared, collectors },
+      ...{ ...shared, collectors, twins },
       onChange: (profile: ProfileKey): void => changes.notify(toProfileChange(profile), ''),
     }
     const distribution = {
@@ -244,7 +266,9 @@ class Hub {
 
   #routes(): Routes {
     const { clock, kernels, idleMs = DEFAULT_IDLE_MS } = this.#options
-    const shared = { metrics: this.#metrics, idleMs }
+    const onTransfer = ({ nodeName }: ReviewedIdentity, bytes: number) =>
+      this.#ledger.addBytes(nodeName, bytes)
+    const shared = { metrics: this.#metrics, idleMs, onTransfer }
     const access = createBlobAccess(this.#models, this.#campaigns, this.#options.agentUsername)
     const blobs = new BlobServer({ ...shared, ...access, blobs: this.#blobs })
     const [campaigns, spares] = [this.#campaigns, this.#spares]

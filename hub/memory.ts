@@ -1,5 +1,5 @@
-// Divides the hub container's memory. Connections of agents, collectors and training pods come first. Compiler jobs get
-// the remainder, but at least a quarter of the limit.
+// Divides the hub container's memory. Connections of agents, collectors and training pods come first, with the twins.
+// Compiler jobs get the remainder, but at least a quarter of the limit.
 import { memoryLimit } from '#lib/process/memory.ts'
 
 const MIB = 1024 * 1024
@@ -13,12 +13,14 @@ const STEP_BYTES = 64 * MIB
 export class HubMemory {
   readonly #limitBytes: number
   #countConnections = (): number => 0
+  #measureTwins = (): number => 0
 
   constructor(limitBytes = memoryLimit()) {
     this.#limitBytes = limitBytes
   }
 
-  setExpected(countConnections: () => number): void {
+  setExpected(countConnections: () => number, measureTwins = (): number => 0): void {
+    this.#measureTwins = measureTwins
     this.#countConnections = countConnections
   }
 
@@ -27,7 +29,8 @@ export class HubMemory {
   }
 
   get bytesForJobs(): number {
-    const reserved = Math.floor((this.#countConnections() * CONNECTION_BYTES) / STEP_BYTES) * STEP_BYTES
+    const used = this.#countConnections() * CONNECTION_BYTES + this.#measureTwins()
+    const reserved = Math.floor(used / STEP_BYTES) * STEP_BYTES
     return Math.max(this.#sharedBytes - reserved, this.#limitBytes / 4)
   }
 

@@ -10,6 +10,8 @@ import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { registerCollectionMetrics } from '#hub/api/collection.ts'
 import { registerRoundExportMetrics } from '#hub/export/rounds/metrics.ts'
 import { startRetention } from '#hub/retention/retention.ts'
+import { createTwinsApiMetrics } from '#hub/twins/metrics.ts'
+import { registerTwinMetrics } from '#hub/twins/store/metrics.ts'
 import { Cache } from '#operator/kube/cache.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { registerObjectMetrics } from '#operator/metrics/object-metrics.ts'
@@ -35,6 +37,8 @@ async function listRegisteredMetrics(): Promise<string[]> {
   })
   hubMetrics(registry, () => new Map())
   registerCollectionMetrics(registry, {} as never)
+  createTwinsApiMetrics(registry)
+  registerTwinMetrics(registry, {} as never)
   registerRoundExportMetrics(registry, () => 0)
   const options = { directory: tmpdir(), registry, logger: pino({ enabled: false }) }
   await startRetention(options, { models: { all: () => [] } } as never)()

@@ -1,11 +1,13 @@
-// The gRPC Collection service: collectors stream the health of their sensors and actuators. The pod's token determines
-// the node and the namespace. A collector may report only on profiles in that namespace.
+// The gRPC Collection service: collectors stream their twins and the health of their sensors and actuators. The pod's
+// token determines the node and the namespace. A collector may report only on profiles in that namespace.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { Gauge, type Registry } from 'prom-client'
 import type {
   CollectionServer,
   CollectorReport,
   CollectorReportTaken,
+  DatasetReport,
+  TwinCredit,
 } from '#federation/wire/generated/tributary.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { CallContext } from '#federation/coordinator/server/grpc.ts'
@@ -14,9 +16,12 @@ import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { handleStream, type Listener } from '#federation/coordinator/server/streams.ts'
 import { validateCollectorReport } from '../fleet/collector-report.ts'
 import type { Collectors, ProfileKey } from '../fleet/collectors.ts'
+import { TwinStream, rejectTwins } from '../twins/store/stream.ts'
+import type { Twins } from '../twins/store/twins.ts'
 
 export interface CollectionContext extends CallContext {
   readonly collectors: Collectors
+  readonly twins: Twins
   readonly metrics: HubMetrics
   /** Called when a profile's state has changed enough to notify the operator. */
   readonly onChange: (profile: ProfileKey) => void
@@ -27,19 +32,26 @@ type Call = ServerDuplexStream<CollectorReport, CollectorReportTaken>
 export function createCollectionService(context: CollectionContext): CollectionServer {
   return {
     report: handleStream(context, (call: Call, identity) => {
-      const { namespace } = identity
-      return new CollectorStream(context, call, { namespace, node: requireNode(identity) })
+      const { namespace, podName } = identity
+      return new CollectorStream(context, call, { namespace, podName, node: requireNode(identity) })
     }),
   }
+}
+
+interface Sender {
+  readonly namespace: string
+  readonly node: string
+  readonly podName: string | undefined
 }
 
 class CollectorStream implements Listener<CollectorReport> {
   readonly #context: CollectionContext
   readonly #call: Call
-  readonly #from: { readonly namespace: string; readonly node: string }
+  readonly #from: Sender
   #profile: ProfileKey | undefined
+  #twins: TwinStream | undefined
 
-  constructor(context: CollectionContext, call: Call, from: { namespace: string; node: string }) {
+  constructor(context: CollectionContext, call: Call, from: Sender) {
     this.#context = context
     this.#call = call
     this.#from = from
@@ -47,6 +59,13 @@ class CollectorStream implements Listener<CollectorReport> {
   }
 
   receive(message: CollectorReport): Promise<void> {
+    if (!message.twins) this.#report(message)
+    else if (this.#twins) this.#twins.receive(message.twins)
+    else throw rejectTwins('was sent without a credit')
+    return Promise.resolve()
+  }
+
+  #report(message: CollectorReport): void {
     const report = validateCollectorReport(message)
     const { namespace, node } = this.#from
     const isFirst = this.#profile === undefined
@@ -58,10 +77,17 @@ class CollectorStream implements Listener<CollectorReport> {
     const hasChanged = this.#context.collectors.report(this.#profile, node, this, report)
     if (hasChanged) this.#context.onChange(this.#profile)
     if (isFirst) this.#call.write({})
-    return Promise.resolve()
+    if (report.reporting) this.#reportDatasets(this.#profile, report.reporting.datasets)
+  }
+
+  #reportDatasets(profile: ProfileKey, datasets: readonly DatasetReport[]): void {
+    const grant = (twins: TwinCredit): void => void this.#call.write({ twins })
+    this.#twins ??= new TwinStream(this.#context.twins, { ...this.#from, profile, grant }, datasets)
+    if (this.#twins.report(datasets)) this.#context.onChange(profile)
   }
 
   close(): void {
+    this.#twins?.close()
     this.#context.metrics.streams.dec({ service: 'Collection' })
     if (this.#profile && this.#context.collectors.disconnect(this.#profile, this.#from.node, this))
       this.#context.onChange(this.#profile)

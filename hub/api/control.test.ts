@@ -17,6 +17,7 @@ import { ChangeNotifier } from './change-notifier.ts'
 import { Collectors } from '../fleet/collectors.ts'
 import { createControlService } from './control.ts'
 import type { Models } from '../models/models.ts'
+import type { Twins } from '../twins/store/twins.ts'
 import { OPERATOR, operatorToken, reviewTestToken } from '../testing/fakes.ts'
 
 const blob = { digest: `sha256:${'0'.repeat(64)}`, size: 16 }
@@ -70,6 +71,8 @@ it("shows a publish error in the campaign's state until publishing succeeds", as
     ...{ identities: new Authenticator(reviewTestToken, clock), operatorUsername: OPERATOR, instance: 'a' },
     ...{ collectors: new Collectors(), changes: new ChangeNotifier(), logger: pino({ level: 'silent' }) },
     metrics: hubMetrics(new Registry(), () => new Map()),
+    twins: {} as Twins,
+    ledger: { nodes: new Map() },
   })
   const message = async (): Promise<string | undefined> =>
     (await invoke(control.getCampaign, { uid: CAMPAIGN })).current?.message

@@ -6,6 +6,8 @@ import {
   StateChanges,
   type CampaignState,
   type Change,
+  type CollectionRequest,
+  type CollectionState,
   type ControlServer,
   type Piece,
   type PlanTaken,
@@ -17,6 +19,9 @@ import {
 import { splitIntoPieces } from '#federation/wire/pieces.ts'
 import type { ChangeNotifier } from './change-notifier.ts'
 import type { Collectors, ProfileKey } from '../fleet/collectors.ts'
+import type { NodeLedger } from '../fleet/node-ledger.ts'
+import { validateTwinPlan } from '../twins/store/plan.ts'
+import type { Twins } from '../twins/store/twins.ts'
 import { StateSync } from './state-sync.ts'
 import { RequestError, toRequestError } from '#federation/coordinator/errors.ts'
 import {
@@ -48,6 +53,8 @@ export interface ControlContext extends CallContext {
   readonly models: Models
   readonly campaigns: Campaigns
   readonly collectors: Collectors
+  readonly ledger: Pick<NodeLedger, 'nodes'>
+  readonly twins: Twins
   readonly changes: ChangeNotifier
   readonly metrics: HubMetrics
   readonly operatorUsername: string
@@ -83,9 +90,8 @@ export function createControlService(context: ControlContext): ControlServer {
       await stateSync.applyPlan(readMessages(call))
       return {}
     }),
-    readCollection: forOperator(async ({ profile: uid, namespace }) =>
-      Promise.resolve(context.collectors.state({ namespace, uid })),
-    ),
+    readCollection: forOperator((request) => readCollection(context, request)),
+    applyTwinPlan: forOperator(async (plan) => context.twins.apply(validateTwinPlan(plan)).then(() => ({}))),
     applyModel: forOperator(async (plan) => {
       const model = await models.apply(validateModelPlan(plan))
       stateSync.forgetPlan(model)
@@ -116,6 +122,14 @@ export function createControlService(context: ControlContext): ControlServer {
     publishVersion: forOperator(async (request) => toModelVersion(await publishRound(context, request))),
     watch: serverStream(context, (call) => watch(context, call)),
   }
+}
+
+function readCollection(
+  { collectors, twins }: ControlContext,
+  request: CollectionRequest,
+): Promise<CollectionState> {
+  const key = { namespace: request.namespace, uid: request.profile }
+  return Promise.resolve({ ...collectors.state(key), twins: twins.getState(key) })
 }
 
 async function readRounds(campaigns: Campaigns, { uid, afterRound }: RoundsRequest): Promise<RoundsPage> {
@@ -161,6 +175,7 @@ async function watch(
   for (const model of context.models.all()) call.write(toModelChange(model))
   for (const campaign of context.campaigns.all()) call.write(toCampaignChange(campaign))
   for (const profile of context.collectors.profiles()) call.write(toProfileChange(profile))
+  for (const { plan } of context.twins.profiles) call.write(toProfileChange(plan))
 }
 
 export function toModelChange({ plan: { namespace, name, uid } }: Model): Change {
@@ -171,9 +186,9 @@ export function toCampaignChange({ plan: { namespace, name, uid } }: Campaign): 
   return { kind: Change_Kind.CAMPAIGN, namespace, name, uid }
 }
 
-/** The name is empty because collectors report only the profile's UID. */
-export function toProfileChange({ namespace, uid }: ProfileKey): Change {
-  return { kind: Change_Kind.PROFILE, namespace, name: '', uid }
+/** Only a profile with twins has a name here, because collectors report only its UID. */
+export function toProfileChange({ namespace, uid, name = '' }: ProfileKey & { name?: string }): Change {
+  return { kind: Change_Kind.PROFILE, namespace, name, uid }
 }
 
 /** Publishes a round. A failure is recorded in the campaign's state, which the operator reads before retrying. */

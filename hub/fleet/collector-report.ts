@@ -6,6 +6,7 @@ import { SkipCounts } from '#federation/wire/reports/data-report.ts'
 import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
 
 const MAX_SOURCES = 16
+const MAX_DATASETS = 32
 const MAX_MESSAGE_LENGTH = 512
 
 const count = z.int().min(0)
@@ -50,6 +51,13 @@ const Report = z.object({
       models: z
         .array(z.object({ ...commonFields, name: z.string().min(1).max(253), version: count }))
         .max(MAX_SOURCES),
+    })
+    .optional(),
+  reporting: z
+    .object({
+      datasets: z
+        .array(z.object({ ...commonFields, name: z.string().min(1).max(253), model: z.string().max(253) }))
+        .max(MAX_DATASETS),
     })
     .optional(),
 })
