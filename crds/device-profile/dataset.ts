@@ -4,7 +4,7 @@ import { CsvSettings } from './csv.ts'
 import { DataTime, GroupBy, LongForm } from './data-time.ts'
 import { DatasetLabels } from './dataset-labels.ts'
 import { ObjectName, Quantity } from '../common/kubernetes.ts'
-import { type Rule, patternString, rule, validations } from '../common/rules.ts'
+import { type Rule, patternString, rule, seconds, validations } from '../common/rules.ts'
 import { ShortName } from './sensors.ts'
 import { SqliteSettings } from './sqlite.ts'
 
@@ -76,12 +76,28 @@ const MissingValue = z
   .union([z.int(), z.string().max(64)])
   .meta({ 'x-kubernetes-int-or-string': true, maxLength: 64 })
 
+const Report = z
+  .object({
+    model: ObjectName.describe(
+      "EdgeModel in the same namespace, queried through the node's agent for each new row or window. It must declare inputs and be served on the profile's nodes.",
+    ),
+    intervalSeconds: seconds(1, 86_400)
+      .optional()
+      .describe(
+        'Minimum time between two updates of a twin, to save traffic. If unset, changes are sent at once.',
+      ),
+  })
+  .describe(
+    "Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor.",
+  )
+
 export const Dataset = z
   .object({
     name: ObjectName.describe('Name that FederatedRounds refer to.'),
     sensor: ShortName.optional().describe(
       'Sensor of this profile whose readings form the data set, reread in each round. Mutually exclusive with hostPath.',
     ),
+    report: Report.optional(),
     hostPath: z
       .string()
       .max(1024)
@@ -161,6 +177,9 @@ export const Dataset = z
           fieldPath: `.${field}`,
         }),
       ),
+      rule('!has(self.report) || has(self.sensor)', 'requires sensor: files have no devices to report on', {
+        fieldPath: '.report',
+      }),
       ...MEDIA_RULES,
       rule(`!has(self.sensor) || !${ALLOWS_TRAINERS}`, 'requires hostPath and cannot be used with sensor', {
         fieldPath: '.allowTrainers',

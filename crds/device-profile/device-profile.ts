@@ -7,6 +7,7 @@ import { rule, validations } from '../common/rules.ts'
 import { Link } from './link.ts'
 import { Microcontrollers } from './microcontrollers.ts'
 import { Sensors } from './sensors.ts'
+import { TwinsStatus, listReports } from './twins.ts'
 
 export const DeviceProfileSpec = z
   .object({
@@ -39,8 +40,10 @@ export const DeviceProfileSpec = z
 export type DeviceProfileSpec = z.output<typeof DeviceProfileSpec>
 
 /** The EdgeModels that a profile refers to. */
-export function listModelNames({ actuators = [], microcontrollers }: DeviceProfileSpec): string[] {
-  return [...actuators.map(({ model }) => model), ...(microcontrollers?.models ?? []).map(({ name }) => name)]
+export function listModelNames(spec: DeviceProfileSpec): string[] {
+  const { actuators = [], microcontrollers } = spec
+  const used = [...actuators, ...listReports(spec)].map(({ model }) => model)
+  return [...used, ...(microcontrollers?.models ?? []).map(({ name }) => name)]
 }
 
 const countsByReason = (what: string) =>
@@ -136,6 +139,7 @@ export const DeviceProfileStatus = z
     skipped: countsByReason('Dropped messages, readings and values'),
     guessed: countsByReason('Stored but uncertain readings and values, such as carried-forward ones'),
     ignored: countsByReason('Rows that actuators did not act on'),
+    twins: TwinsStatus.optional(),
     offeredVersions: z
       .array(
         z.object({

@@ -3,7 +3,7 @@
 export const PROFILE_REASONS = {
   NodesMatched: { conditions: ['Ready'] },
   NoNodesMatched: {
-    conditions: ['Ready', 'Collecting', 'ModelsOffered'],
+    conditions: ['Ready', 'Collecting', 'ModelsOffered', 'Reporting'],
     meaning: 'No node matches `nodeSelector`.',
   },
   SpecWarnings: {
@@ -12,22 +12,22 @@ export const PROFILE_REASONS = {
       'A sensor or actuator is valid but cannot work as written. The message names the fields, as `tributary check` does. The condition exists only while it is True.',
   },
   ModelNotFound: {
-    conditions: ['Collecting', 'ModelsOffered'],
+    conditions: ['Collecting', 'ModelsOffered', 'Reporting'],
     meaning:
-      'An actuator or `microcontrollers` names an EdgeModel that does not exist in the namespace. Create it.',
+      'An actuator, a `report` or `microcontrollers` names an EdgeModel that does not exist in the namespace. Create it.',
   },
   ModelMismatch: {
-    conditions: ['Collecting'],
+    conditions: ['Collecting', 'Reporting'],
     meaning:
-      "An actuator's EdgeModel has no `inputs`, needs columns or images that the sensor lacks, lacks a class that the actuator names, has no anomaly threshold yet, or rejects the inference requests.",
+      'The EdgeModel of an actuator or `report` has no `inputs`, needs columns or images that the sensor lacks, lacks a class that the actuator names, has no anomaly threshold yet, returns a mask or too many values, or rejects the inference requests.',
   },
   CollectorsFailing: {
-    conditions: ['Collecting', 'ModelsOffered'],
+    conditions: ['Collecting', 'ModelsOffered', 'Reporting'],
     meaning:
       'A collector pod is not running, or its sensor configuration is too large. The message gives the cause.',
   },
   CollectorsStarting: {
-    conditions: ['Collecting', 'ModelsOffered'],
+    conditions: ['Collecting', 'ModelsOffered', 'Reporting'],
     meaning:
       'Some collectors have not connected to the hub yet. If this persists, `kubectl describe` the DaemonSet in the message.',
   },
@@ -41,7 +41,7 @@ export const PROFILE_REASONS = {
       'The Secret of a `secretRef` is missing from the namespace, or empty. Create it; the collector resumes in a minute or two.',
   },
   MessagesRefused: {
-    conditions: ['Collecting'],
+    conditions: ['Collecting', 'Reporting'],
     meaning: 'Messages cannot be parsed as readings. The message names the sensor and the cause.',
   },
   ReadingsDropped: {
@@ -81,25 +81,26 @@ export const PROFILE_REASONS = {
       "A sensor's database on a node was corrupt. The collector quarantined the file and created a new one.",
   },
   AgentUnreachable: {
-    conditions: ['Collecting', 'ModelsOffered'],
+    conditions: ['Collecting', 'ModelsOffered', 'Reporting'],
     meaning:
       "A node's agent does not respond to the collector, has not loaded the model, rejects the collector's token, or has an untrusted certificate. Check the EdgeModel's `serving` and the values `agent.hostNetwork`, `agent.tokens` and `agent.tls`.",
   },
   HubUnreachable: {
-    conditions: ['Collecting', 'ModelsOffered'],
+    conditions: ['Collecting', 'ModelsOffered', 'Reporting'],
     meaning:
       'The hub does not respond: see [operations.md](../guides/operations.md). Collectors keep running.',
   },
   HubOutdated: {
-    conditions: ['Collecting', 'ModelsOffered'],
-    meaning: 'The hub is too old to receive collector reports. Upgrade it; collection is not affected.',
+    conditions: ['Collecting', 'ModelsOffered', 'Reporting'],
+    meaning:
+      'The hub is too old to receive collector reports or twins. Upgrade it; collection is not affected.',
   },
   DownloadsNotAllowed: {
     conditions: ['ModelsOffered'],
     meaning: 'The agents do not provide the model. Add it to the chart value `agent.tfliteDownloads`.',
   },
   ModelNotServed: {
-    conditions: ['ModelsOffered'],
+    conditions: ['ModelsOffered', 'Reporting'],
     meaning:
       "A node's agent has not loaded the model. Check the EdgeModel's `serving.nodeSelector` and its status.",
   },
@@ -113,6 +114,21 @@ export const PROFILE_REASONS = {
     meaning:
       'A collector cannot open `coapPort` or `httpPort`: the port is taken, or the node lacks `address`.',
   },
+  TwinsDropped: {
+    conditions: ['Reporting'],
+    meaning:
+      'The hub has dropped updates of twins in the last 10 minutes, because they were invalid or exceeded [its limits](../guides/reports.md#limits). `status.twins.dropped` counts them.',
+  },
+  NodesSilent: {
+    conditions: ['Reporting'],
+    meaning:
+      'The collectors of some nodes are not connected to the hub, so their twins are stale or missing.',
+  },
+  NoPredictions: {
+    conditions: ['Reporting'],
+    meaning: 'No device of a data set has a prediction: none has sent enough consecutive rows for a sample.',
+  },
+  Reporting: { conditions: ['Reporting'] },
   Collecting: { conditions: ['Collecting'] },
   ModelsOffered: { conditions: ['ModelsOffered'] },
 } as const

@@ -165,8 +165,7 @@ spec:
                             description: EdgeModel in the same namespace, queried through the node's agent for each new row or window. It
                               must declare inputs and be served on the profile's nodes.
                           intervalSeconds:
-                            description: Minimum time between two predictions sent for one device, to save traffic. If unset, each is sent
-                              at once.
+                            description: Minimum time between two updates of a twin, to save traffic. If unset, changes are sent at once.
                             type: integer
                             minimum: 1
                             maximum: 86400
@@ -1683,6 +1682,39 @@ spec:
                   additionalProperties:
                     type: integer
                     minimum: 0
+                twins:
+                  type: object
+                  properties:
+                    total:
+                      type: integer
+                      minimum: 0
+                      description: "Twins on the hub: one for each device, data set and node."
+                    stale:
+                      type: integer
+                      minimum: 0
+                      description: Those of them whose node is not connected.
+                    predicted:
+                      type: integer
+                      minimum: 0
+                      description: Those of them that have a prediction.
+                    silentNodes:
+                      type: integer
+                      minimum: 0
+                      description: Nodes that should report but are not connected. Their twins are stale or missing.
+                    dropped:
+                      maxProperties: 64
+                      description: Updates that the hub has dropped since it started, by reason. Updated at least whenever a count
+                        doubles.
+                      type: object
+                      additionalProperties:
+                        type: integer
+                        minimum: 0
+                  required:
+                    - total
+                    - stale
+                    - predicted
+                    - silentNodes
+                  description: The twins of the data sets with report.
                 offeredVersions:
                   description: Versions that the connected collectors announce to microcontrollers.
                   maxItems: 50

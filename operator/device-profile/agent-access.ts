@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { listModelNames } from '#crds/device-profile/device-profile.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import { secrets } from '#operator/kube/resources.ts'
@@ -21,7 +22,7 @@ export interface AgentProtection {
 
 /** Sensors do not call the agent. */
 export const callsAgent = ({ spec }: Pick<DeviceProfileResource, 'spec'>): boolean =>
-  !!spec.actuators?.length || !!spec.microcontrollers
+  listModelNames(spec).length > 0
 
 /** The operator does not watch Secrets, so it reapplies the copy at this interval to undo edits and deletions. */
 const REAPPLY_MS = 5 * 60_000

@@ -1,4 +1,5 @@
 // Computes the Collecting condition: whether a profile's sensors deliver readings and, if not, why.
+import type { Sensor } from '#crds/device-profile/sensors.ts'
 import type { Reason } from '#crds/reasons.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
@@ -7,7 +8,7 @@ import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
 import { toleratesNode } from './collector-pods.ts'
 import { findSensor, findConfigError, buildCollectorConfig } from './collector-config.ts'
 import { findClassProblem, findInputKindProblem } from './model-outputs.ts'
-import type { Models } from './collector-config.ts'
+import type { Models, ModelUse } from './collector-config.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectionView } from './observe.ts'
 
@@ -82,28 +83,41 @@ const explainNoInputs = ({ isWeightsOnly }: { isWeightsOnly?: boolean }): string
     ? 'is a safetensors file, which agents store but do not serve: use an ONNX model'
     : 'has no inputs'
 
-function checkActuators({ namespace, spec }: DeviceProfile, models: Models): ConditionState | undefined {
-  for (const actuator of spec.actuators ?? []) {
-    const { name, model } = actuator
-    const found = models.get(model)
-    if (!found) {
-      const message = `actuator ${name}: EdgeModel ${model} not found in namespace ${namespace}`
-      return falseVerdict('ModelNotFound', message)
-    }
-    const [input] = found.inputs ?? []
-    if (!input)
-      return falseVerdict('ModelMismatch', `actuator ${name}: EdgeModel ${model} ${explainNoInputs(found)}`)
-    const sensor = findSensor(actuator, spec)
-    const problem = findInputKindProblem(actuator, found, sensor) ?? findClassProblem(actuator, found)
-    if (problem !== undefined) return falseVerdict('ModelMismatch', `actuator ${name}: ${problem}`)
-    const known = new Set(sensor?.properties?.map((property) => property.name))
-    const missing = (input.columns ?? []).map((column) => column.name).filter((column) => !known.has(column))
-    if (missing.length > 0) {
-      const message = `actuator ${name}: EdgeModel ${model} needs ${formatList(missing)}, which sensor ${sensor?.name ?? ''} does not provide`
-      return falseVerdict('ModelMismatch', message)
-    }
-  }
-  return undefined
+function checkActuators(profile: DeviceProfile, models: Models): ConditionState | undefined {
+  return profile.spec.actuators
+    ?.map((actuator) => checkModelUse(profile, models, { ...actuator, user: `actuator ${actuator.name}` }))
+    .find((failure) => failure !== undefined)
+}
+
+/** Checks that the model of an actuator or a report exists and fits its sensor. */
+export function checkModelUse(
+  { namespace, spec }: DeviceProfile,
+  models: Models,
+  use: ModelUse & { readonly user: string },
+): ConditionState | undefined {
+  const { user, model } = use
+  const found = models.get(model)
+  if (!found)
+    return falseVerdict('ModelNotFound', `${user}: EdgeModel ${model} not found in namespace ${namespace}`)
+  const [input] = found.inputs ?? []
+  if (!input) return falseVerdict('ModelMismatch', `${user}: EdgeModel ${model} ${explainNoInputs(found)}`)
+  const sensor = findSensor(use, spec)
+  const problem =
+    findInputKindProblem(use, found, sensor) ??
+    findClassProblem(use, found) ??
+    findMissingColumns(model, input.columns ?? [], sensor)
+  return problem === undefined ? undefined : falseVerdict('ModelMismatch', `${user}: ${problem}`)
+}
+
+function findMissingColumns(
+  model: string,
+  columns: readonly { name: string }[],
+  sensor: Sensor | undefined,
+): string | undefined {
+  const known = new Set(sensor?.properties?.map(({ name }) => name))
+  const missing = columns.map(({ name }) => name).filter((column) => !known.has(column))
+  if (missing.length === 0) return undefined
+  return `EdgeModel ${model} needs ${formatList(missing)}, which sensor ${sensor?.name ?? ''} does not provide`
 }
 
 /** Ignores nodes that are not Ready, because pods are not expected to run there. */

@@ -1,9 +1,11 @@
-// Builds the sensor and actuator configuration that collectors read from TRIBUTARY_COLLECTION.
+// Builds the configuration of sensors, actuators and reports that collectors read from TRIBUTARY_COLLECTION.
 import type { Actuator } from '#crds/device-profile/actuators.ts'
 import { findClassProblem, findInputKindProblem, getOutputKind } from './model-outputs.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { type Sensor, isCamera } from '#crds/device-profile/sensors.ts'
+import { resolveLink } from '#crds/device-profile/link.ts'
+import { listReports } from '#crds/device-profile/twins.ts'
 import type { DeviceProfile } from '../runtime/types.ts'
 import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
@@ -11,8 +13,14 @@ import type { AgentProtection } from './agent-access.ts'
 /** EdgeModels in the profile's namespace, by name. */
 export type Models = ReadonlyMap<
   string,
-  Pick<EdgeModelSpec, 'inputs' | 'outputs'> & { isWeightsOnly?: boolean }
+  Pick<EdgeModelSpec, 'inputs' | 'outputs' | 'serving'> & { isWeightsOnly?: boolean }
 >
+
+/** An actuator or a report. */
+export type ModelUse = Pick<Actuator, 'model' | 'dataset' | 'switchOn' | 'switchOff'>
+
+/** Twins may use this share of a declared link. The rest is for rounds and models. */
+const TWINS_LINK_SHARE = 0.1
 
 /** Linux fails to start a process if a single environment variable exceeds 128 KiB. */
 const MAX_CONFIG_BYTES = 130_000
@@ -59,15 +67,44 @@ export function buildCollectorConfig(
       ...toConnectionConfig({ mqtt }),
     })),
   }
-  return JSON.stringify({ sensors: sensors.map(toSensorConfig), actuators: actuatorConfigs, agent, offers })
+  const reporting = toReportingConfig({ namespace, spec }, models)
+  return JSON.stringify({
+    sensors: sensors.map(toSensorConfig),
+    actuators: actuatorConfigs,
+    agent,
+    offers,
+    reporting,
+  })
+}
+
+function toReportingConfig(
+  { namespace, spec }: Pick<DeviceProfile, 'namespace' | 'spec'>,
+  models: Models,
+): object | undefined {
+  const reports = listReports(spec).map((report) => ({
+    dataset: report.dataset,
+    ...toModelConfig(report, {
+      namespace,
+      sensor: findSensor(report, spec),
+      model: models.get(report.model),
+    }),
+    // An actuator that sends events has no state.
+    actuators: spec.actuators
+      ?.filter(({ dataset, switchOn, setPoint }) => dataset === report.dataset && (switchOn ?? setPoint))
+      .map(({ name }) => name),
+    intervalSeconds: report.intervalSeconds,
+  }))
+  if (reports.length === 0) return undefined
+  const share = resolveLink(spec.link).upBytesPerSecond * TWINS_LINK_SHARE
+  return { reports, bytesPerSecond: Number.isFinite(share) ? Math.floor(share) : undefined }
 }
 
 export const needsCollectors = ({ spec }: Pick<DeviceProfile, 'spec'>): boolean =>
   !!spec.sensors?.length || !!spec.microcontrollers
 
-/** Finds the sensor whose readings are the actuator's model input. */
+/** Finds the sensor whose readings are the model's input. */
 export function findSensor(
-  { dataset }: Actuator,
+  { dataset }: ModelUse,
   { sensors, datasets }: Pick<DeviceProfile['spec'], 'sensors' | 'datasets'>,
 ): Sensor | undefined {
   const { sensor } = datasets.find(({ name }) => name === dataset) ?? {}
@@ -88,25 +125,31 @@ function toSensorConfig(sensor: Sensor): object {
   }
 }
 
-interface ActuatorContext {
+interface ModelContext {
   readonly namespace: string
   readonly sensor: Sensor | undefined
   readonly model: Pick<EdgeModelSpec, 'inputs' | 'outputs'> | undefined
 }
 
-function toActuatorConfig(actuator: Actuator, { namespace, sensor, model }: ActuatorContext): object {
-  const { name, mqtt, opcua, switchOn, switchOff, setPoint, holdSeconds, repeatSeconds, failSafe } = actuator
+function toModelConfig(use: ModelUse, { namespace, sensor, model }: ModelContext): object {
   const [input] = model?.inputs ?? []
-  // Without an input, the actuator makes no predictions and its fail-safe triggers.
-  const problem = findClassProblem(actuator, model) ?? findInputKindProblem(actuator, model, sensor)
+  // Without an input, there are no predictions, and an actuator's fail-safe triggers.
+  const problem = findClassProblem(use, model) ?? findInputKindProblem(use, model, sensor)
   const isUsable = input !== undefined && problem === undefined
   return {
-    name,
-    ...toConnectionConfig({ mqtt, opcua }),
-    model: `${namespace}.${actuator.model}`,
+    model: `${namespace}.${use.model}`,
     sensor: sensor?.name,
     input: isUsable ? toInputConfig(input, sensor?.stepSeconds) : undefined,
     output: getOutputKind(model),
+  }
+}
+
+function toActuatorConfig(actuator: Actuator, context: ModelContext): object {
+  const { name, mqtt, opcua, switchOn, switchOff, setPoint, holdSeconds, repeatSeconds, failSafe } = actuator
+  return {
+    name,
+    ...toConnectionConfig({ mqtt, opcua }),
+    ...toModelConfig(actuator, context),
     on: switchOn && { level: switchOn.atLeast, class: switchOn.class, payload: switchOn.payload },
     off: switchOff && { level: switchOff.below, class: switchOff.class, payload: switchOff.payload },
     setPoint,

@@ -1,6 +1,8 @@
 // Decides a DeviceProfile's status and which collector DaemonSet it needs. Pure.
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
+import { listReports } from '#crds/device-profile/twins.ts'
 import { profileWarnings } from '#crds/device-profile/warnings.ts'
+import type { TwinPlan } from '#federation/wire/generated/tributary.ts'
 import { buildCommonStatus, type ConditionInput, type ConditionState } from '../runtime/conditions.ts'
 import type { StatusEvent } from '../runtime/status-events.ts'
 import { conditionEvents } from '../runtime/status-events.ts'
@@ -16,11 +18,14 @@ import { buildCollectorStatus, buildOfflineStatus } from './collector-status.ts'
 import { buildDaemonSet } from './daemon-set.ts'
 import type { CollectionView, Observation } from './observe.ts'
 import { buildOffersStatus, evaluateOffers } from './offers-condition.ts'
+import { buildTwinsStatus, evaluateReporting } from './reporting-condition.ts'
+import { planTwins } from './twin-plan.ts'
 
 export type Action =
   | { kind: 'apply'; desired: Applied<DaemonSet> }
   | { kind: 'delete'; name: string; uid: string | undefined }
   | { kind: 'syncAgentAccess' }
+  | { kind: 'applyTwinPlan'; plan: TwinPlan }
 
 export interface Decision {
   status: DeviceProfileStatus
@@ -39,6 +44,7 @@ export function decide(observed: Observation): Decision {
   if (desired) conditions.push(...buildCollectorConditions(profile, matching, desired))
   conditions.push(...buildWarningConditions(profile))
   const isProtected = observed.collection?.settings.agentProtection !== undefined
+  const plan = planTwins(profile, matching, observed.collection)
   return {
     status: {
       ...buildCommonStatus(profile, conditions, now),
@@ -50,9 +56,14 @@ export function decide(observed: Observation): Decision {
             ...buildOffersStatus(profile, desired),
           }
         : buildOfflineStatus(matching)),
+      ...buildTwinsStatus(profile, observed.collection),
     },
     // Sync the Secret first, so that new pods start with it.
-    actions: isProtected ? [{ kind: 'syncAgentAccess' }, ...planActions(observed)] : planActions(observed),
+    actions: [
+      ...(isProtected ? [{ kind: 'syncAgentAccess' } as const] : []),
+      ...(plan ? [{ kind: 'applyTwinPlan', plan } as const] : []),
+      ...planActions(observed),
+    ],
     ...(isProtected && callsAgent(profile) && { requeueAfterMs: ROTATION_POLL_MS }),
   }
 }
@@ -65,6 +76,9 @@ function buildCollectorConditions(
   const { sensors, microcontrollers } = profile.spec
   return [
     sensors?.length ? [{ type: 'Collecting', ...evaluateCollecting(profile, nodes, collection) }] : [],
+    listReports(profile.spec).length > 0
+      ? [{ type: 'Reporting', ...evaluateReporting(profile, nodes, collection) }]
+      : [],
     microcontrollers ? [{ type: 'ModelsOffered', ...evaluateOffers(profile, nodes, collection) }] : [],
   ].flat()
 }
@@ -111,9 +125,9 @@ export function deriveEvents(
   after: DeviceProfileStatus,
 ): StatusEvent[] {
   const rules = {
-    warnWhenFalse: ['Ready', 'Collecting', 'ModelsOffered'],
+    warnWhenFalse: ['Ready', 'Collecting', 'Reporting', 'ModelsOffered'],
     warnWhenTrue: ['Misconfigured'],
-    normalWhenTrue: ['Collecting', 'ModelsOffered'],
+    normalWhenTrue: ['Collecting', 'Reporting', 'ModelsOffered'],
   }
   return conditionEvents(before?.conditions, after.conditions, rules)
 }

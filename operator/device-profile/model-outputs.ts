@@ -1,4 +1,4 @@
-// Derives from an EdgeModel whether an actuator can use it, and what its predictions mean. Pure.
+// Derives from an EdgeModel whether an actuator or a report can use it, and what its predictions mean. Pure.
 import type { Actuator } from '#crds/device-profile/actuators.ts'
 import { type Sensor, isCamera } from '#crds/device-profile/sensors.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
@@ -14,7 +14,10 @@ export function getOutputKind(model: Model): 'Anomaly' | 'Forecast' | undefined 
 }
 
 /** Describes the first class that the actuator switches on but the model never predicts. */
-export function findClassProblem(actuator: Actuator, model: Model): string | undefined {
+export function findClassProblem(
+  actuator: Pick<Actuator, 'model' | 'switchOn' | 'switchOff'>,
+  model: Model,
+): string | undefined {
   const classes = listClasses(model)
   for (const field of ['switchOn', 'switchOff'] as const) {
     const wanted = actuator[field]?.class
@@ -31,7 +34,7 @@ export function findClassProblem(actuator: Actuator, model: Model): string | und
 
 /** A camera needs a model with an image input, and any other sensor a model with columns. */
 export function findInputKindProblem(
-  actuator: Actuator,
+  use: Pick<Actuator, 'model'>,
   model: Pick<EdgeModelSpec, 'inputs'> | undefined,
   sensor: Sensor | undefined,
 ): string | undefined {
@@ -40,7 +43,7 @@ export function findInputKindProblem(
   const takes = input.image ? 'images' : input.audio ? 'audio' : 'columns'
   const delivers = isCamera(sensor) ? 'images' : 'columns'
   if (takes === delivers) return undefined
-  return `EdgeModel ${actuator.model} takes ${takes}, but sensor ${sensor.name} delivers ${delivers}`
+  return `EdgeModel ${use.model} takes ${takes}, but sensor ${sensor.name} delivers ${delivers}`
 }
 
 function listClasses(model: Model): readonly string[] {

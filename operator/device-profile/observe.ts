@@ -23,7 +23,7 @@ export interface Sources {
   /** Includes collector pods that are not running. */
   pods: ReadonlyCache<Pod>
   daemonSets: ReadonlyCache<DaemonSet>
-  hub: Pick<HubClient, 'readCollection'>
+  hub: Pick<HubClient, 'readCollection' | 'applyTwinPlan'>
   now: () => number
 }
 
@@ -41,7 +41,7 @@ export interface CollectionView {
   daemonSet: DaemonSet | undefined
   /** Collector pods that are not running. */
   pods: readonly PodView[]
-  /** Collector reports. Absent if the profile needs no collectors. An older hub returns an undefined state. */
+  /** Collector reports. Absent if the profile has neither collectors nor twins. An older hub returns an undefined state. */
   hub?: HubResult<CollectionState | undefined> | undefined
 }
 
@@ -75,8 +75,9 @@ async function observeCollection(
     ),
     daemonSet: daemonSets.get({ namespace, name: getDaemonSetName(profile) }),
     pods: pods.list(isCollectorOf(profile)).map(toPodView),
-    hub: needsCollectors(profile)
-      ? await tryHubCall(() => hub.readCollection({ profile: uid, namespace }))
-      : undefined,
+    hub:
+      needsCollectors(profile) || profile.status?.twins
+        ? await tryHubCall(() => hub.readCollection({ profile: uid, namespace }))
+        : undefined,
   }
 }

@@ -29,11 +29,15 @@ export function deviceProfileReconciler(
     subject: (observed) => observed.profile,
     decide,
     transitions: deriveEvents,
-    // Collectors must still be deployed if a quota rejects the Secret.
-    isOptional: ({ kind }) => kind === 'syncAgentAccess',
+    // Collectors must still be deployed if a quota rejects the Secret, or the hub is down.
+    isOptional: ({ kind }) => kind === 'syncAgentAccess' || kind === 'applyTwinPlan',
     act: async (action, { profile: { namespace }, collection }) => {
       if (action.kind === 'syncAgentAccess') {
         await access?.sync(namespace)
+        return
+      }
+      if (action.kind === 'applyTwinPlan') {
+        await sources.hub.applyTwinPlan(action.plan)
         return
       }
       if (action.kind === 'apply') {

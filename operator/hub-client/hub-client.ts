@@ -17,6 +17,7 @@ import type {
   ModelVersion,
   PlanningState,
   PublishRequest,
+  TwinPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { HubRpc, type CallOptions } from './rpc.ts'
 import { StateCache } from './state-cache.ts'
@@ -48,6 +49,8 @@ export interface HubClient {
   publishVersion(request: PublishRequest): Promise<ModelVersion>
   /** Returns the state of a DeviceProfile's collectors, or undefined if the hub's release predates collectors. */
   readCollection(request: CollectionRequest): Promise<CollectionState | undefined>
+  /** Does nothing if the hub's release predates twins. */
+  applyTwinPlan(plan: TwinPlan): Promise<void>
   /** Delivers notifications until the signal aborts. Reconnects with backoff. */
   watch(listener: HubListener, signal: AbortSignal): Promise<void>
   close(): void
@@ -111,6 +114,7 @@ export function createControlClient(options: HubClientOptions, now: () => number
     },
     publishVersion: (request) => rpc.call((hub, ...rest) => hub.publishVersion(request, ...rest)),
     readCollection: (request) => rpc.readCollection(request),
+    applyTwinPlan: (plan) => rpc.applyTwinPlan(plan),
     watch: (listener, signal) => watchWithRetry(reconnect, { listener, signal, options }),
     close: () => {
       client.close()

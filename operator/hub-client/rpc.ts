@@ -12,6 +12,7 @@ import {
   type RoundsPage,
   type RoundsRequest,
   type StateRequest,
+  type TwinPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { joinPieces, splitIntoPieces } from '#federation/wire/pieces.ts'
 
@@ -75,6 +76,13 @@ export class HubRpc {
     return withFallback<CollectionState | undefined>(
       () => this.call((client, ...rest) => client.readCollection(request, ...rest)),
       () => Promise.resolve(undefined),
+    )
+  }
+
+  async applyTwinPlan(plan: TwinPlan): Promise<void> {
+    await withFallback<unknown>(
+      () => this.call((client, ...rest) => client.applyTwinPlan(plan, ...rest)),
+      () => Promise.resolve(),
     )
   }
 

@@ -1,14 +1,14 @@
-// Cleans up campaigns, models and pods whose custom resource is gone, after a forced finalizer removal or a cluster
-// restore. Confirms with the API server first, because the cache may be stale.
+// Cleans up campaigns, models, twins and pods whose custom resource is gone, after a forced finalizer removal or a
+// cluster restore. Confirms with the API server first, because the cache may be stale.
 import { LABELS } from '#crds/common/names.ts'
-import type { Change } from '#federation/wire/generated/tributary.ts'
+import { type Change, TwinPlan } from '#federation/wire/generated/tributary.ts'
 import type { DeletedCampaigns } from './deleted-campaigns.ts'
 import type { HubClient } from '../hub-client/hub-client.ts'
 import type { KubeClient } from '../kube/api.ts'
 import type { ReconcileResult } from '../kube/controller.ts'
 import { pods } from '../kube/resources.ts'
 import type { Key, Logger } from '../kube/types.ts'
-import { edgeModels, federatedRounds } from './custom-resources.ts'
+import { deviceProfiles, edgeModels, federatedRounds } from './custom-resources.ts'
 
 export interface OrphanContext {
   client: KubeClient
@@ -21,7 +21,7 @@ export interface OrphanContext {
 
 type Orphan = Pick<Change, 'namespace' | 'name' | 'uid'>
 
-const HANDLERS = { campaign: dropCampaign, model: reportModel, pods: deletePods }
+const HANDLERS = { campaign: dropCampaign, model: reportModel, pods: deletePods, profile: dropTwins }
 type OrphanKind = keyof typeof HANDLERS
 
 /** Work queue key. Kubernetes names cannot contain a slash. */
@@ -69,4 +69,10 @@ async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Or
 async function reportModel({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
   const found = await client.get(edgeModels, { namespace, name })
   if (found?.metadata.uid !== uid) await hub.orphanModel(uid)
+}
+
+/** A DeviceProfile has no finalizer, so this also follows an ordinary deletion. */
+async function dropTwins({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
+  const found = await client.get(deviceProfiles, { namespace, name })
+  if (found?.metadata.uid !== uid) await hub.applyTwinPlan(TwinPlan.create({ namespace, name, uid }))
 }

@@ -14,7 +14,7 @@ import type { Node, Pod } from '../kube/resources.ts'
 import { toKey } from '../kube/types.ts'
 import type { KubeObject, ObjectRef } from '../kube/types.ts'
 import { orphanKey } from './orphans.ts'
-import type { CustomResource, FederatedRoundResource } from './custom-resources.ts'
+import type { CustomResource, DeviceProfileResource, FederatedRoundResource } from './custom-resources.ts'
 import { matchesSelector } from './selector.ts'
 import { hasEnded } from './views.ts'
 
@@ -55,6 +55,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
     }),
     caches.profiles.subscribe((change) => {
       queues.profiles.addAfter(change.key, affectsOthers(change) ? 0 : BATCH_DELAY_MS)
+      checkTwins(queues, change)
       const { namespace, name } = change.object.metadata
       if (affectsOthers(change))
         wakeCampaigns(
@@ -85,6 +86,10 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
   return () => {
     for (const unsubscribe of subscriptions) unsubscribe()
   }
+}
+
+function checkTwins(queues: Queues, { type, object }: Change<DeviceProfileResource>): void {
+  if (type === 'deleted' && object.status?.twins) queues.orphans.add(orphanKey('profile', object.metadata))
 }
 
 function wakeOnPod(caches: Caches, queues: Queues, { type, object }: Change<Pod>): void {
@@ -164,9 +169,12 @@ function wakeNameConflicts({ models }: Caches, queues: Queues, changed: ObjectRe
 function wakeProfile(
   { profiles }: Caches,
   queues: Queues,
-  { namespace, uid }: { namespace?: string | undefined; uid: string | undefined },
+  { namespace, name = '', uid }: { namespace?: string | undefined; name?: string; uid: string | undefined },
 ): void {
   if (uid === undefined) return
+  // The hub names only a profile of which it has twins.
+  if (name !== '' && profiles.get({ namespace, name })?.metadata.uid !== uid)
+    queues.orphans.add(orphanKey('profile', { namespace, name, uid }))
   for (const { metadata } of profiles.values())
     if (metadata.uid === uid && metadata.namespace === namespace)
       queues.profiles.addAfter(toKey(metadata), BATCH_DELAY_MS)

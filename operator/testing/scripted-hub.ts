@@ -167,6 +167,10 @@ export class ScriptedHub implements HubClient {
     return this.#respond(() => this.#collections.get(profile) ?? CollectionState.fromPartial({}))
   }
 
+  applyTwinPlan(): Promise<void> {
+    return this.#respond(() => undefined)
+  }
+
   watch(listener: HubListener, signal: AbortSignal): Promise<void> {
     this.#listener = listener
     this.#notifyAll()

@@ -10,6 +10,8 @@ import { validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { Campaigns } from '#hub/campaigns/campaigns.ts'
 import { buildCampaignState, unknownCampaign } from '#hub/campaigns/campaign-state.ts'
+import { buildPlanningState } from '#hub/campaigns/planning/planning-state.ts'
+import { NodeLedger } from '#hub/fleet/node-ledger.ts'
 import { HubStages } from '#hub/campaigns/hub-stages.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
@@ -21,6 +23,7 @@ import type { HubClient } from '#operator/hub-client/hub-client.ts'
 export interface SimulatedHub {
   readonly client: HubClient
   readonly blobs: BlobStore
+  readonly ledger: NodeLedger
   /** Returns undefined until the operator has applied the campaign. */
   campaign(): Campaign | undefined
   /** Lets the hub process all pending campaign changes, and resolves when it is idle. */
@@ -64,16 +67,21 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   const stages = gateStages(root, gate)
   const campaigns = new Campaigns(join(directory, 'hub'), { ...shared, stages, sweep }, () => undefined)
   await campaigns.load()
+  const ledger = new NodeLedger({ directory: join(directory, 'hub'), clock, logger })
   return {
     blobs,
-    client: createHubClient(campaigns),
+    ledger,
+    client: createHubClient(campaigns, ledger),
     campaign: () => campaigns.get(uid),
     settle: async () => {
       gate.open()
       await campaigns.settle(uid)
       gate.close()
     },
-    close: () => campaigns.stop(),
+    close: async () => {
+      await campaigns.stop()
+      await ledger.stop()
+    },
   }
 }
 
@@ -90,7 +98,7 @@ function gateStages(stages: HubStages, gate: Latch): Stages {
   }
 }
 
-function createHubClient(campaigns: Campaigns): HubClient {
+function createHubClient(campaigns: Campaigns, ledger: NodeLedger): HubClient {
   const noModels = (): Promise<never> => Promise.reject(new Error('simulations have no model registry'))
   let published: { readonly round: number; readonly version: number } | undefined
   return {
@@ -110,11 +118,13 @@ function createHubClient(campaigns: Campaigns): HubClient {
       const campaign = campaigns.get(uid)
       return Promise.resolve(campaign ? buildCampaignState(campaign, published) : unknownCampaign(uid))
     },
+    getPlanning: (uid) => Promise.resolve(buildPlanningState(ledger, campaigns.get(uid))),
     getCompletion: () => Promise.resolve(undefined),
     readRounds: (uid, afterRound) => campaigns.readRounds(uid, afterRound, 1000),
     deleteCampaign: (uid) => campaigns.delete(uid),
     // Virtual devices read files and have no collectors.
     readCollection: () => Promise.resolve(undefined),
+    applyTwinPlan: () => Promise.resolve(),
     watch: () => Promise.resolve(),
     close: () => undefined,
   }

@@ -94,6 +94,10 @@ export class FaultyHubClient implements HubClient {
     return this.#call('getPlanning', '', () => this.#options.hub.getPlanning())
   }
 
+  applyTwinPlan(): Promise<void> {
+    return this.#call('applyTwinPlan', '', () => this.#options.hub.applyTwinPlan())
+  }
+
   readCollection(request: CollectionRequest): Promise<CollectionState | undefined> {
     return this.#call('readCollection', '', () => this.#options.hub.readCollection(request))
   }

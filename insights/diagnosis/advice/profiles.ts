@@ -24,14 +24,23 @@ export const PROFILE_ADVICE: AdviceTable<keyof typeof REASONS.DeviceProfile> = {
   ),
   ModelNotFound: critical(
     'The profile names an EdgeModel that does not exist in this namespace.',
-    'Create it, or correct spec.actuators or spec.microcontrollers.',
+    'Create it, or correct spec.actuators, spec.microcontrollers or the report in spec.datasets.',
     'kubectl get em -n {namespace}',
   ),
-  ModelMismatch: critical(
-    'An actuator gets no predictions, because its model does not fit the sensor.',
-    "Make spec.actuators and spec.sensors agree with the EdgeModel's spec.inputs and spec.outputs.",
-    EDIT,
-  ),
+  ModelMismatch: {
+    ...critical(
+      'An actuator gets no predictions, because its model does not fit the sensor.',
+      "Make spec.actuators and spec.sensors agree with the EdgeModel's spec.inputs and spec.outputs.",
+      EDIT,
+    ),
+    byCondition: {
+      Reporting: warning(
+        'Twins get no predictions, because their model does not fit the sensor or a twin.',
+        "Follow the message, and compare spec.sensors with the EdgeModel's spec.inputs and spec.outputs.",
+        EDIT,
+      ),
+    },
+  },
   CollectorsFailing: critical(
     'Collector pods are not running.',
     'Read their events.',
@@ -104,11 +113,20 @@ export const PROFILE_ADVICE: AdviceTable<keyof typeof REASONS.DeviceProfile> = {
     'The agents do not provide the model to microcontrollers.',
     "Add the model to the chart's agent.tfliteDownloads.",
   ),
-  ModelNotServed: warning(
-    "A node's agent has not loaded the model that microcontrollers should get.",
-    "Check the EdgeModel's spec.serving.nodeSelector.",
-    WHY_MODEL,
-  ),
+  ModelNotServed: {
+    ...warning(
+      "A node's agent has not loaded the model that microcontrollers should get.",
+      "Check the EdgeModel's spec.serving.nodeSelector.",
+      WHY_MODEL,
+    ),
+    byCondition: {
+      Reporting: warning(
+        'Twins get no predictions on nodes that do not serve their model.',
+        "Make the EdgeModel's spec.serving.nodeSelector select all nodes of the profile.",
+        'kubectl get em -n {namespace}',
+      ),
+    },
+  },
   NoTfliteForm: warning(
     'The served version has no .tflite form that microcontrollers can get.',
     'Publish a version from a .tflite source of at most 16 MiB.',
@@ -119,7 +137,23 @@ export const PROFILE_ADVICE: AdviceTable<keyof typeof REASONS.DeviceProfile> = {
     'Change coapPort, httpPort or address in spec.microcontrollers.',
     EDIT,
   ),
+  TwinsDropped: warning(
+    'The hub drops updates of twins, so applications miss devices or see old predictions.',
+    'Follow the message; status.twins.dropped has the counts.',
+    DESCRIBE_PROFILE,
+  ),
+  NodesSilent: warning(
+    'Some nodes send no twins, so applications see their devices as stale, or not at all.',
+    'Check power and network of the nodes that the message names. If a node is gone for good, delete it.',
+    `kubectl get pods ${COLLECTORS} -o wide`,
+  ),
+  NoPredictions: warning(
+    'A data set with report has no predictions, because no device has sent a complete sample.',
+    "Check that the devices send readings, without gaps longer than the model's window allows.",
+    COLLECTOR_LOGS,
+  ),
   NodesMatched: null,
+  Reporting: null,
   Collecting: null,
   ModelsOffered: null,
 }

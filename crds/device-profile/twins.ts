@@ -1,0 +1,30 @@
+// The data sets of a DeviceProfile that report predictions, and the status of the resulting twins.
+import { z } from 'zod'
+import type { Dataset } from './dataset.ts'
+
+export interface ReportedDataset extends NonNullable<Dataset['report']> {
+  readonly dataset: string
+}
+
+export function listReports({ datasets }: { readonly datasets: readonly Dataset[] }): ReportedDataset[] {
+  return datasets.flatMap(({ name, report }) => (report ? [{ dataset: name, ...report }] : []))
+}
+
+const count = (description: string) => z.int().min(0).describe(description)
+
+export const TwinsStatus = z
+  .object({
+    total: count('Twins on the hub: one for each device, data set and node.'),
+    stale: count('Those of them whose node is not connected.'),
+    predicted: count('Those of them that have a prediction.'),
+    silentNodes: count('Nodes that should report but are not connected. Their twins are stale or missing.'),
+    dropped: z
+      .record(z.string().max(63), z.int().min(0))
+      .optional()
+      .meta({ maxProperties: 64 })
+      .describe(
+        'Updates that the hub has dropped since it started, by reason. Updated at least whenever a count doubles.',
+      ),
+  })
+  .describe('The twins of the data sets with report.')
+export type TwinsStatus = z.output<typeof TwinsStatus>
