@@ -1,0 +1,98 @@
+// Plans each campaign of a folder. A campaign whose model is missing or unusable does not hide the others.
+import type { ModelSize } from '#crds/estimate/bytes.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { getTaskType } from '#crds/federated-round/spec-access.ts'
+import type { TaskType } from '#crds/federated-round/task.ts'
+import { FileError } from '#lib/files/bounded.ts'
+import {
+  type FolderManifests,
+  type Manifest,
+  readFolderManifests,
+  readModelSources,
+} from '#local/folder/campaign-folder.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
+import { validateCampaignRefs } from '#local/folder/references.ts'
+import { getZoneDeadline } from '#operator/federated-round/edge-controllers/plan.ts'
+import { loadSourceBytes } from '#simulation/model-bytes.ts'
+import { ModelError } from '#training/errors.ts'
+import { planProfile, type ProfilePlan } from './estimates.ts'
+import { measureModel } from './model-size.ts'
+
+export interface CampaignPlan {
+  readonly namespace: string
+  readonly name: string
+  readonly task: TaskType
+  /** The time that a node has. With zones, it is the zone's deadline. */
+  readonly deadlineSeconds: number
+  readonly linkFraction?: number
+  /** Absent for a Statistics task, and if there is an error. */
+  readonly model?: ModelSize
+  /** Only the profiles that have the campaign's data set. */
+  readonly profiles: readonly ProfilePlan[]
+  readonly error?: string
+}
+
+type Folder = FolderManifests & { readonly path: string }
+
+/** Throws InvalidFolderError or FileError. */
+export async function planCampaigns(path: string): Promise<CampaignPlan[]> {
+  const folder = { ...(await readFolderManifests(path)), path }
+  const { found, duplicates } = folder
+  const errors = [...duplicates, ...validateCampaignRefs(path, found)]
+  if (found.rounds.length === 0) errors.push(`${path}: no FederatedRound found, so there is nothing to plan`)
+  if (errors.length > 0) throw new InvalidFolderError(errors)
+  const plans: CampaignPlan[] = []
+  // One at a time, because a compilation holds its model in memory several times.
+  for (const campaign of found.rounds) plans.push(await planCampaign(folder, campaign))
+  return plans
+}
+
+async function planCampaign(folder: Folder, campaign: Manifest<FederatedRoundSpec>): Promise<CampaignPlan> {
+  const { metadata, spec } = campaign
+  const { namespace = 'default', name } = metadata
+  const { linkFraction } = spec.transfer
+  const deadlineSeconds = getNodeDeadline(spec)
+  const plan = {
+    namespace,
+    name,
+    task: getTaskType(spec),
+    deadlineSeconds,
+    ...(linkFraction && { linkFraction }),
+  }
+  try {
+    const model = await findModelSize(folder, campaign)
+    if (!model) return { ...plan, profiles: [] }
+    const profiles = folder.found.profiles
+      .filter(
+        (each) =>
+          each.metadata.namespace === namespace && spec.participants.profiles.includes(each.metadata.name),
+      )
+      .filter((each) => each.spec.datasets.some((dataset) => dataset.name === spec.dataset))
+      .map((each) => planProfile(each.metadata.name, each.spec.link, { spec, model, deadlineSeconds }))
+    return { ...plan, model, profiles }
+  } catch (error) {
+    if (!(error instanceof ModelError || error instanceof InvalidFolderError || error instanceof FileError))
+      throw error
+    return { ...plan, profiles: [], error: error.message }
+  }
+}
+
+function getNodeDeadline({ hierarchy, completion }: FederatedRoundSpec): number {
+  const zones = getZoneSettings(hierarchy)
+  return zones ? getZoneDeadline(zones, completion.deadlineSeconds) : completion.deadlineSeconds
+}
+
+async function findModelSize(
+  { found, others, place, path }: Folder,
+  { metadata, spec }: Manifest<FederatedRoundSpec>,
+): Promise<ModelSize | undefined> {
+  const model = found.models.find(
+    (each) => each.metadata.namespace === metadata.namespace && each.metadata.name === spec.modelRef?.name,
+  )
+  if (!model) return undefined
+  const sources = await readModelSources([model], others, [place, path])
+  // The source of a model with a local stand-in is replaced.
+  const [local = model] = sources.models
+  return await measureModel(await loadSourceBytes(sources, local), model.spec, spec)
+}
