@@ -11,7 +11,6 @@ import { Pushes } from './api/subresources/pushes.ts'
 import { createSubresourcesService } from './api/subresources/service.ts'
 import { RoundExport } from './export/rounds/round-export.ts'
 import { Fleet } from './fleet/fleet.ts'
-import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
 import { Authenticator } from '#federation/coordinator/server/identity.ts'
 import { hubMetrics, type HubMetrics } from '#federation/coordinator/server/metrics.ts'
@@ -25,15 +24,13 @@ import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 import type { HubOptions, RunningHub } from './options.ts'
 import { registerTwinMetrics } from './twins/store/metrics.ts'
 import { Twins } from './twins/store/twins.ts'
-import { startTwinsApi } from './twins/server.ts'
+import { openPorts } from './ports.ts'
 import { startRetention } from './retention/retention.ts'
 import { createRecoveryService } from './recovery/upload-service.ts'
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
 import { createBlobAccess } from './api/blob-access.ts'
-import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { Campaigns } from './campaigns/campaigns.ts'
-import { getPhase } from '#federation/coordinator/campaign/decide.ts'
-import { getRoundFacts } from '#federation/coordinator/campaign/round-facts.ts'
+import { countConnections, countPhases } from './campaign-counts.ts'
 import { HubStages } from './campaigns/hub-stages.ts'
 import type { BaseVersion } from './campaigns/survey-phase.ts'
 import { getProgressKey } from './campaigns/progress-key.ts'
@@ -56,31 +53,7 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 
 export async function runHub(options: HubOptions): Promise<RunningHub> {
-  const hub = await Hub.open(options)
-  let ready = false
-  const { host } = options
-  const health = await startHealthServer({
-    registry: options.registry,
-    host,
-    port: options.healthPort,
-    ready: { hub: () => (ready ? undefined : 'starting or stopping') },
-  })
-  const server = await hub.listen(host)
-  const twins = options.twinsApi && (await startTwinsApi(hub.twins.store, options.twinsApi, options))
-  ready = true
-  options.logger.info({ port: server.port, healthPort: health.port }, 'hub is serving')
-  return {
-    port: server.port,
-    healthPort: health.port,
-    twinsPort: twins?.port,
-    close: async () => {
-      ready = false
-      await twins?.close()
-      await hub.stop()
-      await server.close()
-      await health.close()
-    },
-  }
+  return openPorts(await Hub.open(options), options)
 }
 
 class Hub {
@@ -151,10 +124,7 @@ class Hub {
       onAgentChange: (model) => this.#notifyModelChange(model),
       onStaleManifest: (model, node) => this.#models.renewManifestFor(model, node),
     })
-    options.memory?.setExpected(
-      () => this.#fleet.size + this.#collectors.size + countConnections(this.#campaigns.all()),
-      () => this.twins.bytes,
-    )
+    this.#reserveMemory()
     this.#models = new Models(directory, {
       blobs: this.#blobs,
       source: options.modelSource,
@@ -283,6 +253,13 @@ class Hub {
     }
   }
 
+  #reserveMemory(): void {
+    this.#options.memory?.setExpected(
+      () => this.#fleet.size + this.#collectors.size + countConnections(this.#campaigns.all()),
+      () => this.twins.bytes,
+    )
+  }
+
   #notifyModelChange(model: Model): void {
     this.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs)
   }
@@ -296,20 +273,4 @@ class Hub {
         ]),
     )
   }
-}
-
-/** Each participant of a round has two connections: a gRPC stream and an HTTP transfer. */
-function countConnections(campaigns: readonly Campaign[]): number {
-  return 2 * campaigns.reduce((sum, { plan }) => sum + (plan.round?.participants.length ?? 0), 0)
-}
-
-function countPhases(campaigns: readonly Campaign[]): Map<string, number> {
-  const counts = new Map<string, number>()
-  for (const campaign of campaigns) {
-    const round = campaign.current
-    if (!round) continue
-    const phase = getPhase(getRoundFacts(campaign, round))
-    counts.set(phase, (counts.get(phase) ?? 0) + 1)
-  }
-  return counts
 }
