@@ -50,6 +50,29 @@ describe('ProgressPrinter', () => {
     new ProgressPrinter((line) => lines.push(line), ['digits']).show(round({ phase: 'Waiting', conditions }))
     expect(lines[1]).toBe('digits      Waiting  a round needs 3; lower completion.minUpdates or add devices')
   })
+
+  const issues = (count: number, reason: string) =>
+    Array.from({ length: count }, (_, index) => ({ node: `n${index}`, reason, message: '' }))
+
+  it.each([
+    { phase: 'Training', participants: issues(1, 'TooSlow'), want: 'Training  n0: TooSlow' },
+    {
+      phase: 'Training',
+      participants: issues(50, 'TooSlow'),
+      excluded: { TooSlow: 70 },
+      want: 'Training  not asked: 70 TooSlow',
+    },
+    {
+      phase: 'Waiting',
+      participants: issues(2, 'OutsideWindow'),
+      conditions: [{ reason: 'OutsideWindow', message: 'the next round starts at ten' }],
+      want: 'Waiting  OutsideWindow: the next round starts at ten',
+    },
+  ])('shows nodes that are not asked as "$want"', ({ want, ...status }) => {
+    const lines: string[] = []
+    new ProgressPrinter((line) => lines.push(line), ['digits']).show(round(status))
+    expect(lines[1]).toBe(`digits      ${want}`)
+  })
 })
 
 it('describes an object with its conditions and only its own events', () => {

@@ -1,11 +1,16 @@
 // Prints a line when a column of `kubectl get federatedrounds` changes. The line lists nodes with problems.
+import type { Condition } from '#crds/common/kubernetes.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { describeExclusions, isExclusionReason, isShortageReason } from '#insights/participation.ts'
+import { sanitize } from '#insights/sanitize.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { getCells } from './columns.ts'
 
 export type Round = KubeObject & { status?: FederatedRoundStatus | undefined }
 
 const MIN_WIDTH = 12
+/** More nodes that are not asked are only counted. */
+const MAX_NAMED_EXCLUSIONS = 3
 /** This column is omitted because it changes constantly. */
 const AGE = 'Age'
 
@@ -23,10 +28,7 @@ export class ProgressPrinter {
   }
 
   show(round: Round): void {
-    const problems = (round.status?.participants ?? []).map(({ node, reason }) => `  ${node}: ${reason}`)
-    const shortage = round.status?.conditions?.find(({ reason }) => reason === 'NotEnoughNodes')
-    if (shortage && round.status?.phase === 'Waiting')
-      problems.push(`  ${shortage.message}; lower completion.minUpdates or add devices`)
+    const problems = listProblems(round.status ?? {}).map((problem) => `  ${sanitize(problem)}`)
     const line = this.#formatLine(getProgressCells(round).map(({ text }) => text)) + problems.join('')
     const { name } = round.metadata
     if (this.#last.get(name) !== line) this.#print(line)
@@ -40,6 +42,27 @@ export class ProgressPrinter {
       .trimEnd()
   }
 }
+
+function listProblems(status: FederatedRoundStatus): string[] {
+  const { participants = [], conditions = [], phase } = status
+  const cause = conditions.find(
+    ({ reason }) => reason === 'NotEnoughNodes' || reason === 'WindowInvalid' || isShortageReason(reason),
+  )
+  const shortage = phase === 'Waiting' ? cause : undefined
+  const excluded = participants.filter(({ reason }) => isExclusionReason(reason))
+  const areCounted = shortage !== undefined || excluded.length > MAX_NAMED_EXCLUSIONS
+  const nodes = participants
+    .filter((issue) => !areCounted || !excluded.includes(issue))
+    .map(({ node, reason }) => `${node}: ${reason}`)
+  if (shortage) return [...nodes, describeShortage(shortage)]
+  const counts = areCounted ? describeExclusions(status) : undefined
+  return counts ? [...nodes, counts] : nodes
+}
+
+const describeShortage = ({ reason, message }: Condition): string =>
+  reason === 'NotEnoughNodes'
+    ? `${message}; lower completion.minUpdates or add devices`
+    : `${reason}: ${message}`
 
 const getProgressCells = (round: Round): ReturnType<typeof getCells> =>
   getCells(round, 0).filter(({ column }) => column !== AGE)

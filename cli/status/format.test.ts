@@ -42,3 +42,16 @@ it('shows every object and finding with -o wide', () => {
   expect(text.match(/^\w+-\d+ /gm)).toHaveLength(300)
   expect(text.match(/^Critical: /gm)).toHaveLength(summarizeFleet(fleet, 'city').findings.length)
 })
+
+it('names the next start and the nodes that are not asked, although neither needs attention', () => {
+  const status = {
+    phase: 'Waiting',
+    nextStart: '2030-01-01T22:00:00Z',
+    excluded: { TooSlow: 1, OutsideWindow: 9 },
+  } as const
+  const campaigns = times(1, 'FederatedRound', () => campaign(status))
+  const summary = summarizeFleet({ now: NOW, campaigns, models: [], profiles: [] }, 'city')
+  expect(formatStatus(summary, { now: NOW, namespace: 'city', width: 120 }, false)).toContain(
+    '\nfederatedround-0: the next round starts at 2030-01-01T22:00:00Z; not asked: 9 OutsideWindow, 1 TooSlow\n',
+  )
+})

@@ -1,6 +1,7 @@
 // Fits the state of the fleet on one screen, and counts what it leaves out.
 import { countOf } from '#insights/diagnosis/symptom.ts'
 import { type Finding, SEVERITIES } from '#insights/finding.ts'
+import { describeParticipation } from '#insights/participation.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import {
   formatField,
@@ -106,5 +107,9 @@ function formatObjects(title: string, rows: readonly ObjectRow[], view: View, li
   return [
     sanitize(`${title}: ${counts}${omitted}`),
     alignColumns([header.map((text) => text.toUpperCase()), ...cells]),
+    ...rows.slice(0, limit).flatMap((row) => {
+      const facts = describeParticipation(row).join('; ')
+      return facts ? sanitize(`${[...scope(row.namespace), row.name].join('/')}: ${facts}`) : []
+    }),
   ]
 }

@@ -1,4 +1,5 @@
 // The document that `status -o json` prints. The text is made from it too.
+import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
 import { diagnose, indexFindings } from '#insights/diagnosis/diagnose.ts'
 import { getSystemHealth, type Health } from '#insights/diagnosis/system.ts'
 import { type Finding, type ObjectKind, toSubjectKey } from '#insights/finding.ts'
@@ -6,7 +7,8 @@ import type { KubeObject } from '#operator/kube/types.ts'
 import type { Fleet } from '../cluster/fleet.ts'
 import { getCells } from '../output/columns.ts'
 
-export interface ObjectRow {
+/** Only campaigns have `nextStart` and `excluded`. */
+export interface ObjectRow extends Pick<FederatedRoundStatus, 'nextStart' | 'excluded'> {
   namespace: string
   name: string
   /** The columns of `kubectl get`, by lower-case name. */
@@ -31,15 +33,21 @@ export interface FleetSummary {
 export function summarizeFleet(fleet: Fleet, namespace: string | undefined): FleetSummary {
   const findings = diagnose(fleet)
   const index = indexFindings(findings)
-  const toRows = (kind: ObjectKind, objects: readonly KubeObject[]): ObjectRow[] =>
+  const toRows = (
+    kind: ObjectKind,
+    objects: readonly (KubeObject & { status?: object | undefined })[],
+  ): ObjectRow[] =>
     objects
       .toSorted((a, b) => getCreationMs(b) - getCreationMs(a))
       .map((object) => {
         const ref = { namespace: object.metadata.namespace ?? '', name: object.metadata.name }
         const cells = getCells(object, fleet.now).slice(1)
         const [worst] = index.get(toSubjectKey({ kind, ...ref })) ?? []
+        const { nextStart, excluded }: Pick<ObjectRow, 'nextStart' | 'excluded'> = object.status ?? {}
         return {
           ...ref,
+          ...(nextStart && { nextStart }),
+          ...(excluded && { excluded }),
           columns: Object.fromEntries(cells.map(({ column, text }) => [column.toLowerCase(), text])),
           finding: worst && { id: worst.id, severity: worst.severity, reason: worst.reason },
         }

@@ -6,6 +6,7 @@ import { diagnoseRecord } from '#insights/diagnosis/record.ts'
 import { countOf } from '#insights/diagnosis/symptom.ts'
 import { getSystemHealth } from '#insights/diagnosis/system.ts'
 import { type Finding, type ObjectKind, type Subject, toSubjectKey } from '#insights/finding.ts'
+import { describeParticipation } from '#insights/participation.ts'
 import type { Fleet } from '../cluster/fleet.ts'
 import type { Target } from '../cluster/target.ts'
 
@@ -51,7 +52,13 @@ export function listObjects({ campaigns, models, profiles }: Fleet): ExplainedOb
       .join('; ')
   }
   return [
-    ...campaigns.map((campaign) => describe('FederatedRound', campaign, describePhase(campaign))),
+    ...campaigns.map((campaign) =>
+      describe(
+        'FederatedRound',
+        campaign,
+        [describePhase(campaign), ...describeParticipation(campaign.status ?? {})].join('; '),
+      ),
+    ),
     ...models.map((model) => describe('EdgeModel', model, describePhase(model))),
     ...profiles.map((profile) => {
       const { matchedNodes, readyNodes = 0 } = profile.status ?? {}

@@ -14,6 +14,8 @@ const NodeFacts = z.object({
   /** A label value, or NO_ZONE. */
   zone: z.string(),
   cause: NodeCause.optional(),
+  /** Why a campaign does not ask the node. Unlike a cause, it also holds while the node's pod is connected. */
+  exclusion: z.object({ reason: z.string(), message: z.string() }).optional(),
   /** Set if the node's program began to start so recently that it need not have connected yet. */
   startedMs: z.number().optional(),
 })

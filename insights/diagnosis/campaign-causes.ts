@@ -1,6 +1,7 @@
 // Follows a campaign's problem to its root: the hub, the model, a profile or the nodes.
 import { findCondition } from '#crds/common/find-condition.ts'
 import type { Finding } from '../finding.ts'
+import { isShortageReason } from '../participation.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
 import { type Advice, critical, LIST_NODES } from './advice/advice.ts'
 import { type Context, escalate, findRoot, toNeighborKey } from './context.ts'
@@ -56,6 +57,8 @@ function findEmptyProfile(
 
 /** Whether the nodes' own problems explain this one. They do not if too few nodes match at all. */
 export function isCausedByNodes({ reason, message = '' }: Problem): boolean {
+  // These reasons are already the cause. In particular, nodes may be switched off outside the windows.
+  if (isShortageReason(reason)) return false
   const [, matching, needed] = NODE_COUNTS.exec(message) ?? []
   if (matching !== undefined) return Number(matching) >= Number(needed)
   return TOO_FEW_UPDATES.includes(reason) && !hasQuorum(message)

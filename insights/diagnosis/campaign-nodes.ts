@@ -1,6 +1,7 @@
 // Ranks and rates the problem nodes of a campaign. The status also lists offline nodes that the round did not select.
 import { findCondition } from '#crds/common/find-condition.ts'
 import type { Severity } from '../finding.ts'
+import { isExclusionReason, isShortageReason } from '../participation.ts'
 import type { Campaign } from '../snapshot.ts'
 import { DESCRIBE_POD, PARTICIPANT_ADVICE, WEAK_REASONS } from './advice/nodes.ts'
 import { getLastProgress } from './campaign-progress.ts'
@@ -11,13 +12,14 @@ const POD_START_MS = 120_000
 /** Nodes are listed with these reasons whether or not they take part in the round. */
 const UNSELECTED_REASONS = ['NodeUnreachable', 'NodeNotReady', 'TrainerNotAllowed']
 
-export const isSelected = ({ reason }: NodeProblem): boolean => !UNSELECTED_REASONS.includes(reason)
+export const isSelected = ({ reason }: NodeProblem): boolean =>
+  !UNSELECTED_REASONS.includes(reason) && !isExclusionReason(reason)
 const countNodes = (problems: readonly NodeProblem[]): number =>
   problems.reduce((sum, { nodes }) => sum + nodes[0].nodes.length, 0)
 
 /** The most likely cause comes first. */
 export function listParticipantProblems(campaign: Campaign): NodeProblem[] {
-  const problems = listNodeProblems(campaign.status?.participants, PARTICIPANT_ADVICE, DESCRIBE_POD)
+  const problems = listByLikelihood(campaign)
   const updates = getUpdatesBelowQuorum(campaign)
   const selected = problems.filter(isSelected)
   const [first] = selected
@@ -26,6 +28,15 @@ export function listParticipantProblems(campaign: Campaign): NodeProblem[] {
   const unexplained = updates.wanted - updates.received - countNodes(selected)
   const weight = WEAK_REASONS.includes(first.reason) ? 0 : countNodes([first])
   return weight >= unexplained ? [first, ...problems.filter((each) => each !== first)] : problems
+}
+
+/** However many nodes are left out on purpose, they explain nothing unless too few are left. */
+function listByLikelihood(campaign: Campaign): NodeProblem[] {
+  const { participants, excluded } = campaign.status ?? {}
+  const problems = listNodeProblems(participants, PARTICIPANT_ADVICE, DESCRIBE_POD, excluded)
+  const areTooMany = isShortageReason(findCondition(campaign, 'ParticipantsAvailable')?.reason ?? '')
+  const rank = ({ reason }: NodeProblem): number => Number(isExclusionReason(reason) !== areTooMany)
+  return problems.toSorted((a, b) => rank(a) - rank(b))
 }
 
 /** Raises the severity if the round cannot reach its quorum without the nodes that have problems. */

@@ -1,5 +1,6 @@
 // Finds the problems of a running campaign that no condition reports.
 import { findCondition } from '#crds/common/find-condition.ts'
+import { isPauseReason } from '#crds/federated-round/participants.ts'
 import type { Campaign } from '../snapshot.ts'
 import { critical, OPERATOR_LOG } from './advice/advice.ts'
 import { CAMPAIGN_ADVICE } from './advice/campaigns.ts'
@@ -16,7 +17,21 @@ const STUCK = critical(
   OPERATOR_LOG,
 )
 
+const NOT_RESUMED = { ...STUCK, cause: 'The campaign is stuck: its next round should have started by now.' }
+
 export function checkProgress(campaign: Campaign, now: number): Problem | undefined {
+  return checkPause(campaign, now) ?? checkRound(campaign, now)
+}
+
+/** A pause may last for any time, but not beyond the start that the status names. */
+function checkPause(campaign: Campaign, now: number): Problem | undefined {
+  const { reason, message } = findCondition(campaign, 'Progressing') ?? {}
+  const since = campaign.status?.nextStart
+  const isOverdue = isPauseReason(reason) && now > Date.parse(since ?? '') + GRACE_MS
+  return isOverdue ? { reason: 'CampaignStuck', advice: NOT_RESUMED, message, since } : undefined
+}
+
+function checkRound(campaign: Campaign, now: number): Problem | undefined {
   const { round = 0, attempt = 0 } = campaign.status ?? {}
   const progressing = findCondition(campaign, 'Progressing')
   if (progressing?.status !== 'True' || progressing.reason === 'RetryingRound') return undefined

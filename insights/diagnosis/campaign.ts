@@ -2,6 +2,7 @@
 import { findCondition } from '#crds/common/find-condition.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Severity } from '../finding.ts'
+import { isExclusionReason, isShortageReason } from '../participation.ts'
 import type { Campaign } from '../snapshot.ts'
 import { warning } from './advice/advice.ts'
 import { CAMPAIGN_ADVICE, DESCRIBE_CAMPAIGN } from './advice/campaigns.ts'
@@ -127,12 +128,19 @@ function diagnoseUnfinished(subject: Case): Symptom[] {
   const nodeProblems = rateParticipantProblems(campaign, context.now)
     .filter((problem) => !isStale || !isSelected(problem))
     .filter(({ reason }) => !isRejected || reason !== 'PodPending')
-  const [likely] = nodeProblems
+  const shortage = problems.find(({ reason }) => isShortageReason(reason))
+  const { excluded = [], others = [] } = Object.groupBy(nodeProblems, ({ reason }) =>
+    shortage && isExclusionReason(reason) ? 'excluded' : 'others',
+  )
+  const [likely] = others
   const explained = likely && problems.find(isCausedByNodes)
   const symptoms = problems
     .filter((problem) => problem !== explained)
+    .map((problem) =>
+      problem === shortage ? { ...problem, nodes: excluded.flatMap(({ nodes }) => nodes) } : problem,
+    )
     .map((problem) => toSymptom(scope, refineAdvice(problem, subject), findOuterCause(problem, subject)))
-  const nodeSymptoms = nodeProblems.map((problem) =>
+  const nodeSymptoms = others.map((problem) =>
     toNodeSymptom(problem, problem === likely ? explained : undefined, subject),
   )
   return [...symptoms, ...nodeSymptoms]

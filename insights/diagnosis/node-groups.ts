@@ -25,17 +25,21 @@ export function groupNodes(issues: NodeIssues = []): NodeGroup[] {
     .sort((a, b) => isWeak(a) - isWeak(b) || b.nodes.length - a.nodes.length)
 }
 
+/** @param totals the number of nodes by reason in the whole fleet, where the status has it */
 export function listNodeProblems(
   issues: NodeIssues | undefined = [],
   table: Readonly<Record<string, Advice>>,
   fallbackCommand: string,
+  totals: Readonly<Partial<Record<string, number>>> = {},
 ): NodeProblem[] {
   return groupNodes(issues).map((group) => {
     const { reason, nodes } = group
     const advice =
       findAdvice(table, reason) ??
       warning('The pod reports a problem.', 'Follow the message.', fallbackCommand)
-    const count = `${issues.length >= MAX_LISTED ? 'at least ' : ''}${countOf(nodes.length, 'node')}`
+    const total = Object.hasOwn(totals, reason) ? totals[reason] : undefined
+    const isCutOff = total === undefined && issues.length >= MAX_LISTED
+    const count = `${isCutOff ? 'at least ' : ''}${countOf(total ?? nodes.length, 'node')}`
     const cause = `On ${count}, ${advice.cause.charAt(0).toLowerCase()}${advice.cause.slice(1)}`
     return { reason, advice: { ...advice, cause }, nodes: [group] }
   })

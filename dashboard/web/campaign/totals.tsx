@@ -2,9 +2,18 @@
 import type { ReactNode } from 'react'
 import type { CampaignPage } from '#dashboard/api.ts'
 import { readMetric } from '#dashboard/display/curves.ts'
-import { formatBytes, formatCount, formatDuration, formatNumber, NONE } from '#dashboard/display/format.ts'
+import {
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatNumber,
+  NONE,
+  sum,
+} from '#dashboard/display/format.ts'
 import { Fraction, Stat, Stats } from '../components/layout.tsx'
+import { describeCounts } from '../components/reasons.tsx'
 import { getTone } from '../components/state.tsx'
+import { Age } from '../components/time.tsx'
 import { findEvaluation } from './results.ts'
 
 export function Totals({ page }: { page: CampaignPage }): ReactNode {
@@ -26,11 +35,28 @@ export function Totals({ page }: { page: CampaignPage }): ReactNode {
         total={updates?.wanted}
         tone={getTone(row.phase)}
       />
+      <Participation page={page} />
       {row.task !== 'Statistics' && <Metric page={page} />}
       {isTraining && <Best page={page} />}
       <Stat label="Duration" value={formatDuration(last?.seconds)} note={bytes} />
       {row.task !== 'Statistics' && <Version page={page} />}
     </Stats>
+  )
+}
+
+function Participation({ page }: { page: CampaignPage }): ReactNode {
+  const { excluded, nextStart } = page.campaign?.status ?? {}
+  return (
+    <>
+      {excluded && (
+        <Stat
+          label="Nodes not asked"
+          value={formatCount(sum(Object.values(excluded)))}
+          note={describeCounts(excluded)}
+        />
+      )}
+      {nextStart && <Stat label="Next round" value={<Age time={nextStart} />} note={nextStart} />}
+    </>
   )
 }
 

@@ -11,6 +11,7 @@ import type { Caches } from '../../runtime/caches.ts'
 import type { FederatedRoundResource } from '../../runtime/custom-resources.ts'
 import type { FederatedRound, NodeView, PodView } from '../../runtime/types.ts'
 import { hasEnded, toDataProfile, toNodeViews, toObserved, toTrainingPodView } from '../../runtime/views.ts'
+import { readExclusions } from './exclusions.ts'
 import { groupNodes } from './groups.ts'
 
 type CampaignCaches = Pick<Caches, 'nodes' | 'pods' | 'profiles' | 'models'>
@@ -23,12 +24,14 @@ export function buildCampaignRoster(
   const { hierarchy, task } = campaign.spec
   const zoneLabel = getZoneSettings(hierarchy)?.nodeLabel ?? task?.statistics?.zoneLabel ?? DEFAULT_ZONE_LABEL
   const pods = indexTrainingPods(caches, campaign)
+  const exclusions = readExclusions(campaign.status ?? {})
   const nodes = listCandidates(caches, campaign).map((node) => {
     const pod = pods.get(node.name)
     const cause = pod ? diagnosePod(campaign, pod, nowMs) : explainAbsence(campaign, node)
-    return { node, cause, startedMs: pod?.createdAt ?? 0 }
+    return { node, cause, exclusion: exclusions.find(node.name), startedMs: pod?.createdAt ?? 0 }
   })
-  return { ...groupNodes(nodes, zoneLabel, nowMs), hasEnded: hasEnded(resource) }
+  const { groups, notes } = groupNodes(nodes, zoneLabel, nowMs)
+  return { groups, notes: [...notes, ...exclusions.notes], hasEnded: hasEnded(resource) }
 }
 
 function listCandidates({ profiles, models, nodes }: CampaignCaches, campaign: FederatedRound): NodeView[] {

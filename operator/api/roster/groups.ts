@@ -1,6 +1,6 @@
 // Collects a roster's nodes into groups of equal facts, within the size of one message to the hub. Pure.
 import { NO_ZONE } from '#federation/wire/node-pages.ts'
-import type { NodeCause, NodeRoster } from '#federation/wire/node-roster.ts'
+import type { NodeCause, NodeFacts, NodeRoster } from '#federation/wire/node-roster.ts'
 import { truncate } from '../../runtime/conditions.ts'
 import type { NodeView } from '../../runtime/types.ts'
 
@@ -14,6 +14,7 @@ export interface RosterNode {
   readonly node: NodeView
   /** What the node's pod shows. A node that is not Ready has that as its cause instead: its pod's status is stale. */
   readonly cause: NodeCause | undefined
+  readonly exclusion?: NodeFacts['exclusion']
   /** When the node's program was asked to start. */
   readonly startedMs: number
 }
@@ -29,13 +30,13 @@ export function groupNodes(nodes: readonly RosterNode[], zoneLabel: string, nowM
     omitted += 1
     return { state: cause.state, reason: cause.reason }
   }
-  for (const { node, ...facts } of nodes) {
+  for (const { node, exclusion, ...facts } of nodes) {
     const zone = getZone(node, zoneLabel)
     const cause = limitMessage(diagnoseNode(node) ?? facts.cause)
     // The time may come from a node's clock, which can be far ahead.
     const startedMs = !cause && Math.abs(nowMs - facts.startedMs) < START_MS ? facts.startedMs : undefined
-    const key = (cause ?? startedMs) ? JSON.stringify([zone, cause, startedMs]) : zone
-    const group = groups.get(key) ?? { zone, cause, startedMs, nodes: [] }
+    const key = (cause ?? startedMs ?? exclusion) ? JSON.stringify([zone, cause, startedMs, exclusion]) : zone
+    const group = groups.get(key) ?? { zone, cause, startedMs, ...(exclusion && { exclusion }), nodes: [] }
     groups.set(key, group)
     group.nodes.push(node.name)
   }

@@ -15,7 +15,15 @@ import { parseParameters } from '../parameters.ts'
 import { CampaignActivity, TRAINING_POD } from './campaign-activity.ts'
 import { NodeResults } from './campaign-results.ts'
 import { diagnoseConnection, indexRoster, type Listing, type NodesRequest } from './connection.ts'
-import { buildPage, CommonQuery, formatTime, type NodeEntry, pickProblem, stateFilter } from './page.ts'
+import {
+  buildPage,
+  CommonQuery,
+  formatTime,
+  type NodeEntry,
+  pickProblem,
+  stateFilter,
+  type Verdict,
+} from './page.ts'
 
 const Parameters = CommonQuery.extend({ state: stateFilter(CAMPAIGN_STATES) })
 
@@ -38,7 +46,7 @@ export function listCampaignNodes(
   const entries = [...nodes].map(([name, facts]): NodeEntry => {
     const { state, reason, message } = hasEnded
       ? activity.diagnoseEnded(name)
-      : activity.diagnose(name, facts, nowMs)
+      : withExclusion(activity.diagnose(name, facts, nowMs), facts)
     return { name, zone: campaign.presence.getZone(name)?.name ?? facts.zone, state, reason, message }
   })
   const describe = (entry: NodeEntry): CampaignNode => {
@@ -72,6 +80,12 @@ export function listCampaignNodes(
   }
 }
 
+/** A node that is still working, or that has a problem, shows that instead. */
+function withExclusion(verdict: Verdict, { cause, exclusion }: NodeFacts): Verdict {
+  const isResting = verdict.state === 'Idle' || verdict.state === 'Uploaded'
+  return isResting && cause?.reason === undefined ? { ...verdict, ...exclusion } : verdict
+}
+
 const SUPPRESSED = 'a Statistics task shows no counts of single nodes'
 
 function describeEnd({ rounds: { length } }: NodeResults): string {
@@ -88,7 +102,8 @@ function listBeforeStart({ uid, roster, nowMs }: NodesRequest): Listing<Campaign
   }
   const absent = { isConnected: false, lastSeenMs: 0 }
   const entries = [...indexRoster(roster)].map(([name, facts]): NodeEntry => {
-    const { state = 'Idle', reason, message } = diagnoseConnection(TRAINING_POD, facts, absent, nowMs) ?? {}
+    const verdict = diagnoseConnection(TRAINING_POD, facts, absent, nowMs) ?? { state: 'Idle' }
+    const { state, reason, message } = withExclusion(verdict, facts)
     return { name, zone: facts.zone, state, reason, message }
   })
   const describe = (entry: NodeEntry) => ({ ...entry, connected: false, selected: false, uploaded: false })

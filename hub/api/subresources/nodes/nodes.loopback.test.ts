@@ -83,6 +83,25 @@ async function expectCutOff(plural: keyof NodePages, node: string): Promise<void
 }
 
 describe('the nodes of a campaign', () => {
+  it('say why they are not asked, also before the start, unless they are working', async () => {
+    const exclusion = { reason: 'TooSlow', message: 'uploading takes 44 min' }
+    roster = {
+      groups: [
+        { zone: '-', nodes: ['a'], exclusion, startedMs: Date.now() },
+        { zone: '-', nodes: ['c'], exclusion, cause: { state: 'Idle' } },
+      ],
+      notes: [],
+    }
+    expect((await list('federatedrounds', { name: 'c' })).items).toMatchObject([
+      { state: 'Idle', ...exclusion },
+    ])
+    await scenario.modelReady()
+    await scenario.applyCampaign()
+    scenario.participant('a')
+    roster.groups.push({ zone: '-', nodes: ['b'], cause: { state: 'Idle' } })
+    await expectStates('federatedrounds', 'b Pending PodPending', 'c Idle TooSlow', 'a Training')
+  })
+
   it('follow a round, and withhold the metrics of a node with few samples', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
