@@ -2,7 +2,9 @@
 import { ensureMlflowPython } from '#e2e/mlflow/python.ts'
 import { ensureClientsPython } from './python.ts'
 import { ensureRuntimesPython } from './tflite/python.ts'
+import { ensureTwinsPython } from './twins/python.ts'
 
 await ensureClientsPython()
 await ensureRuntimesPython()
+await ensureTwinsPython()
 await ensureMlflowPython()

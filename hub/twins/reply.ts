@@ -12,8 +12,8 @@ const COMMON_HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 
 const ERROR_HEADERS: Partial<Record<Reason, OutgoingHttpHeaders>> = {
   Unauthenticated: { 'www-authenticate': 'Bearer' },
   MethodNotAllowed: { allow: 'GET' },
-  TooManyRequests: { 'retry-after': 1 },
-  Unavailable: { 'retry-after': 2 },
+  TooManyRequests: { 'retry-after': '1' },
+  Unavailable: { 'retry-after': '2' },
 }
 
 interface ReplyOptions {

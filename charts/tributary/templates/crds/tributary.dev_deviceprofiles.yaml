@@ -156,6 +156,25 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                             message: must be a name of at most 63 lower-case letters, digits and -
                             messageExpression: "'\"' + self + '\": must be a name of at most 63 lower-case letters, digits and -'"
+                      report:
+                        type: object
+                        properties:
+                          model:
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                message: "must be a name: lower-case letters, digits, - and ."
+                                messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
+                            description: EdgeModel in the same namespace, queried through the node's agent for each new row or window. It must declare inputs and be served on the profile's nodes.
+                          intervalSeconds:
+                            description: Minimum time between two updates of a twin, to save traffic. If unset, changes are sent at once.
+                            type: integer
+                            minimum: 1
+                            maximum: 86400
+                        required:
+                          - model
+                        description: Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor.
                       hostPath:
                         description: "Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the format is auto-detected."
                         type: string
@@ -477,6 +496,9 @@ spec:
                       - rule: "!has(self.sensor) || !has(self.reread)"
                         message: requires hostPath and cannot be used with sensor
                         fieldPath: .reread
+                      - rule: "!has(self.report) || has(self.sensor)"
+                        message: "requires sensor: files have no devices to report on"
+                        fieldPath: .report
                       - rule: "!has(self.labels) || (has(self.hostPath) && has(self.files))"
                         message: requires a directory as hostPath, and files, such as "**/*"
                         fieldPath: .labels
@@ -1301,17 +1323,46 @@ spec:
                 link:
                   type: object
                   properties:
+                    technology:
+                      type: string
+                      maxLength: 32
+                      x-kubernetes-validations:
+                        - rule: "!(self in ['ZigBee', 'BLE', 'LoRaWAN'])"
+                          message: "cannot carry training: make such devices sensors of a gateway (spec.sensors), and describe the link of the gateway here"
+                          messageExpression: "'\"' + self + '\": cannot carry training: make such devices sensors of a gateway (spec.sensors), and describe the link of the gateway here'"
+                        - rule: self in ['WiFi', 'NBIoT', 'Ethernet', 'LTE', '5G', 'ZigBee', 'BLE', 'LoRaWAN']
+                          message: must be one of WiFi, NBIoT, Ethernet, LTE, 5G; for another link, set only bandwidth
+                          messageExpression: "'\"' + self + '\": must be one of WiFi, NBIoT, Ethernet, LTE, 5G; for another link, set only bandwidth'"
+                      description: "WiFi (12500k, 10 ms of latency) and NBIoT (2500, 10 s) have a default bandwidth; Ethernet, LTE and 5G need bandwidth. ZigBee, BLE and LoRaWAN are rejected: make such devices sensors of a gateway."
                     bandwidth:
-                      description: Bandwidth in bytes per second in each direction, such as 1250k for 10 Mbit/s.
+                      description: Bandwidth in bytes per second, such as 1250k for 10 Mbit/s; in each direction unless uploadBandwidth is set. Required unless technology is WiFi or NBIoT.
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
-                  required:
-                    - bandwidth
+                    uploadBandwidth:
+                      description: Bandwidth from the node to the hub, in bytes per second. Defaults to bandwidth.
+                      x-kubernetes-int-or-string: true
+                      pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
+                    bytesPerDay:
+                      description: Each node's data allowance for the rounds of all campaigns, downloads and uploads together, such as 50M. A node is asked again only when its allowance permits. Unlimited if unset.
+                      x-kubernetes-int-or-string: true
+                      pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                   x-kubernetes-validations:
-                    - rule: "!isQuantity(string(self.bandwidth)) || quantity(string(self.bandwidth)).compareTo(quantity('1Ki')) >= 0"
+                    - rule: has(self.bandwidth) || (has(self.technology) && self.technology in ['WiFi', 'NBIoT', 'ZigBee', 'BLE', 'LoRaWAN'])
+                      message: set it in bytes per second, such as 1250k for 10 Mbit/s; only technology WiFi and NBIoT have a default
+                      fieldPath: .bandwidth
+                      reason: FieldValueRequired
+                    - rule: "!has(self.bandwidth) || !isQuantity(string(self.bandwidth)) || quantity(string(self.bandwidth)).compareTo(quantity('1Ki')) >= 0"
                       message: must be at least 1Ki bytes per second
                       messageExpression: "'\"' + string(self.bandwidth) + '\": must be at least 1Ki bytes per second'"
                       fieldPath: .bandwidth
+                    - rule: "!has(self.uploadBandwidth) || !isQuantity(string(self.uploadBandwidth)) || quantity(string(self.uploadBandwidth)).compareTo(quantity('1Ki')) >= 0"
+                      message: must be at least 1Ki bytes per second
+                      messageExpression: "'\"' + string(self.uploadBandwidth) + '\": must be at least 1Ki bytes per second'"
+                      fieldPath: .uploadBandwidth
+                    - rule: "!has(self.bytesPerDay) || !isQuantity(string(self.bytesPerDay)) || quantity(string(self.bytesPerDay)).compareTo(quantity('1Ki')) >= 0"
+                      message: must be at least 1Ki bytes
+                      messageExpression: "'\"' + string(self.bytesPerDay) + '\": must be at least 1Ki bytes'"
+                      fieldPath: .bytesPerDay
                   description: Network link from each node to the hub.
               required:
                 - nodeSelector
@@ -1479,6 +1530,38 @@ spec:
                   additionalProperties:
                     type: integer
                     minimum: 0
+                twins:
+                  type: object
+                  properties:
+                    total:
+                      type: integer
+                      minimum: 0
+                      description: "Twins on the hub: one for each device, data set and node."
+                    stale:
+                      type: integer
+                      minimum: 0
+                      description: Those of them whose node is not connected.
+                    predicted:
+                      type: integer
+                      minimum: 0
+                      description: Those of them that have a prediction.
+                    silentNodes:
+                      type: integer
+                      minimum: 0
+                      description: Nodes that should report but are not connected. Their twins are stale or missing.
+                    dropped:
+                      maxProperties: 64
+                      description: Updates that the hub has dropped since it started, by reason. Updated at least whenever a count doubles.
+                      type: object
+                      additionalProperties:
+                        type: integer
+                        minimum: 0
+                  required:
+                    - total
+                    - stale
+                    - predicted
+                    - silentNodes
+                  description: The twins of the data sets with report.
                 offeredVersions:
                   description: Versions that the connected collectors announce to microcontrollers.
                   maxItems: 50

@@ -335,12 +335,74 @@ spec:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
                     perRound:
-                      description: "Maximum nodes per round, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node."
+                      description: "Maximum nodes per round, apart from overProvision and probes, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node."
                       type: integer
                       minimum: 1
                       maximum: 10000
+                    overProvision:
+                      description: Asks this many times perRound nodes, rounded up. The round closes with the first perRound updates. If unset, the round waits for every node that it asked.
+                      type: number
+                      minimum: 1
+                      maximum: 3
+                    selection:
+                      type: object
+                      properties:
+                        type:
+                          default: Random
+                          description: "Random: every node has the same chance. Utility: prefers nodes with many samples, a high loss and a short round time (Oort, Lai et al. 2021). Default: Random."
+                          type: string
+                          enum:
+                            - Random
+                            - Utility
+                      description: How nodes are drawn. Nodes that cannot make the deadline are left out, and probed now and then. If unset, the draw is random and includes them.
+                    minCharge:
+                      description: A node on battery is asked only with at least this charge, such as 40%.
+                      type: string
+                      maxLength: 4
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([1-9][0-9]?|100)%$')
+                          message: must be a percentage from 1% to 100%
+                          messageExpression: "'\"' + self + '\": must be a percentage from 1% to 100%'"
+                    windows:
+                      x-kubernetes-list-type: atomic
+                      description: When rounds may run. A round starts only if its deadlines end within the window or, if the window is too short for that, in its first half. If unset, at any time.
+                      minItems: 1
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          schedule:
+                            type: string
+                            maxLength: 100
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^(\s*([*?]|(0*([1-5]?[0-9]))(-(0*([1-5]?[0-9])))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([1-5]?[0-9]))(-(0*([1-5]?[0-9])))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*(1?[0-9]|2[0-3]))(-(0*(1?[0-9]|2[0-3])))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*(1?[0-9]|2[0-3]))(-(0*(1?[0-9]|2[0-3])))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*([1-9]|[12][0-9]|3[01]))(-(0*([1-9]|[12][0-9]|3[01])))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([1-9]|[12][0-9]|3[01]))(-(0*([1-9]|[12][0-9]|3[01])))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc])(-(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc]))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc])(-(0*([1-9]|1[0-2])|[Jj][Aa][Nn]|[Ff][Ee][Bb]|[Mm][Aa][Rr]|[Aa][Pp][Rr]|[Mm][Aa][Yy]|[Jj][Uu][Nn]|[Jj][Uu][Ll]|[Aa][Uu][Gg]|[Ss][Ee][Pp]|[Oo][Cc][Tt]|[Nn][Oo][Vv]|[Dd][Ee][Cc]))?)(\/0*[1-9][0-9]*)?)*,?\s+([*?]|(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt])(-(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt]))?)(\/0*[1-9][0-9]*)?(,([*?]|(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt])(-(0*([0-7])|[Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt]))?)(\/0*[1-9][0-9]*)?)*,?\s*|@(yearly|annually|monthly|weekly|daily|midnight|hourly|every (([0-9]+([.][0-9]*)?|[.][0-9]+)(h|m|s|ms|us|µs|ns))+))$')
+                                message: 'must be a schedule of five fields: minute, hour, day of month, month, day of week, such as "0 2 * * *" for 02:00 daily. Or @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m"'
+                                messageExpression: "'\"' + self + '\": must be a schedule of five fields: minute, hour, day of month, month, day of week, such as \"0 2 * * *\" for 02:00 daily. Or @hourly, @daily, @weekly, @monthly, @yearly or \"@every 1h30m\"'"
+                            description: "When the window opens, in CronJob syntax: five fields, or a descriptor such as @daily."
+                          durationSeconds:
+                            type: integer
+                            minimum: 60
+                            maximum: 604800
+                            description: How long it stays open.
+                          timeZone:
+                            default: UTC
+                            description: "IANA time zone of the schedule, such as Europe/Vienna. Default: UTC."
+                            type: string
+                            maxLength: 64
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$')
+                                message: must be an IANA time zone name, such as Europe/Berlin
+                                messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
+                        required:
+                          - schedule
+                          - durationSeconds
                   required:
                     - profiles
+                  x-kubernetes-validations:
+                    - rule: "!has(self.overProvision) || has(self.perRound)"
+                      message: overProvision requires perRound, the number of updates that closes a round
+                      fieldPath: .overProvision
                   description: Selects the participating nodes.
                 completion:
                   description: When a round is complete.
@@ -367,7 +429,7 @@ spec:
                       maximum: 100
                 startDeadlineSeconds:
                   default: 3600
-                  description: "Seconds that a round may wait for enough eligible nodes before the campaign fails with StartDeadlineExceeded. Default: 3600."
+                  description: "Seconds that a round may wait for enough eligible nodes before the campaign fails with StartDeadlineExceeded. Waiting for a window, a data allowance or charge does not count. Default: 3600."
                   type: integer
                   minimum: 1
                   maximum: 2592000
@@ -1657,7 +1719,7 @@ spec:
                             - Int8
                             - Int4
                     linkFraction:
-                      description: Share of a node's link.bandwidth (from its DeviceProfile) for all uploads of the campaign together, and for each download; at least 1 KiB/s. An edge controller uses its node's share or, if that node does not train, the lowest in its zone. Unlimited if unset.
+                      description: "Share of a node's link (from its DeviceProfile): of its upload rate for all uploads of the campaign together, and of its download rate for each download; at least 1 KiB/s. An edge controller uses its node's share or, if that node does not train, the lowest in its zone. Unlimited if unset."
                       type: number
                       minimum: 0
                       exclusiveMinimum: true
@@ -2169,6 +2231,14 @@ spec:
                   message: "this task.type does not use evaluation.deadlineSeconds: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.deadlineSeconds: remove it'"
                   fieldPath: .evaluation.deadlineSeconds
+                - rule: "!has(self.task) || self.task.type == 'Training' || (!has(self.participants.overProvision))"
+                  message: "this task.type does not use participants.overProvision: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use participants.overProvision: remove it'"
+                  fieldPath: .participants.overProvision
+                - rule: "!has(self.task) || self.task.type == 'Training' || (!has(self.participants.selection))"
+                  message: "this task.type does not use participants.selection: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use participants.selection: remove it'"
+                  fieldPath: .participants.selection
                 - rule: "!has(self.task) || self.task.type != 'Statistics' || (!has(self.modelRef))"
                   message: "this task.type does not use modelRef: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use modelRef: remove it'"
@@ -2361,6 +2431,9 @@ spec:
                 - rule: "!has(self.personalization) || !has(self.personalization.serve) || self.personalization.serve != 'Personalized' || self.personalization.type != 'Ditto' || !has(self.training) || !has(self.training.adapters)"
                   message: "Ditto models with adapters cannot be served, because the published file has the global adapters merged in: use LocalParameters or remove training.adapters"
                   fieldPath: .personalization.serve
+                - rule: "!has(self.participants.overProvision) || self.aggregation.strategy.type != 'FedBuff'"
+                  message: "FedBuff already closes a round with fedBuff.bufferSize updates: remove participants.overProvision and raise participants.perRound"
+                  fieldPath: .participants.overProvision
               description: Desired state.
             status:
               type: object
@@ -2408,7 +2481,7 @@ spec:
                     wanted:
                       type: integer
                       minimum: 0
-                      description: Nodes selected for the current round; with FedBuff, the buffer size.
+                      description: Nodes selected for the current round; with overProvision, perRound; with FedBuff, the buffer size.
                     late:
                       description: Late updates. Omitted if there are none.
                       type: object
@@ -2437,6 +2510,14 @@ spec:
                   minimum: 0
                 waitingSince:
                   description: Time since which the campaign has been waiting for its model or for nodes, if it is.
+                  type: string
+                  format: date-time
+                waitedSeconds:
+                  description: Seconds of startDeadlineSeconds that were used before a wait for a window, a data allowance or charge stopped the clock.
+                  type: integer
+                  minimum: 0
+                nextStart:
+                  description: Earliest start of the next round, while the campaign waits for a window or a data allowance.
                   type: string
                   format: date-time
                 roundDeadline:
@@ -2481,7 +2562,7 @@ spec:
                       wanted:
                         type: integer
                         minimum: 0
-                        description: Selected nodes; with FedBuff, the buffer size.
+                        description: Selected nodes; with overProvision, perRound; with FedBuff, the buffer size.
                       samples:
                         type: integer
                         minimum: 0
@@ -3188,6 +3269,13 @@ spec:
                       - node
                       - reason
                       - message
+                excluded:
+                  description: "Number of nodes that are not asked, by reason: TooSlow, DataAllowanceUsed, LowCharge or OutsideWindow."
+                  type: object
+                  additionalProperties:
+                    type: integer
+                    minimum: 1
+                  maxProperties: 8
                 survey:
                   type: object
                   properties:
