@@ -19,6 +19,7 @@ import {
   minimalRound,
   modelWithRetraining,
   modelWithRollout,
+  plannedRound,
   statisticsRound,
   type Manifest,
 } from './testing/manifests.ts'
@@ -70,6 +71,7 @@ describe('the CRDs on an API server', () => {
     minimalRound(),
     minimalModel(),
     modelWithRollout(),
+    plannedRound(),
     modelWithRetraining(),
     minimalProfile(),
     profileWithSensor(),

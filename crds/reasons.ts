@@ -47,6 +47,11 @@ export const REASONS = {
       conditions: ['ModelReady'],
       meaning: 'The hub is still reading the model. See the EdgeModel.',
     },
+    ModelCompiling: {
+      conditions: ['ModelReady'],
+      meaning:
+        'The hub is compiling the model. With `participants.selection` or `link.bytesPerDay`, its size decides which nodes are asked.',
+    },
     WaitingForModel: {
       conditions: ['Progressing'],
       meaning: 'The campaign is waiting for its EdgeModel. See `ModelReady`.',

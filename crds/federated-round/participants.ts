@@ -35,7 +35,7 @@ export const Participants = z
       .max(10000)
       .optional()
       .describe(
-        'Maximum nodes per round, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node.',
+        'Maximum nodes per round, apart from overProvision and probes, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node.',
       ),
     overProvision: z
       .number()

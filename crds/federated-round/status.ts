@@ -23,7 +23,10 @@ const Late = z
 const RoundSummary = z.object({
   round: z.int().min(1).describe('Round number, from 1.'),
   updates: z.int().min(0).describe('Number of merged updates, or of results if the task does not train.'),
-  wanted: z.int().min(0).describe('Selected nodes; with FedBuff, the buffer size.'),
+  wanted: z
+    .int()
+    .min(0)
+    .describe('Selected nodes; with overProvision, perRound; with FedBuff, the buffer size.'),
   samples: z.int().min(0).describe('Training samples behind the merged model.'),
   evaluations: z.int().min(0).describe('Nodes whose evaluation is in the metrics.'),
   metrics: Metrics.describe('Metrics of the merged model over the held-out samples.'),
@@ -119,7 +122,9 @@ export const FederatedRoundStatus = z
         wanted: z
           .int()
           .min(0)
-          .describe('Nodes selected for the current round; with FedBuff, the buffer size.'),
+          .describe(
+            'Nodes selected for the current round; with overProvision, perRound; with FedBuff, the buffer size.',
+          ),
         late: Late,
       })
       .optional()
@@ -187,6 +192,7 @@ export const FederatedRoundStatus = z
       ),
     excluded: z
       .record(z.string().max(64), z.int().min(1))
+      .meta({ maxProperties: 8 })
       .optional()
       .describe(
         'Number of nodes that are not asked, by reason: TooSlow, DataAllowanceUsed, LowCharge or OutsideWindow.',

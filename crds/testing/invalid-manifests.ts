@@ -12,6 +12,7 @@ import { labels } from './invalid-labels.ts'
 import { media } from './invalid-media.ts'
 import { links } from './invalid-links.ts'
 import { microcontrollers } from './invalid-microcontrollers.ts'
+import { participants } from './invalid-participants.ts'
 import { retrainings } from './invalid-retrainings.ts'
 import { rollouts } from './invalid-rollouts.ts'
 import { sensorsAndActuators } from './invalid-sensors.ts'
@@ -586,6 +587,7 @@ export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...folders,
   ...microcontrollers,
   ...links,
+  ...participants,
   ...rollouts,
   ...sensorsAndActuators,
   ...retrainings,

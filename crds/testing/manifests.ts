@@ -25,6 +25,13 @@ export const minimalRound = (spec: Record<string, unknown> = {}, name = 'digits'
     ...spec,
   })
 
+/** A campaign with every field that the planner reads. */
+export const plannedRound = (name = 'planned'): Manifest => {
+  const windows = [{ schedule: '0 22 * * *', durationSeconds: 28800, timeZone: 'Asia/Seoul' }]
+  const fields = { overProvision: 1.3, selection: { type: 'Utility' }, minCharge: '40%', windows }
+  return minimalRound({ participants: { profiles: ['gateway'], perRound: 10, ...fields } }, name)
+}
+
 export const evaluationRound = (spec: Record<string, unknown> = {}, name = 'evaluation'): Manifest =>
   minimalRound({ task: { type: 'Evaluation' }, rounds: undefined, training: undefined, ...spec }, name)
 

@@ -15,6 +15,7 @@ import {
   minimalRound,
   modelWithRetraining,
   modelWithRollout,
+  plannedRound,
   type Manifest,
 } from '../testing/manifests.ts'
 import { walk } from '../testing/walk.ts'
@@ -89,6 +90,7 @@ describe('validate accepts', () => {
   it.each([
     { manifest: minimalRound(), spec: FederatedRoundSpec },
     { manifest: minimalModel(), spec: EdgeModelSpec },
+    { manifest: plannedRound(), spec: FederatedRoundSpec },
     { manifest: modelWithRollout(), spec: EdgeModelSpec },
     { manifest: modelWithRetraining(), spec: EdgeModelSpec },
     { manifest: minimalProfile(), spec: DeviceProfileSpec },

@@ -343,8 +343,8 @@ spec:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
                     perRound:
-                      description: "Maximum nodes per round, sampled again each round; with FedBuff, maximum concurrent nodes.
-                        Default: every matching Ready node."
+                      description: "Maximum nodes per round, apart from overProvision and probes, sampled again each round; with
+                        FedBuff, maximum concurrent nodes. Default: every matching Ready node."
                       type: integer
                       minimum: 1
                       maximum: 10000
@@ -2780,7 +2780,8 @@ spec:
                     wanted:
                       type: integer
                       minimum: 0
-                      description: Nodes selected for the current round; with FedBuff, the buffer size.
+                      description: Nodes selected for the current round; with overProvision, perRound; with FedBuff, the buffer
+                        size.
                     late:
                       description: Late updates. Omitted if there are none.
                       type: object
@@ -2863,7 +2864,7 @@ spec:
                       wanted:
                         type: integer
                         minimum: 0
-                        description: Selected nodes; with FedBuff, the buffer size.
+                        description: Selected nodes; with overProvision, perRound; with FedBuff, the buffer size.
                       samples:
                         type: integer
                         minimum: 0
@@ -3582,6 +3583,7 @@ spec:
                   additionalProperties:
                     type: integer
                     minimum: 1
+                  maxProperties: 8
                 survey:
                   type: object
                   properties:

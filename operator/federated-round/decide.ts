@@ -14,10 +14,12 @@ import { findHungPods, findTrainersToStop, getHungAttempt } from './training-pod
 import { isHubTooOld } from './trainer-plan.ts'
 import { buildCampaignPlan, rebuildRoundPlan } from './plan.ts'
 import { needsNewRanking } from './progress.ts'
-import { getPoolByName, getPool, isOutdated } from './participants/pool.ts'
+import { awaitsSizes } from './planner/round-cost.ts'
+import { findNode, getPoolByName, getPool, isOutdated } from './participants/pool.ts'
 import { updateRecord } from './restore/update-record.ts'
 import { describeRejection, getReportedRejection } from './training-pod/rejected-pods.ts'
 import { discardRestoredProgress, findLostProgress } from './restore/restore.ts'
+import { getRequeueDelay } from './requeue.ts'
 import type { Situation } from './situation.ts'
 import type { Waiting } from './waiting.ts'
 import { assessSituation } from './situation.ts'
@@ -29,14 +31,11 @@ import { createEdgeControllers, findSupersededPods } from './edge-controllers/po
 import { placeControllers } from './edge-controllers/placement.ts'
 import type { Placement } from './edge-controllers/placement.ts'
 
-/** Maximum interval between reconciles of a running campaign, to catch changes that depend only on time. */
-const REQUEUE_MS = 15_000
-
-/** Training pods are deleted for a longer pause, and the campaign is reconciled only this often. */
+/** Training pods are deleted if the next window is further off. */
 const LONG_PAUSE_MS = 600_000
+const SIZE_REASONS = ['ModelCompiling', 'TooSlow', 'DataAllowanceTooSmall']
 
 const REJECTED_POD_RETRY_MS = 60_000
-const RECORD_RETRY_MS = 300_000
 
 export function decide(rawObservation: Observation): Decision {
   if (rawObservation.campaign.deleting) return decideDeletion(rawObservation)
@@ -111,19 +110,18 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
   }
 }
 
-function planWaiting(
-  observation: Observation,
-  placed: Placement[],
-  { reason, nextStart = 0 }: Waiting,
-): Action[] {
-  const { hub, now, pods } = observation
+function planWaiting(observation: Observation, placed: Placement[], waiting: Waiting): Action[] {
+  const { reason, nextStart = 0 } = waiting
   // A plan without a round makes the hub compile the model, and only then are its sizes exact.
-  const needsSizes = reason === 'TooSlow' || reason === 'DataAllowanceTooSmall'
-  const isCompilable = needsSizes && hub.kind === 'known' && !hub.state.current
+  const compiles = awaitsSizes(observation) && SIZE_REASONS.includes(reason)
   const withdrawal = isPauseReason(reason) ? withdrawFirstRound(observation, placed) : []
+  const freesPods = reason === 'OutsideWindow' && nextStart - observation.now > LONG_PAUSE_MS
+  const stopping = new Set(findTrainersToStop(observation))
+  // A node that is not Ready can train only with the pod that it has.
+  const isFreed = (pod: PodView): boolean => freesPods && findNode(observation, pod.node)?.ready === 'True'
   return [
-    ...(isCompilable ? [applyPlanWithoutRound(observation, placed)] : withdrawal),
-    ...deletePods(nextStart - now > LONG_PAUSE_MS ? pods : findTrainersToStop(observation)),
+    ...(compiles ? [applyPlanWithoutRound(observation, placed)] : withdrawal),
+    ...deletePods(observation.pods, (pod) => stopping.has(pod) || isFreed(pod)),
   ]
 }
 
@@ -168,7 +166,13 @@ function planRoundActions(
   const wanted = round.participants.flatMap((node) => matching.get(node) ?? [])
   const podNodes = observation.pods.filter((pod) => isEligible(pod.node)).map((pod) => pod.node)
   const nodes = [...new Set([...selected, ...podNodes])].sort()
-  const tiers = buildZonePlans(observation, placed, round.participants)
+  // A zone's quorum must not depend on a probe.
+  const probes = new Set(round.probing?.nodes)
+  const tiers = buildZonePlans(
+    observation,
+    placed,
+    round.participants.filter((node) => !probes.has(node)),
+  )
   const stopping = new Set([...findTrainersToStop(observation), ...hung])
   const shouldDelete = (pod: PodView): boolean =>
     stopping.has(pod) ||
@@ -263,28 +267,4 @@ function isRunningInBackup(observation: Observation): boolean {
     hub.state.modelUid === (model?.uid ?? '') &&
     findLostProgress(observation) !== undefined
   )
-}
-
-function getRequeueDelay(
-  observation: Observation,
-  situation: Situation,
-  retainUntil: number | undefined,
-): number | undefined {
-  // Poll while the hub is unreachable, so that the completion record is eventually stored there.
-  if (situation.kind === 'ended' && retainUntil === undefined)
-    return observation.hub.kind === 'unreachable' ? RECORD_RETRY_MS : undefined
-  const active = situation.kind === 'ended' ? undefined : observation.campaign.spec.activeDeadlineSeconds
-  const deadlines = [
-    ...(retainUntil === undefined ? [] : [retainUntil - observation.now]),
-    ...(active === undefined ? [] : [observation.campaign.createdAt + active * 1000 - observation.now]),
-    ...listDelays(situation, observation.now),
-  ]
-  return deadlines.length === 0 ? undefined : Math.max(100, Math.min(...deadlines))
-}
-
-function listDelays(situation: Situation, now: number): number[] {
-  if (situation.kind === 'suspended') return []
-  if (situation.kind === 'backingOff') return [situation.until - now, REQUEUE_MS]
-  if (situation.kind !== 'waiting') return [REQUEUE_MS]
-  return [situation.until - now, situation.nextStart === undefined ? REQUEUE_MS : LONG_PAUSE_MS]
 }

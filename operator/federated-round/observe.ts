@@ -24,6 +24,7 @@ import {
   toObserved,
   toTrainingPodView,
 } from '../runtime/views.ts'
+import { isConditionTrue } from '../runtime/conditions.ts'
 import type { FederatedRound } from '../runtime/types.ts'
 import type { AllowedTrainers } from './allowed-trainers.ts'
 import { listPlannedFields } from './planner/facts.ts'
@@ -90,7 +91,9 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
 
 /** Follows the campaign's state, so that the nodes' history includes every attempt that is seen to have ended. */
 async function fetchPlanning({ hub }: Sources, observed: Observation): Promise<Partial<Observation>> {
-  if (observed.hub.kind !== 'known' || listPlannedFields(observed).length === 0) return {}
+  const { deleting, status } = observed.campaign
+  const isOver = deleting || ['Complete', 'Failed'].some((type) => isConditionTrue(status?.conditions, type))
+  if (isOver || observed.hub.kind !== 'known' || listPlannedFields(observed).length === 0) return {}
   const response = await tryHubCall(() => hub.getPlanning(observed.campaign.uid))
   return response.kind === 'unreachable' ? { hub: response } : { planning: response.state }
 }

@@ -29,6 +29,7 @@ import { formatNodeFailure } from './status/node-failure.ts'
 import { listUnsupportedFields } from './task-plan.ts'
 import { isHubTooOld } from './trainer-plan.ts'
 import { planNextRound } from './next-round.ts'
+import { awaitsSizes } from './planner/round-cost.ts'
 import { findShortage } from './planner/shortage.ts'
 import { findWindowProblem } from './planner/windows.ts'
 import { type Waiting, waitOrTimeOut } from './waiting.ts'
@@ -77,6 +78,7 @@ const CHECKS: Check[] = [
   checkBackoff,
   checkWindows,
   checkEnoughNodes,
+  checkSizes,
 ]
 
 export function assessSituation(observed: Observation): Situation {
@@ -266,6 +268,13 @@ function checkWindows(observed: Observation): Situation | undefined {
 function checkEnoughNodes(observed: Observation): Situation | undefined {
   const shortage = findProfileError(observed) ?? findShortage(observed, listCarriedNodes(observed))
   return shortage && waitOrTimeOut(observed, shortage)
+}
+
+function checkSizes(observed: Observation): Situation | undefined {
+  if (!awaitsSizes(observed)) return undefined
+  const problem = observed.hub.kind === 'known' ? observed.hub.state.problem : ''
+  const message = `the hub is compiling the model, whose size decides which nodes are asked${problem && `: ${problem}`}`
+  return waitOrTimeOut(observed, { reason: 'ModelCompiling', message })
 }
 
 export function formatBlocker(round: RoundState): string {

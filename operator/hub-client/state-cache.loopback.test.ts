@@ -1,5 +1,5 @@
 // Tests state and plan exchange between the operator's client and the hub, including the fallback for older hubs.
-import type { UntypedServiceImplementation } from '@grpc/grpc-js'
+import { status as Code, type UntypedServiceImplementation } from '@grpc/grpc-js'
 import { afterEach, describe, expect, it } from 'vitest'
 import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
@@ -73,6 +73,15 @@ describe('hub client against a real hub', () => {
     expect(await client.getCampaign('another')).toMatchObject({ known: false })
   })
 
+  it("keeps a campaign's planning state apart from its other state", async () => {
+    const { client } = await startHub()
+    await client.applyModel(modelPlan())
+    await client.applyCampaign(campaignPlan())
+    const { participants } = await client.getCampaign(CAMPAIGN)
+    expect(await client.getPlanning(CAMPAIGN)).toMatchObject({ nodes: [] })
+    expect((await client.getCampaign(CAMPAIGN)).participants).toEqual(participants)
+  })
+
   it('reports why the hub rejected a plan', async () => {
     const { client } = await startHub()
     await client.applyModel(modelPlan())
@@ -103,6 +112,13 @@ async function startStub(calls: Partial<ControlServer>): Promise<{ client: HubCl
   closing.push(() => server.close())
   return { client: connectClient(server.port, authority), called }
 }
+
+it('has no planning state from a hub that rejects its kind', async () => {
+  const { client } = await startStub({
+    readState: (call) => call.emit('error', { code: Code.INVALID_ARGUMENT, details: 'KindUnknown' }),
+  })
+  expect(await client.getPlanning(CAMPAIGN)).toBeUndefined()
+})
 
 describe('plan deduplication', () => {
   it('resends a plan only if it has changed or the hub has restarted', async () => {

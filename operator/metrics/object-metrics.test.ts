@@ -131,6 +131,21 @@ describe('campaigns', () => {
       }),
       want: [900],
     },
+    ...['OutsideWindow', 'DataAllowanceUsed', 'LowCharge'].map((reason) => ({
+      name: `that pauses with ${reason}`,
+      object: campaign('a', {
+        conditions: [condition('Ready', 'False', reason), condition('Reconciling', 'True', reason, 200)],
+      }),
+      want: [],
+    })),
+    {
+      name: 'that waits for nodes after a pause',
+      object: campaign('a', {
+        waitingSince: at(900),
+        conditions: [condition('Reconciling', 'True', 'NotEnoughNodes', 200)],
+      }),
+      want: [900],
+    },
     { name: 'that is suspended mid-round', object: campaign('a', running(200), { suspend: true }), want: [] },
     {
       name: 'being deleted',

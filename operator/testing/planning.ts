@@ -1,6 +1,7 @@
 // Builders for tests and benchmarks of round planning.
 import type { Link } from '#crds/device-profile/link.ts'
 import {
+  CampaignSizes,
   NodeFacts,
   type NodeHistory,
   RoundState_Phase as Phase,
@@ -11,6 +12,7 @@ import { aCampaign, aHubState, aNode, anObservation, aProfile, aRoundState } fro
 
 /** 6.65 MB as float32. */
 const PARAMETERS = 1_663_370
+const BYTES = 4 * PARAMETERS
 
 export interface FleetOptions {
   /** Default: a, b and c. */
@@ -53,7 +55,10 @@ export function aFleet(options: FleetOptions = {}, changes: Partial<Observation>
     profiles,
     nodes: nodes.map((node) => aNode(node, { labels: { site: 'north', node } })),
     hub: aHubState({ known: current !== undefined, current, supportsTasks: true }),
-    planning: { nodes: facts },
+    planning: {
+      nodes: facts,
+      sizes: CampaignSizes.fromPartial({ parameterBytes: BYTES, updateBytes: BYTES }),
+    },
     ...changes,
   })
 }

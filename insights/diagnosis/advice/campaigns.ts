@@ -1,6 +1,6 @@
 // Advice for each condition reason of a FederatedRound.
 import type { REASONS } from '#crds/reasons.ts'
-import { type AdviceTable, critical, info, LIST_NODES, warning } from './advice.ts'
+import { type AdviceTable, critical, HUB_LOG, info, LIST_NODES, warning } from './advice.ts'
 import { HUB_ADVICE } from './hub.ts'
 
 export const DESCRIBE_CAMPAIGN = 'kubectl describe fr -n {namespace} {name}'
@@ -54,6 +54,11 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
     EDIT_PROFILE,
   ),
   ModelNotReady: info('The hub has not admitted EdgeModel {model} yet.', 'Check the model.', WHY_MODEL),
+  ModelCompiling: info(
+    'The hub is compiling the model to learn its size.',
+    "If this lasts, read the hub's log.",
+    HUB_LOG,
+  ),
   WaitingForModel: warning('The campaign is waiting for EdgeModel {model}.', 'Check the model.', WHY_MODEL),
   ModelRefused: critical(
     'The hub rejected EdgeModel {model}.',

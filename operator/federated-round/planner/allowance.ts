@@ -1,7 +1,9 @@
 // Checks a round against link.bytesPerDay. Pure. The hub counts each node's bytes of the last 24 hours, for all
 // campaigns together.
+import type { SkippedRounds } from '#crds/estimate/bytes.ts'
 import { formatSize } from '#crds/estimate/format.ts'
 import { estimateRound } from '#crds/estimate/round.ts'
+import type { UsedBytes } from '#federation/wire/generated/tributary.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import type { Candidate } from '../participants/participants.ts'
 import { findLastDoneRound } from '../progress.ts'
@@ -16,28 +18,45 @@ interface UsedAllowance {
   untilMs: number
 }
 
-const getInput = perLink((input) => input)
+const estimate = perLink((input) => {
+  const sizes = new Map<SkippedRounds, number>()
+  const getBytes = (skipped: SkippedRounds): number => {
+    const bytes = sizes.get(skipped) ?? estimateRound(input, skipped).bytes
+    sizes.set(skipped, bytes)
+    return bytes
+  }
+  return { allowance: input.link.bytesPerDay, getBytes }
+})
 
 export function checkAllowance(observed: Observation, { node, link }: Candidate): UsedAllowance | undefined {
-  const input = link && observed.campaign.spec.modelRef && getInput(observed, link)
-  const allowance = input?.link.bytesPerDay
-  if (!input || allowance === undefined) return undefined
+  if (!link || !observed.campaign.spec.modelRef) return undefined
+  const { allowance, getBytes } = estimate(observed, link)
+  if (allowance === undefined) return undefined
   const { usage = [], history } = findFacts(observed, node.name) ?? {}
-  const { bytes } = estimateRound(input, countSkipped(observed, history?.updateRound))
+  const bytes = getBytes(countSkipped(observed, history?.updateRound))
   const reason = 'DataAllowanceUsed'
   if (bytes > allowance) {
     const message = `a round needs ${formatSize(bytes)}, more than the ${formatSize(allowance)} of link.bytesPerDay; raise it, or use a smaller codec`
     return { reason, message, untilMs: Infinity }
   }
-  const counted = usage.filter(({ expiresUnixMs }) => expiresUnixMs > observed.now)
-  const used = counted.reduce((sum, entry) => sum + entry.bytes, 0)
+  const { now } = observed
+  const used = usage.reduce((sum, entry) => sum + (entry.expiresUnixMs > now ? entry.bytes : 0), 0)
   if (used + bytes <= allowance) return undefined
-  let excess = used + bytes - allowance
-  const untilMs = counted.find((entry) => (excess -= entry.bytes) <= 0)?.expiresUnixMs ?? observed.now
+  const untilMs = findExpiry(usage, now, used + bytes - allowance)
   const message = `used ${formatSize(used)} of ${formatSize(allowance)} in the last day, and a round needs ${formatSize(bytes)}; available again at ${formatTimestamp(untilMs)}`
   return { reason, message, untilMs }
 }
 
-function countSkipped(observed: Observation, updateRound = 0): number | 'First' {
+/** Returns when that many bytes will have expired. */
+function findExpiry(usage: readonly UsedBytes[], now: number, bytes: number): number {
+  let expired = 0
+  for (const entry of usage) {
+    if (entry.expiresUnixMs > now) expired += entry.bytes
+    if (expired >= bytes) return entry.expiresUnixMs
+  }
+  return now
+}
+
+function countSkipped(observed: Observation, updateRound = 0): SkippedRounds {
   return updateRound === 0 ? 'First' : Math.max(0, (findLastDoneRound(observed)?.round ?? 0) - updateRound)
 }

@@ -69,9 +69,12 @@ function judge(observed: Observation, node: Candidate): Verdict {
 /** Without rounds there are no probes, so one outage would otherwise exclude its nodes for ever. */
 function needsSlowNodes(observed: Observation, verdicts: readonly Verdict[]): boolean {
   const others = new Set(listCarriedNodes(observed))
-  for (const { node, slowness, hold } of verdicts)
+  const { minUpdates } = observed.campaign.spec.completion
+  for (const { node, slowness, hold } of verdicts) {
     if (!slowness && !isPermanent(hold)) others.add(node.node.name)
-  return others.size < observed.campaign.spec.completion.minUpdates
+    if (others.size >= minUpdates) return false
+  }
+  return true
 }
 
 function checkCharge(observed: Observation, { node }: Candidate): Exclusion | undefined {
@@ -97,5 +100,7 @@ export const listExclusions = memoize((observed: Observation): ReadonlyMap<strin
 
 function isBetweenRounds(observed: Observation): boolean {
   const done = findLastDoneRound(observed)
-  return !findOpenRound(observed) && !(done && findCompletion(observed, done))
+  return (
+    !observed.campaign.spec.suspend && !findOpenRound(observed) && !(done && findCompletion(observed, done))
+  )
 }

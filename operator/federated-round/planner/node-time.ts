@@ -59,8 +59,8 @@ export function checkSpeed(observed: Observation, candidate: Candidate): Slownes
   return { message, linkSuffices: true }
 }
 
-function getMedian(values: readonly number[]): number | undefined {
-  const sorted = values.toSorted((a, b) => a - b)
-  const [low, high] = [sorted[(values.length - 1) >> 1], sorted[values.length >> 1]]
-  return low === undefined || high === undefined ? undefined : (low + high) / 2
+/** Of at most three values. Sorting them for each of 10,000 nodes would take longer than the draw. */
+function getMedian([a, b, c]: readonly number[]): number | undefined {
+  if (a === undefined || b === undefined) return a
+  return c === undefined ? (a + b) / 2 : Math.max(Math.min(a, b), Math.min(Math.max(a, b), c))
 }

@@ -1,6 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import { type NodeFacts, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import {
+  CampaignSizes,
+  type NodeFacts,
+  RoundState_Phase as Phase,
+} from '#federation/wire/generated/tributary.ts'
 import { aHubState, aNode, aParticipant, aPod, aRoundState, T0 } from '#operator/testing/builders.ts'
 import { aFleet, type FleetOptions, nameNodes, someFacts } from '#operator/testing/planning.ts'
 import { decide } from '../decide.ts'
@@ -16,7 +20,7 @@ const RELEASED_DRAWS = [
 const HOUR = 3_600_000
 const RANDOM = { selection: { type: 'Random' } }
 const UTILITY = { selection: { type: 'Utility' } }
-const SLOW_UPLOAD = { bandwidth: '1M', uploadBandwidth: 2500 }
+const SLOW_UPLOAD = { bandwidth: '1M', uploadBandwidth: '2500' }
 const NIGHT = { windows: [{ schedule: '0 22 * * *', durationSeconds: 28_800, timeZone: 'Asia/Seoul' }] }
 
 function run(observed: Observation) {
@@ -106,6 +110,22 @@ describe('a slow node', () => {
     expect(available?.message).toBe('2 of 3 matching nodes can train, a round needs 2; not asked: 1 TooSlow')
   })
 
+  it('is known only after the hub has compiled the model, so no pod precedes that', () => {
+    const result = plan(
+      { links: { a: { bandwidth: '1M' } }, participants: RANDOM },
+      { planning: { nodes: [] } },
+    )
+    expect(result).toMatchObject({ pods: [], plan: { round: undefined, tracksNodes: true } })
+    expect(result.status.conditions?.[1]).toMatchObject({ type: 'ModelReady', reason: 'ModelCompiling' })
+  })
+
+  it("is no part of its zone's quorum while it is probed", () => {
+    const nodes = ['a', 'b', 'c'].map((name) => aNode(name, { labels: { site: 'north', zone: 'east' } }))
+    const spec = { hierarchy: { type: 'Zones', zones: { nodeLabel: 'zone', minUpdates: '100%' } } }
+    const result = plan({ facts: [measured('a', [600])], participants: RANDOM, spec, done: 30 }, { nodes })
+    expect([result.asked?.length, result.plan?.tiers[0]?.minimumUpdates]).toEqual([3, 2])
+  })
+
   it('is asked with Int4', () => {
     const spec = { transfer: { upload: { codec: { type: 'Int4' } } } }
     expect(plan({ links: { a: SLOW_UPLOAD }, participants: RANDOM, spec }).asked).toEqual(['a', 'b', 'c'])
@@ -120,7 +140,10 @@ describe('a slow node', () => {
   })
 
   it('that the quorum needs blocks the campaign before any pod exists, until exact sizes fit', () => {
-    const fleet = aFleet({ links: { a: SLOW_UPLOAD, b: SLOW_UPLOAD }, participants: { ...RANDOM } })
+    const fleet = aFleet(
+      { links: { a: SLOW_UPLOAD, b: SLOW_UPLOAD }, participants: RANDOM },
+      { planning: { nodes: [] } },
+    )
     const [first, last] = replay([
       ['2026-01-01T00:00Z', fleet],
       ['2026-01-01T01:00Z', fleet],
@@ -131,7 +154,7 @@ describe('a slow node', () => {
       available: { status: 'False', reason: 'TooSlow' },
     })
     expect(last?.failure).toBe('StartDeadlineExceeded')
-    const sizes = { parameterBytes: 4000, updateBytes: 4000, graphBytes: 6e6, stateBytes: 0 }
+    const sizes = CampaignSizes.fromPartial({ parameterBytes: 4000, updateBytes: 4000, graphBytes: 6e6 })
     expect(run({ ...fleet, planning: { nodes: [], sizes } }).asked).toEqual(['a', 'b', 'c'])
   })
 

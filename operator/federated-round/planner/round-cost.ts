@@ -3,6 +3,7 @@ import type { Link } from '#crds/device-profile/link.ts'
 import { resolveLink } from '#crds/device-profile/link.ts'
 import { getEncoding, type ModelSize } from '#crds/estimate/bytes.ts'
 import type { RoundInput } from '#crds/estimate/round.ts'
+import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#lib/memoize.ts'
 import type { Observation } from '../types.ts'
 
@@ -20,6 +21,12 @@ export function perLink<Result>(
     )
   })
   return (observed, link) => bind(observed)(link)
+}
+
+/** Whether the first round must wait for the hub to compile the model, because its size decides who is asked. */
+export function awaitsSizes({ campaign: { spec }, profiles, planning, hub }: Observation): boolean {
+  if (planning?.sizes || hub.kind !== 'known' || hub.state.current || !isTrainingSpec(spec)) return false
+  return profiles.some(({ spec: { link } }) => link && (spec.participants.selection ?? link.bytesPerDay))
 }
 
 /** Until the hub has compiled the model, this errs on the small side, so that no node is excluded wrongly. */

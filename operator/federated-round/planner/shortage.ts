@@ -2,6 +2,7 @@
 import type { Reason } from '#crds/reasons.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
+import { memoize } from '#lib/memoize.ts'
 import { getPool, getUsableNodes } from '../participants/pool.ts'
 import type { Observation } from '../types.ts'
 import { assessNodes, type Exclusion, isPermanent } from './exclusions.ts'
@@ -94,10 +95,10 @@ function listNotes(observed: Observation, excluded: Excluded[]): string[] {
   ].filter((note) => typeof note === 'string')
 }
 
-function countUnknownCharge(observed: Observation): number {
+const countUnknownCharge = memoize((observed: Observation): number => {
   if (observed.campaign.spec.participants.minCharge === undefined) return 0
   return getUsableNodes(observed).filter(({ node }) => {
     const power = findFacts(observed, node.name)?.power
     return !power?.onMains && power?.chargePercent === undefined
   }).length
-}
+})

@@ -163,7 +163,8 @@ function evaluateReady(situation: Situation, progressing: ConditionState): Condi
 }
 
 function evaluateModelReady(observed: Observation, situation: Situation, name: string): ConditionState {
-  if (situation.kind === 'ended' && isValidReason('ModelReady', situation.reason)) {
+  const isCompiling = situation.kind === 'waiting' && situation.reason === 'ModelCompiling'
+  if (isCompiling || (situation.kind === 'ended' && isValidReason('ModelReady', situation.reason))) {
     return { status: 'False', reason: situation.reason, message: situation.message }
   }
   if (observed.model && observed.hub.kind === 'unreachable') return hubUnreachable(observed.hub.message)

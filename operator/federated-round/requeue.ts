@@ -1,0 +1,35 @@
+// When a campaign is reconciled again if nothing wakes it. Pure.
+import type { Situation } from './situation.ts'
+import type { Observation } from './types.ts'
+
+/** Maximum interval between reconciles of a running campaign, to catch changes that depend only on time. */
+const REQUEUE_MS = 15_000
+/** The same for a wait whose end is known. */
+const SCHEDULED_REQUEUE_MS = 600_000
+const COMPILING_REQUEUE_MS = 1000
+const RECORD_RETRY_MS = 300_000
+
+export function getRequeueDelay(
+  observation: Observation,
+  situation: Situation,
+  retainUntil: number | undefined,
+): number | undefined {
+  // Poll while the hub is unreachable, so that the completion record is eventually stored there.
+  if (situation.kind === 'ended' && retainUntil === undefined)
+    return observation.hub.kind === 'unreachable' ? RECORD_RETRY_MS : undefined
+  const active = situation.kind === 'ended' ? undefined : observation.campaign.spec.activeDeadlineSeconds
+  const deadlines = [
+    ...(retainUntil === undefined ? [] : [retainUntil - observation.now]),
+    ...(active === undefined ? [] : [observation.campaign.createdAt + active * 1000 - observation.now]),
+    ...listDelays(situation, observation.now),
+  ]
+  return deadlines.length === 0 ? undefined : Math.max(100, Math.min(...deadlines))
+}
+
+function listDelays(situation: Situation, now: number): number[] {
+  if (situation.kind === 'suspended') return []
+  if (situation.kind === 'backingOff') return [situation.until - now, REQUEUE_MS]
+  if (situation.kind !== 'waiting') return [REQUEUE_MS]
+  if (situation.reason === 'ModelCompiling') return [COMPILING_REQUEUE_MS]
+  return [situation.until - now, situation.nextStart === undefined ? REQUEUE_MS : SCHEDULED_REQUEUE_MS]
+}
