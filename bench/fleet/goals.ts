@@ -11,6 +11,7 @@ import { startTestbed } from './testbed.ts'
 import type { Testbed } from './testbed.ts'
 import { chartLimit } from './memory-limits.ts'
 import { profileObject } from './objects.ts'
+import { measurePlanning } from './planning.ts'
 import { Steps } from './steps.ts'
 import type { Measurements, Goal } from './steps.ts'
 
@@ -52,6 +53,7 @@ const FAILURE: Goal = {
 const LOW_MEMORY: Goal = { name: 'hub crashes with a quarter of its memory limit', goal: 0, unit: 'times' }
 
 export async function measureGoals(): Promise<Row[]> {
+  const planning = measurePlanning(NODES)
   const small = await withFleet(PARTICIPANTS, async (lab) => {
     const rounds = await runSteadyRounds(lab)
     const steps = new Steps(lab.install)
@@ -93,7 +95,7 @@ export async function measureGoals(): Promise<Row[]> {
       return [{ value: cost.largestMessage.bytes / 1024, note: formatBriefCost(cost) }]
     })
     await steps.run([LOW_MEMORY], () => measureLowMemory(lab))
-    return [...small.rows, ...steps.rows]
+    return [planning, ...small.rows, ...steps.rows]
   })
 }
 
