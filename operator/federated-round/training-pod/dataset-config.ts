@@ -115,7 +115,10 @@ const withStratified = memoize((config: ModelDataConfig): ModelDataConfig => ({
 }))
 
 /** The data set configuration sent to a node: the DeviceProfile's description merged with the model's needs. */
-export type NodeDataset = Omit<FileDataset, 'name' | 'labelColumns' | 'cacheSize' | 'allowTrainers'> &
+export type NodeDataset = Omit<
+  FileDataset,
+  'name' | 'labelColumns' | 'cacheSize' | 'allowTrainers' | 'report'
+> &
   Omit<ModelDataConfig, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom; cacheBytes?: number }
 
 /** The file with delayed labels, in the data set's directory. */
@@ -130,6 +133,7 @@ export function buildNodeDataset(
   {
     name: _name,
     allowTrainers: _allowed,
+    report: _report,
     labelColumns = [],
     minCellCount,
     cacheSize,
