@@ -57,7 +57,7 @@ export function aFleet(options: FleetOptions = {}, changes: Partial<Observation>
     hub: aHubState({ known: current !== undefined, current, supportsTasks: true }),
     planning: {
       nodes: facts,
-      sizes: CampaignSizes.fromPartial({ parameterBytes: BYTES, updateBytes: BYTES }),
+      sizes: CampaignSizes.fromPartial({ parameterBytes: BYTES, trainableBytes: BYTES }),
     },
     ...changes,
   })

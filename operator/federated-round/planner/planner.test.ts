@@ -154,7 +154,7 @@ describe('a slow node', () => {
       available: { status: 'False', reason: 'TooSlow' },
     })
     expect(last?.failure).toBe('StartDeadlineExceeded')
-    const sizes = CampaignSizes.fromPartial({ parameterBytes: 4000, updateBytes: 4000, graphBytes: 6e6 })
+    const sizes = CampaignSizes.fromPartial({ parameterBytes: 4000, trainableBytes: 4000, graphBytes: 6e6 })
     expect(run({ ...fleet, planning: { nodes: [], sizes } }).asked).toEqual(['a', 'b', 'c'])
   })
 

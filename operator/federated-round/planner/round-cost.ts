@@ -32,10 +32,8 @@ export function awaitsSizes({ campaign: { spec }, profiles, planning, hub }: Obs
 /** Until the hub has compiled the model, this errs on the small side, so that no node is excluded wrongly. */
 function getModelSize({ planning, model, campaign }: Observation): ModelSize {
   if (planning?.sizes) {
-    const { parameterBytes, updateBytes, graphBytes, stateBytes } = planning.sizes
-    const exchanged = Math.min(parameterBytes, updateBytes - stateBytes) || parameterBytes
-    const setupBytes = graphBytes + parameterBytes - exchanged
-    return { parameterBytes: exchanged, trainableBytes: exchanged, setupBytes }
+    const { parameterBytes, trainableBytes, graphBytes } = planning.sizes
+    return { parameterBytes, trainableBytes, setupBytes: graphBytes }
   }
   const bytes = FLOAT_BYTES * (model?.parameterCount ?? 0)
   const { training, personalization } = campaign.spec
