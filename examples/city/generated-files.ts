@@ -4,13 +4,18 @@ import { writeModel } from '#training/onnx/write.ts'
 import { Random } from '#training/random.ts'
 
 import { readSegments } from '../traffic/history.ts'
-import { HISTORY_MINUTES } from '../traffic/level.ts'
-import { SERIES } from '../traffic/samples.ts'
 import type { CityMap } from './app/city-map.ts'
 
+interface Network {
+  readonly window: readonly [number, number]
+  readonly output: string
+  readonly size: number
+}
+
 const OPSET = 17
-/** The traffic example's series, and the slowdown. */
-const COLUMNS = SERIES.length + 1
+/** The windows are [columns, minutes], as in the EdgeModels. */
+const CONGESTION: Network = { window: [11, 10], output: 'slowdown_ahead', size: 1 }
+const INCIDENTS: Network = { window: [10, 5], output: 'lane', size: 2 }
 const HIDDEN_UNITS = 32
 /** The distance between junctions in traffic/make_data.py. A junction's name is its column (A to E) and row (0 to 4). */
 const SPACING_METERS = 300
@@ -19,8 +24,8 @@ const STATION = 'C0'
 /** By path in the example's directory. */
 export function buildGeneratedFiles(): Map<string, Uint8Array> {
   return new Map([
-    ['congestion.onnx', buildNetwork({ output: 'slowdown_ahead', size: 1, minutes: HISTORY_MINUTES })],
-    ['incidents.onnx', buildNetwork({ output: 'lane', size: 2, minutes: HISTORY_MINUTES })],
+    ['congestion.onnx', buildNetwork(CONGESTION)],
+    ['incidents.onnx', buildNetwork(INCIDENTS)],
     ['app/map.json', Buffer.from(formatMap(buildMap()))],
   ])
 }
@@ -44,15 +49,7 @@ function formatMap(map: CityMap): string {
 }
 
 /** One hidden layer, initialized like torch.nn.Linear: uniformly within ±1/√inputs. */
-function buildNetwork({
-  output,
-  size,
-  minutes,
-}: {
-  output: string
-  size: number
-  minutes: number
-}): Uint8Array {
+function buildNetwork({ window: [columns, minutes], output, size }: Network): Uint8Array {
   const random = new Random(1)
   const initializers = new Map<string, TensorValue>()
   const addLayer = (input: string, name: string, [outputs, inputs]: readonly [number, number]): Node => {
@@ -68,10 +65,10 @@ function buildNetwork({
   }
   const nodes: Node[] = [
     { op: 'Flatten', name: 'flat', inputs: ['history'], outputs: ['flat'], attributes: {} },
-    addLayer('flat', 'hidden', [HIDDEN_UNITS, COLUMNS * minutes]),
+    addLayer('flat', 'hidden', [HIDDEN_UNITS, columns * minutes]),
     { op: 'Relu', name: 'active', inputs: ['hidden'], outputs: ['active'], attributes: {} },
     addLayer('active', output, [size, HIDDEN_UNITS]),
   ]
-  const inputs = [{ name: 'history', type: 'float32' as const, shape: ['batch', COLUMNS, minutes] }]
+  const inputs = [{ name: 'history', type: 'float32' as const, shape: ['batch', columns, minutes] }]
   return writeModel({ inputs, outputs: [{ name: output }], initializers, nodes }, 'city', OPSET)
 }

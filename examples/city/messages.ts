@@ -2,10 +2,16 @@
  * The MQTT messages of the roadside controllers and of the control room, from the traffic example's simulated days.
  * Time is compressed: the timestamps of consecutive minutes are MINUTE_MS apart, in the history and on the live day.
  */
-import { MINUTES_PER_DAY, readDay, readSegments, type Segment } from '../traffic/history.ts'
+import {
+  type Measurements,
+  MINUTES_PER_DAY,
+  readDay,
+  readSegments,
+  type Segment,
+} from '../traffic/history.ts'
 import { type Incident, readIncidents } from '../traffic/incidents.ts'
 import { HISTORY_MINUTES } from '../traffic/level.ts'
-import { getSeries, SERIES, serviceAt } from '../traffic/samples.ts'
+import { getSeries, type Place, SERIES, serviceAt } from '../traffic/samples.ts'
 import { MAX_SLOWDOWN } from './app/prediction.ts'
 import { assignDistricts } from './nodes.ts'
 
@@ -59,14 +65,10 @@ export function openDay(nodes: readonly string[], day: number = LIVE_DAY): Day {
 }
 
 /** Yields whole days as lists of readings, oldest first. A pause separates the newest timestamp from `endMs`. */
-export function* generateHistory(
-  nodes: readonly string[],
-  endMs: number,
-  days: readonly number[] = HISTORY_DAYS,
-): Generator<Message> {
-  for (const [index, day] of days.entries()) {
+export function* generateHistory(nodes: readonly string[], endMs: number): Generator<Message> {
+  for (const [index, day] of HISTORY_DAYS.entries()) {
     const getTime = (minute: number): number =>
-      endMs - (days.length - index) * DAY_WITH_PAUSE_MS + minute * MINUTE_MS
+      endMs - (HISTORY_DAYS.length - index) * DAY_WITH_PAUSE_MS + minute * MINUTE_MS
     const sources = withTopics(nodes, readSegmentDays(day))
     // The log comes first: readings without it would count as clear.
     for (const { controlRoom, log } of sources) {
@@ -88,15 +90,37 @@ export function readSegmentDays(day: number, folder?: string): SegmentDay[] {
   const segments = readSegments()
   const measurements = readDay(day, segments, folder)
   const incidents = Map.groupBy(readIncidents(day, folder), ({ segment }) => segment)
+  const usual = readUsualSlowdowns(segments)
   return segments.map((segment, index) => {
     const place = { segments, segment, index }
     const series = getSeries(measurements, place)
     const getReading = (minute: number): Reading => ({
       ...Object.fromEntries(SERIES.map((name, at) => [name, round(series[at]?.(minute) ?? 0)])),
-      slowdown: round(Math.min(1 / serviceAt(measurements, place, minute), MAX_SLOWDOWN)),
+      slowdown: round(getSlowdown(measurements, place, minute)),
+      usual_slowdown: round(usual[index] ?? 1),
     })
     return { segment, getReading, log: buildLog(incidents.get(segment.name) ?? []) }
   })
+}
+
+function getSlowdown(measurements: Measurements, place: Place, minute: number): number {
+  return Math.min(1 / serviceAt(measurements, place, minute), MAX_SLOWDOWN)
+}
+
+let usualSlowdowns: readonly number[] | undefined
+
+/** Each segment's mean over the history, and never over the live day. Cached, because every day needs it. */
+function readUsualSlowdowns(segments: readonly Segment[]): readonly number[] {
+  if (usualSlowdowns) return usualSlowdowns
+  const days = HISTORY_DAYS.map((day) => readDay(day, segments))
+  usualSlowdowns = segments.map((segment, index) => {
+    let sum = 0
+    for (const day of days)
+      for (let minute = 0; minute < MINUTES_PER_DAY; minute++)
+        sum += getSlowdown(day, { segments, segment, index }, minute)
+    return sum / (days.length * MINUTES_PER_DAY)
+  })
+  return usualSlowdowns
 }
 
 /** Has an entry for the last clear minute before a blockage, for its last minute, and regularly in between. */

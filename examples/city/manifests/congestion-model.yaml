@@ -7,7 +7,7 @@ metadata:
 spec:
   source:
     storageUri: configmap://city-models/congestion.onnx
-    digest: sha256:063d6683a432659386ebf0f43909705dd787ed0473dd2e2f2766fce168a0900c
+    digest: sha256:be9814772065638ac9c9cbc7be5c4f7d76537c9f7f7accf424d0c8608b15cf63
   inputs:
     - columns:
         - { name: speed }
@@ -20,6 +20,7 @@ spec:
         - { name: downstream_density }
         - { name: limit }
         - { name: slowdown, scale: { type: Fixed, fixed: { center: 1, width: 3 } } }
+        - { name: usual_slowdown, scale: { type: Fixed, fixed: { center: 1, width: 3 } } }
       # Trains on every third minute, because neighboring windows hardly differ. Predicts every minute.
       window: { rows: 10, order: ColumnsFirst, everySeconds: 6, maximumGapSeconds: 10 }
   outputs:

@@ -26,6 +26,7 @@ spec:
         - { name: downstream_density }
         - { name: limit }
         - { name: slowdown } # travel time over the last five minutes divided by the free-flow time, from 1 to 10
+        - { name: usual_slowdown } # its mean on earlier days
     # The log of blocked lanes. An entry arrives five minutes late, and covers the minutes since the previous one.
     - name: control-room
       mqtt: { address: 'mqtt://127.0.0.1:1883', topic: 'city/{node}/control-room/{device}' }

@@ -1,4 +1,4 @@
-# Detects from a road segment's last ten minutes whether its lane is blocked now.
+# Detects from a road segment's last five minutes whether its lane is blocked now.
 apiVersion: tributary.dev/v1alpha1
 kind: EdgeModel
 metadata:
@@ -6,7 +6,7 @@ metadata:
 spec:
   source:
     storageUri: configmap://city-models/incidents.onnx
-    digest: sha256:d03dbec0dde301effa69890513a5d1e318e9c70e1c0288b4b8ecb14ce324b462
+    digest: sha256:2ffaf6b48701e9a687a35e1b159056daa9c43ab35ddcc42f38d3dc490d66d830
   inputs:
     - columns:
         - { name: speed }
@@ -19,7 +19,7 @@ spec:
         - { name: downstream_density }
         - { name: limit }
         - { name: slowdown, scale: { type: Fixed, fixed: { center: 1, width: 3 } } }
-      window: { rows: 10, order: ColumnsFirst, maximumGapSeconds: 10 }
+      window: { rows: 5, order: ColumnsFirst, maximumGapSeconds: 10 }
   outputs:
     # The control room's next entry labels a sample. A lane without an entry for ten minutes was clear.
     - column: open
