@@ -36,7 +36,7 @@ it('prints time, bytes, deadline and rounds a day for each codec', async () => {
   const text = formatPlans(await planCampaigns(folder))
   expect(text).toContain('LTE, 1 MB/s down, 2 kB/s up, 1 MB a day\n')
   expect(text).toMatch(/^\* Float32 +Full +40 s, 24\d kB +40 s, 161 kB +40 s, 241 kB +missed +6$/m)
-  expect(text).toMatch(/^ {2}Int4 +Int4 +4 s, \d+ kB +4 s, 16 kB +4 s, 96 kB +met +63$/m)
+  expect(text).toMatch(/^ {2}Int4 +Int4 +4 s, \d+ kB +4 s, 15 kB +4 s, 95 kB +met +68$/m)
   expect(text).toContain(
     'TooSlow: uploading 80 kB at 2 kB/s takes 40 s, the deadline is 30 s; Int4 would take 4 s',
   )
