@@ -88,6 +88,7 @@ describe('a page is accessible in both themes and at 360 pixels, and has its con
       [
         'Baseline (most frequent class)',
         'Worst node',
+        'Nodes not asked 123 120 TooSlow, 3 LowCharge Next round in ',
         'Confusion matrix',
         'gateway-00040 Cut off',
         'invalidTime 1,840',
@@ -107,7 +108,11 @@ describe('a page is accessible in both themes and at 360 pixels, and has its con
       ],
     ],
     ['devices', '/devices', ['Devices in fail-safe 6', 'invalidJson 2,048', 'MQTT traffic/{device}/minute']],
-    ['profile', `/devices/${NAMESPACE}/gateways`, ['gateway-00017 zone-17 Fail-safe', '3 cut off']],
+    [
+      'profile',
+      `/devices/${NAMESPACE}/gateways`,
+      ['gateway-00017 zone-17 Fail-safe', '3 cut off', 'Twins 61,240 61,000 with a prediction, 18 stale'],
+    ],
     [
       'compare',
       toCompare('traffic-june', 'traffic-may', LONG_NAME),

@@ -133,6 +133,7 @@ export function createLiveCampaign(finished: number): SampleCampaign {
     participants: [
       { node: nodeName(40), reason: 'NodeUnreachable', message: 'Kubernetes cannot reach the node' },
     ],
+    ...{ excluded: { TooSlow: 120, LowCharge: 3 }, nextStart: '2099-01-01T22:00:00Z' },
     outliers: [{ node: nodeName(17), round: finished, message: 'its loss is 4.2 times the median' }],
     tiers: [0, 1].map((index) => ({ ...zone, zone: `zone-0${index}`, node: nodeName(index) })),
     data: {

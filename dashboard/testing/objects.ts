@@ -95,6 +95,7 @@ const COLLECTING: DeviceProfileStatus = {
     collectors: 9997,
   },
   ...{ failingCollectors: 0, devices: 61_240, failSafeDevices: 6, droppedReadings: 2304 },
+  twins: { total: 61_240, stale: 18, predicted: 61_000, silentNodes: 3 },
   skipped: { invalidJson: 2048, tooLate: 256 },
   guessed: { carriedForward: 8192 },
   sensors: [{ name: 'segments', collectors: 9997, failing: 0, devices: 61_240, droppedReadings: 2304 }],

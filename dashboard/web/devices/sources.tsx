@@ -17,6 +17,26 @@ interface Props {
   profiles: readonly Profile[]
 }
 
+function Twins({ profiles }: Props): ReactNode {
+  const all = profiles.flatMap(({ status }) => status?.twins ?? [])
+  if (all.length === 0) return null
+  const total = (read: (twins: (typeof all)[number]) => number): number => sum(all.map(read))
+  const problems = Object.entries({
+    stale: total(({ stale }) => stale),
+    'nodes not reporting': total(({ silentNodes }) => silentNodes),
+    'updates dropped': total(({ dropped = {} }) => sum(Object.values(dropped))),
+  }).filter(([, count]) => count > 0)
+  const counts = [['with a prediction', total(({ predicted }) => predicted)] as const, ...problems]
+  return (
+    <Stat
+      label="Twins"
+      value={formatCount(total((twins) => twins.total))}
+      tone={problems.length > 0 ? 'warn' : undefined}
+      note={counts.map(([what, count]) => `${formatCount(count)} ${what}`).join(', ')}
+    />
+  )
+}
+
 export function Totals({ profiles }: Props): ReactNode {
   const total = (read: (status: Status) => number | undefined): number =>
     sum(profiles.map(({ status = {} }) => read(status)))
@@ -50,6 +70,7 @@ export function Totals({ profiles }: Props): ReactNode {
         tone={failSafe > 0 ? 'bad' : undefined}
         note="Their predictions stopped"
       />
+      <Twins profiles={profiles} />
     </Stats>
   )
 }
