@@ -45,7 +45,6 @@ export class City {
         if (this.#entries.get(toKey(event.data))?.twin.node === event.data.node)
           this.#entries.delete(toKey(event.data))
         return
-      case 'end':
       case 'lost':
         return this.#setProblem(`the application cannot read the twins API (${event.data.message})`)
     }

@@ -31,7 +31,7 @@ export type TwinEvent =
   | { readonly type: 'reset' | 'synced' }
   | { readonly type: 'twin'; readonly data: Twin }
   | { readonly type: 'removed'; readonly data: TwinKey }
-  | { readonly type: 'end' | 'lost'; readonly data: { readonly message: string } }
+  | { readonly type: 'lost'; readonly data: { readonly message: string } }
 
 export interface TwinSource {
   readonly url: URL
@@ -48,11 +48,9 @@ export async function* followTwins(source: TwinSource): AsyncGenerator<TwinEvent
   for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, MAX_RETRY_MS)) {
     try {
       for await (const event of readEvents(await connect(source))) {
-        if (event.type === 'end') throw new Error(event.data.message)
-        if (event.type === 'synced') retryMs = FIRST_RETRY_MS
+        retryMs = FIRST_RETRY_MS
         yield event
       }
-      throw new Error('the stream ended')
     } catch (error) {
       yield { type: 'lost', data: { message: error instanceof Error ? error.message : String(error) } }
     }
@@ -80,8 +78,12 @@ async function* readEvents(response: IncomingMessage): AsyncGenerator<TwinEvent>
     for await (const line of createInterface({ input: response })) {
       const [, field, value = ''] = /^(event|data): ?(.*)$/s.exec(line) ?? []
       if (field === 'event') type = value
-      if (field === 'data') yield { type, data: JSON.parse(value) as unknown } as TwinEvent
+      if (field !== 'data') continue
+      // Usually the token has expired. If it is anything worse, the next connection fails and says why.
+      if (type === 'end') return
+      yield { type, data: JSON.parse(value) as unknown } as TwinEvent
     }
+    throw new Error('the stream ended')
   } finally {
     response.destroy()
   }
