@@ -1,4 +1,5 @@
 // The twins of one DeviceProfile, and which collector may write those of each node.
+import { setImmediate } from 'node:timers/promises'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type {
   CollectorProblem,
@@ -41,6 +42,7 @@ type DropReason = keyof typeof DROP_MESSAGES
 /** A drop stays a problem for this long. */
 const DROP_PROBLEM_MS = 600_000
 const MAX_LISTED = 50
+const PRUNE_SLICE = 2_000
 
 export class ProfileTwins {
   readonly counts = new TwinCounts()
@@ -67,15 +69,25 @@ export class ProfileTwins {
     return this.#allowedNodes.size - this.#sessions.size
   }
 
-  /** Removes what the plan no longer permits. Call `elect` for every node with a writer afterwards. */
+  /** Call `elect` for every node with a writer afterwards, and then `prune`. */
   replan(plan: ValidPlan): void {
-    const lost = this.#plan.datasets.filter((source) => !hasSource(plan, source)).map(({ name }) => name)
     this.#plan = plan
     this.#allowedNodes = new Set(plan.nodes)
+  }
+
+  /** Removes the twins that the plan no longer permits, in slices, so that rounds go on meanwhile. */
+  async prune(before: ValidPlan): Promise<void> {
+    const hasLostSource = before.datasets.some((source) => !hasSource(this.#plan, source))
+    let visited = 0
     for (const [node, twins] of this.#nodes) {
       const isGone = !this.#allowedNodes.has(node)
-      if (isGone || lost.length > 0) twins.removeIf(({ dataset }) => isGone || lost.includes(dataset))
+      if (!isGone && !hasLostSource) continue
+      visited += twins.all.size
+      twins.removeIf(({ dataset: name, model }) => isGone || !hasSource(this.#plan, { name, model }))
       if (isGone) this.#nodes.delete(node)
+      if (visited < PRUNE_SLICE) continue
+      visited = 0
+      await setImmediate()
     }
   }
 
@@ -172,7 +184,9 @@ export class ProfileTwins {
       }
       const id = toLocalId(name, update.device)
       session.unconfirmed.delete(id)
-      const prediction = state.prediction ?? twins.all.get(id)?.prediction
+      const before = twins.all.get(id)
+      // A twin of the previous model may not have been pruned yet.
+      const prediction = state.prediction ?? (before?.model === common.model ? before.prediction : undefined)
       const limit = twins.set({
         ...common,
         device: update.device,

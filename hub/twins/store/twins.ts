@@ -37,6 +37,7 @@ export class Twins {
   /** By namespace and UID, then by node, oldest first. Includes streams that no plan permits yet. */
   readonly #writers = new Map<string, Map<string, Writer[]>>()
   #busyUntilMs = 0
+  #applying: Promise<unknown> = Promise.resolve()
 
   constructor(options: TwinsOptions) {
     this.#options = options
@@ -57,27 +58,19 @@ export class Twins {
   }
 
   async load(): Promise<void> {
-    for (const { plan, roster } of await this.#files.load()) this.#create(plan).restore(roster)
+    for (const { plan, roster } of await this.#files.load()) (await this.#create(plan)).restore(roster)
   }
 
   async stop(): Promise<void> {
+    await this.#applying
     await this.#files.stop()
   }
 
-  /** A plan without data sets removes the profile. */
-  async apply(plan: ValidPlan): Promise<void> {
-    const known = this.#profiles.get(plan.uid)
-    if (plan.datasets.length === 0) {
-      // The operator answers the change of a deleted profile with an empty plan, so this one must cause no change.
-      if (!known) return
-      this.#remove(known)
-    } else {
-      this.#replan(known ?? this.#create(plan), plan)
-      this.#files.saveSoon(plan.uid)
-    }
-    this.#options.onChange(plan)
-    // Nodes may join by the thousand, so only the first and the last plan are written at once.
-    if (!known || plan.datasets.length === 0) await this.#files.flush()
+  /** A plan without data sets removes the profile. Plans take effect one after the other. */
+  apply(plan: ValidPlan): Promise<void> {
+    const applied = this.#applying.then(() => this.#apply(plan))
+    this.#applying = applied.catch(() => undefined)
+    return applied
   }
 
   getState(key: ProfileKey): TwinsState {
@@ -131,24 +124,38 @@ export class Twins {
     this.#options.onChange(profile.plan)
   }
 
-  #create(plan: ValidPlan): ProfileTwins {
+  async #apply(plan: ValidPlan): Promise<void> {
+    const known = this.#profiles.get(plan.uid)
+    const isGone = plan.datasets.length === 0
+    // The operator answers the change of a deleted profile with an empty plan, so this one must cause no change.
+    if (isGone && !known) return
+    const profile = known ?? (await this.#create(plan))
+    await (isGone ? this.#remove(profile) : this.#replan(profile, plan))
+    // Nodes may join by the thousand, so only the first and the last plan are written at once.
+    if (isGone || !known) await this.#files.flush()
+  }
+
+  async #create(plan: ValidPlan): Promise<ProfileTwins> {
     // Twins are found by the profile's name, so a profile replaces a deleted one with that name.
     for (const other of this.#profiles.values())
-      if (other.plan.namespace === plan.namespace && other.plan.name === plan.name) this.#remove(other)
+      if (other.plan.namespace === plan.namespace && other.plan.name === plan.name) await this.#remove(other)
     const profile = new ProfileTwins(plan, this.#storage, () => this.#options.clock.now())
     this.#profiles.set(plan.uid, profile)
     return profile
   }
 
-  #remove(profile: ProfileTwins): void {
-    this.#replan(profile, { ...profile.plan, datasets: [], nodes: [] })
+  async #remove(profile: ProfileTwins): Promise<void> {
+    await this.#replan(profile, { ...profile.plan, datasets: [], nodes: [] })
     this.#profiles.delete(profile.plan.uid)
-    this.#files.saveSoon(profile.plan.uid)
   }
 
-  #replan(profile: ProfileTwins, plan: ValidPlan): void {
+  async #replan(profile: ProfileTwins, plan: ValidPlan): Promise<void> {
+    const before = profile.plan
     profile.replan(plan)
     for (const [node, writers] of this.#writers.get(toKey(plan)) ?? []) profile.elect(node, writers)
+    await profile.prune(before)
+    this.#files.saveSoon(plan.uid)
+    this.#options.onChange(plan)
   }
 }
 
