@@ -6,7 +6,11 @@ export interface ReportedDataset extends NonNullable<Dataset['report']> {
   readonly dataset: string
 }
 
-export function listReports({ datasets }: { readonly datasets: readonly Dataset[] }): ReportedDataset[] {
+export function listReports({
+  datasets = [],
+}: {
+  readonly datasets?: readonly Dataset[]
+}): ReportedDataset[] {
   return datasets.flatMap(({ name, report }) => (report ? [{ dataset: name, ...report }] : []))
 }
 

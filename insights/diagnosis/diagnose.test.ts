@@ -426,6 +426,26 @@ describe('actuators in fail-safe', () => {
   })
 })
 
+it("follows a report without predictions to the model of the condition's data set", () => {
+  const datasets = ['speed', 'jams'].map((name) => ({ name, sensor: 'segments', report: { model: name } }))
+  const { spec } = profileWithSensor({ datasets, actuators: [] })
+  const diagnoseReport = (reason: string, message: string) =>
+    diagnose(
+      fleet({
+        profiles: [profile({ conditions: [condition('Reporting', 'False', reason, message)] }, spec)],
+      }),
+    )
+  expect(diagnoseReport('AgentUnreachable', '1 node: a: jams: no model')).toMatchObject([
+    { command: 'kubectl tributary why -n city em/jams' },
+  ])
+  expect(diagnoseReport('ModelNotServed', 'data set jams: no serving')).toMatchObject([
+    {
+      cause: 'Twins get no predictions on nodes that do not serve their model.',
+      detail: 'data set jams: no serving',
+    },
+  ])
+})
+
 describe('reasons of a newer operator', () => {
   it.each([
     [[condition('Failed', 'True', 'Novel', 'do this')], 'Critical'],

@@ -1,4 +1,5 @@
 // Diagnoses a DeviceProfile.
+import { listReports } from '#crds/device-profile/twins.ts'
 import type { Finding, NodeGroup } from '../finding.ts'
 import type { Profile } from '../snapshot.ts'
 import { critical, info } from './advice/advice.ts'
@@ -22,7 +23,11 @@ const HARMLESS_TO_ACTUATORS = [
 
 export function diagnoseProfile(profile: Profile, context: Context): Symptom[] {
   const { metadata, status } = profile
-  const models = [...listActuatorModels(profile), ...listOfferedModels(profile)]
+  const models = [
+    ...listActuatorModels(profile),
+    ...listReportedModels(profile),
+    ...listOfferedModels(profile),
+  ]
   const scope = createScope('DeviceProfile', metadata, context, { model: models[0] })
   const problems = listProblems(status?.conditions, PROFILE_ADVICE, DESCRIBE_PROFILE).map((problem) => ({
     ...problem,
@@ -53,6 +58,15 @@ function listActuatorModels({ spec, status }: Profile): string[] {
   const troubled = new Set(status?.problemNodes?.map(({ source }) => source))
   return (spec.actuators ?? [])
     .toSorted((a, b) => Number(troubled.has(b.name)) - Number(troubled.has(a.name)))
+    .map(({ model }) => model)
+}
+
+/** Those of the data sets that the condition names come first. */
+function listReportedModels({ spec, status }: Profile): string[] {
+  const { message = '' } = status?.conditions?.find(({ type }) => type === 'Reporting') ?? {}
+  const isNamed = (dataset: string) => Number(message.includes(` ${dataset}: `))
+  return listReports(spec)
+    .toSorted((a, b) => isNamed(b.dataset) - isNamed(a.dataset))
     .map(({ model }) => model)
 }
 
