@@ -1,5 +1,6 @@
 // Manifests with invalid sensors, actuators or delayed labels.
 import { invalidCameras } from './invalid-cameras.ts'
+import { invalidReports } from './invalid-reports.ts'
 import { minimalModel, minimalProfile, type Manifest, type InvalidManifest } from './manifests.ts'
 
 const mqtt = { address: 'mqtts://10.0.0.5:8883', topic: 'press/{device}' }
@@ -301,4 +302,10 @@ const labels: InvalidManifest[] = [
   },
 ]
 
-export const sensorsAndActuators: InvalidManifest[] = [...sensors, ...invalidCameras, ...actuators, ...labels]
+export const sensorsAndActuators: InvalidManifest[] = [
+  ...sensors,
+  ...invalidCameras,
+  ...actuators,
+  ...labels,
+  ...invalidReports,
+]

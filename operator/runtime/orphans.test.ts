@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { pino } from 'pino'
-import { CampaignPlan, ModelPlan } from '#federation/wire/generated/tributary.ts'
+import { CampaignPlan, ModelPlan, type TwinPlan } from '#federation/wire/generated/tributary.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { handleOrphan, orphanKey } from './orphans.ts'
 import { ScriptedHub } from '../testing/scripted-hub.ts'
@@ -93,3 +93,17 @@ describe('handleOrphan for a model', () => {
     expect(hub.models.has('uid-1')).toBe(true)
   })
 })
+
+it.each([
+  { found: undefined, removed: [{ ...campaign, datasets: [] }] },
+  { found: { metadata: { uid: 'uid-2' } }, removed: [{ ...campaign, datasets: [] }] },
+  { found: { metadata: { uid: 'uid-1' } }, removed: [] },
+])(
+  "removes a profile's twins only if the API server confirms that it is gone: $found",
+  async ({ found, removed }) => {
+    const plans: TwinPlan[] = []
+    const hub = { applyTwinPlan: async (plan: TwinPlan) => void plans.push(plan) } as never
+    await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('profile', campaign))
+    expect(plans).toMatchObject(removed)
+  },
+)

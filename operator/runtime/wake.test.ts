@@ -219,6 +219,16 @@ describe('enqueueing on changes', () => {
     },
   )
 
+  it('enqueues an orphan check when a profile with twins is replaced, or the hub has twins of an unknown one', () => {
+    put('profiles', 'road', { spec: minimalProfile().spec, status: { twins: {} } })
+    const replaced = put('profiles', 'road', { metadata: { name: 'road', uid: 'new' } })
+    expect(replaced).toContain('orphan profile/city/road/road')
+    const listener = wakeOnHubChanges(caches as unknown as Caches, queues)
+    const change = { kind: ChangeKind.PROFILE, namespace: 'city', name: 'road', uid: 'old' }
+    expect(wokenBy(() => listener.onChange(change))).toEqual(['orphan profile/city/road/old'])
+    expect(wokenBy(() => listener.onChange({ ...change, uid: 'new' }))).toEqual(['profile city/road later'])
+  })
+
   it('on an agent report, enqueues the model and any campaigns that await admission or are publishing', () => {
     const listener = wakeOnHubChanges(caches as unknown as Caches, queues)
     const change = { kind: ChangeKind.MODEL, namespace: 'city', name: 'digits', uid: 'digits' }

@@ -35,6 +35,10 @@ beforeAll(async () => {
   await served.add('value', described(endingIn('Identity')))
   await served.add('logarithm', described(endingIn('Log')))
   await served.add('probability', described(endingIn('Sigmoid'), { classes: ['quiet', 'loud'] }))
+  const softmax = modelBytes({ nodes: [node('Softmax', ['x'], 'y')], initializers: {} })
+  await served.add('softmax', described(softmax, { classes: ['free', 'slow', 'jammed'] }))
+  const initializers = { w: floatTensor(Array<number>(3 * 257).fill(0), [3, 257]) }
+  await served.add('wide', described(modelBytes({ nodes: [node('MatMul', ['x', 'w'], 'y')], initializers })))
   await served.add('detector', anomalyModel(2))
   await served.add('untrained', anomalyModel(undefined))
   await served.add('color', colorModel())
@@ -154,4 +158,59 @@ it.each([
 ])('takes only one class per frame from the $model model', async ({ model, want }) => {
   const sample = [{ timeMs: 0, values: [], jpeg: plainPng('blue') }]
   expect(await agent.predict({ ...makeRequest(model), columns: [], sample })).toEqual(want)
+})
+
+const near = (value: number) => expect.closeTo(value, 4) as number
+const FRAME = { columns: [], sample: [{ timeMs: 0, values: [], jpeg: plainPng('blue') }] }
+
+it.each([
+  { model: 'value', want: { values: [5] } },
+  { model: 'plain', output: 'Forecast', want: { values: [0.5, -6, 10] } },
+  {
+    model: 'named',
+    want: {
+      classes: ['jammed'],
+      probabilities: [
+        ['jammed', near(0.99993)],
+        ['free', near(0.00007)],
+        ['slow', near(0)],
+      ],
+    },
+  },
+  {
+    model: 'softmax',
+    want: {
+      classes: ['jammed'],
+      probabilities: [
+        ['jammed', near(0.99109)],
+        ['free', near(0.00857)],
+        ['slow', near(0.00033)],
+      ],
+    },
+  },
+  {
+    model: 'probability',
+    want: {
+      classes: ['loud'],
+      probabilities: [
+        ['loud', near(0.99331)],
+        ['quiet', near(0.00669)],
+      ],
+    },
+  },
+  { model: 'detector', output: 'Anomaly', want: { classes: ['anomaly'], score: 5 } },
+  // The EdgeModel of an imported autoencoder need not declare `reconstruct`.
+  { model: 'detector', want: { classes: ['anomaly'], score: 5 } },
+] as const)('summarizes the $model model for a twin', async ({ model, want, ...more }) => {
+  const answer = await agent.predict({ ...makeRequest(model), ...more, wantsSummary: true })
+  expect(answer).toHaveProperty('summary', { modelVersion: 1, ...want })
+})
+
+it.each([
+  { model: 'color', asked: FRAME, want: { summary: { classes: ['blue'], probabilities: { length: 3 } } } },
+  { model: 'mask', asked: FRAME, want: mismatch('a value for each pixel, but a report needs') },
+  { model: 'untrained', asked: {}, want: mismatch('no anomaly threshold yet') },
+  { model: 'wide', asked: {}, want: { level: 0, summary: mismatch('returns 257 values') } },
+])('gives a twin at most a class from the $model model', async ({ model, asked, want }) => {
+  expect(await agent.predict({ ...makeRequest(model), ...asked, wantsSummary: true })).toMatchObject(want)
 })
