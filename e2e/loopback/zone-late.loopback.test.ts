@@ -11,6 +11,7 @@ import { computeDigest } from '#lib/digest.ts'
 import { LateUpdates, type RoundPlan, type RoundState } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { type UploadOutcome, uploadUpdate } from '#federation/wire/transfer/upload.ts'
+import { readPlanning } from '#hub/testing/planning.ts'
 
 import { SETTINGS } from './testing/flat-model.ts'
 import { CAMPAIGN, type CampaignSettings, NODES } from './testing/local-campaign.ts'
@@ -173,5 +174,37 @@ describe('an update that only a lost controller has received when the round clos
     expect(await waitForRound(2)).toMatchObject({ received: 2, late: { counted: 0 } })
     await plan(3, { participants: [FAST, OTHER] })
     expect(await waitForRound(3)).toMatchObject({ received: 2, late: { counted: 1 } })
+  })
+})
+
+describe('a round with enoughUpdates', () => {
+  it('closes as soon as the zones hold that many, and the hub learns each time and transfer', async () => {
+    await startZones({ lateUpdates: LateUpdates.CARRY })
+    // No deadline passes in this test. The slow node has no pod; the controller of the east runs on it.
+    east = zones.zone('east', [SLOW, FAST])
+    west = zones.zone('west', [OTHER])
+    const planned = zones.campaign.buildPlan(1, { tiers: [east.node, west.node], tracksNodes: true })
+    const round = {
+      ...planned.round!,
+      minimumUpdates: 2,
+      enoughUpdates: 2,
+      deadlineSeconds: DEADLINE_SECONDS,
+    }
+    await zones.campaign.apply({ ...planned, round })
+    await Promise.all([east.start(), west.start()])
+    await zones.startPods(FAST, OTHER)
+    expect(await waitForRound(1)).toMatchObject({
+      received: 2,
+      cutOff: 1,
+      evaluations: 2,
+      late: { dropped: 0 },
+    })
+    const { planning } = await readPlanning(zones.campaign.clients.control, CAMPAIGN)
+    const [fast, slow] = [FAST, SLOW].map((name) => planning?.nodes.find(({ node }) => node === name))
+    expect(fast?.history).toMatchObject({ seconds: [expect.any(Number)], updateRound: 1 })
+    expect(slow?.history).toMatchObject({ seconds: [], askedRound: 1, updateRound: 0 })
+    const { parameterBytes = 0, updateBytes = 0 } = planning?.sizes ?? {}
+    const used = fast?.usage.reduce((sum, { bytes }) => sum + bytes, 0)
+    expect(used).toBeGreaterThan(2 * parameterBytes + updateBytes)
   })
 })

@@ -57,13 +57,14 @@ export function toMembers(
 ): Member[] {
   return updates
     .filter(({ participant }) => !counted.has(participant))
-    .map(({ participant: node, digest, samples, steps, loss, norm }) => ({
+    .map(({ participant: node, digest, samples, steps, loss, norm, seconds }) => ({
       node,
       digest,
       samples,
       steps,
       loss,
       norm,
+      seconds,
     }))
 }
 

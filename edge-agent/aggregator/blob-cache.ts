@@ -114,14 +114,14 @@ export class BlobCache {
     }
   }
 
-  async serve(exchange: Exchange, digest: string): Promise<void> {
+  async serve(exchange: Exchange, digest: string, count?: (bytes: number) => void): Promise<void> {
     requireMethod(exchange, ['GET', 'HEAD'])
     const referenced = this.#options.referenced()
     const fetch = await this.#getOrFetch({ digest, size: referenced.get(digest) })
     this.#models.delete(digest)
     if (!referenced.has(digest)) this.#models.set(digest, fetch.size)
     const start = writeBlobHeaders(exchange, fetch)
-    if (start !== undefined) await this.#send(fetch, start, exchange.response)
+    if (start !== undefined) await this.#send(fetch, start, exchange.response, count)
   }
 
   async #getOrFetch(wanted: { digest: string; size: number | undefined }): Promise<Fetch> {
@@ -210,11 +210,17 @@ export class BlobCache {
   }
 
   /** If the download is still in progress, its bytes are streamed as they arrive. */
-  async #send(fetch: Fetch, start: number, response: ServerResponse): Promise<void> {
+  async #send(
+    fetch: Fetch,
+    start: number,
+    response: ServerResponse,
+    count?: (bytes: number) => void,
+  ): Promise<void> {
     const idle = new IdleTimer(this.#options.idleMs, () => response.destroy())
     const onSent = (bytes: number): void => {
       idle.touch()
       this.#options.onSent(bytes)
+      count?.(bytes)
     }
     try {
       let at = start

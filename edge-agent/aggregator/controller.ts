@@ -146,6 +146,7 @@ export class Controller {
         this.#running?.reporter.attachStream(send)
         this.#running?.delivery.trigger()
       },
+      detachStream: () => this.#running?.reporter.detachStream(),
       receive: (plan) => this.#inbox.put(plan),
       onFenced,
     })
@@ -247,7 +248,11 @@ export class Controller {
       get: (uid: string) => this.#campaign(uid),
       all: () => (this.#running ? [this.#running.campaign] : []),
     }
+    const onTransfer = ({ nodeName }: ReviewedIdentity, bytes: number): void => {
+      if (nodeName !== undefined) this.#running?.reporter.addTransferred(nodeName, bytes)
+    }
     const uploads = new Uploads({
+      onTransfer,
       campaigns,
       clock,
       kernels,
@@ -264,7 +269,7 @@ export class Controller {
           plan: this.#parts.planStore.plan,
           campaign: this.#running?.campaign,
         })
-        await this.#cache.serve(exchange, digest)
+        await this.#cache.serve(exchange, digest, (bytes) => onTransfer(identity, bytes))
       },
       update: async (exchange, key) =>
         await uploads.serve(exchange, await identify(exchange.request.headers.authorization), key),

@@ -37,6 +37,7 @@ export interface StreamListener {
   readonly hello: AggregatorHello
   /** Called with the send function of each newly opened stream. */
   readonly attachStream: (send: Send<AggregatorMessage>) => void
+  readonly detachStream?: () => void
   readonly receive: (plan: TierPlan) => void
   readonly onFenced: (detail: string) => void
 }
@@ -74,7 +75,7 @@ export class HubClient implements Hub {
   }
 
   /** Keeps the stream open, reconnecting as needed. Rejects only on abort, with the signal's reason. */
-  async follow({ hello, attachStream, receive, onFenced }: StreamListener): Promise<never> {
+  async follow({ hello, attachStream, detachStream, receive, onFenced }: StreamListener): Promise<never> {
     const { hub, log, random, backoff, signal } = this.#options
     return await keepStreamOpen<AggregatorMessage, TierAssignment>({
       open: () => {
@@ -91,6 +92,7 @@ export class HubClient implements Hub {
         if (kind?.$case === 'plan') receive(kind.value)
       },
       onRetry: (error, waitMs) => {
+        detachStream?.()
         log.warn({ error: error.message, waitMs }, 'hub stream failed; retrying')
         if (getErrorReason(error) === EPOCH_FENCED) onFenced(error.message)
       },

@@ -60,10 +60,9 @@ export function decideAttempt(
   if (!wanted || !start || plan.finished || basis?.round !== wanted.round) return undefined
   const known = findLocalRound(current, wanted.round)
   if (known === 'over') return undefined
-  const roster = selectRoster(wanted, basis, known)
+  const roster = withEnough(selectRoster(wanted, basis, known), basis)
   if (known && wanted.attempt <= known.attempt.attempt) {
-    const hasShrunk = roster.participants.length < known.attempt.participants.length
-    if (!hasShrunk || !known.isCollecting()) return undefined
+    if (!isNarrower(roster, known.attempt) || !known.isCollecting()) return undefined
     const carriedOver = hubRules?.takesLate ? trackCountedNodes(known.attempt, basis) : {}
     return { ...known.attempt, ...roster, ...carriedOver }
   }
@@ -85,7 +84,18 @@ function trackCountedNodes(
   return { askedBefore: [...roster].sort() }
 }
 
-type Roster = Pick<AttemptRecord, 'participants' | 'minimumUpdates'>
+type Roster = Pick<AttemptRecord, 'participants' | 'minimumUpdates' | 'enoughUpdates'>
+
+/** Once the hub has enough, the zone delivers as soon as it has its own quorum. */
+function withEnough(roster: Roster, { hasEnough }: RoundBasis): Roster {
+  return hasEnough ? { ...roster, enoughUpdates: roster.minimumUpdates } : roster
+}
+
+function isNarrower({ participants, enoughUpdates = Infinity }: Roster, before: Roster): boolean {
+  return (
+    participants.length < before.participants.length || enoughUpdates < (before.enoughUpdates ?? Infinity)
+  )
+}
 
 function selectRoster(
   { participants, minimumUpdates }: Roster,
@@ -152,6 +162,7 @@ export function toResultRecord(merged: MergedRound, mergedMs: number): ResultRec
     evaluationDeadlineMs,
     evaluators,
     deltas: toDeltas(deltas),
+    ...(merged.cutOff && { cutOff: merged.cutOff.nodes }),
   }
 }
 

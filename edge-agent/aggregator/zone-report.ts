@@ -9,6 +9,8 @@ import type { Send } from '#federation/wire/stream.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 
 const MIN_INTERVAL_MS = 1_000
+/** Transferred bytes go with the next report, but wait at most this long for one. */
+const TRANSFER_INTERVAL_MS = 10_000
 
 export interface Problem {
   readonly reason: string
@@ -50,7 +52,8 @@ function listAbandonedNodes({ current, hubRules }: Pick<Campaign, 'current' | 'h
   if (!isShort && hubRules?.takesLate) return []
   // Updates forwarded in an earlier attempt may still be in flight.
   const handedOn = isShort ? new Set(current.attempt.handedOn) : current.updates
-  return current.attempt.participants.filter((node) => !current.getFailure(node) && !handedOn.has(node))
+  const isAccountedFor = (node: string): boolean => handedOn.has(node) || current.isCutOff(node)
+  return current.attempt.participants.filter((node) => !current.getFailure(node) && !isAccountedFor(node))
 }
 
 export function reportWithoutPlan({ reason, message }: Problem): AggregatorMessage {
@@ -139,6 +142,9 @@ export class Reporter {
   #reported = ''
   #throttle: NodeJS.Timeout | undefined
   #isDue = false
+  /** By node, the bytes that the hub has not been told about. */
+  readonly #transferred = new Map<string, number>()
+  #transferTimer: NodeJS.Timeout | undefined
 
   constructor(campaign: Campaign, problem: () => Problem | undefined) {
     this.#campaign = campaign
@@ -154,8 +160,19 @@ export class Reporter {
     this.#schedule()
   }
 
+  /** Keeps the transferred bytes for the next stream. */
+  detachStream(): void {
+    this.#send = undefined
+  }
+
+  addTransferred(node: string, bytes: number): void {
+    this.#transferred.set(node, (this.#transferred.get(node) ?? 0) + bytes)
+    this.#transferTimer ??= setTimeout(() => this.#schedule(), TRANSFER_INTERVAL_MS).unref()
+  }
+
   stop(): void {
     this.#stopObserving()
+    clearTimeout(this.#transferTimer)
     clearTimeout(this.#throttle)
     this.#send = undefined
   }
@@ -178,12 +195,23 @@ export class Reporter {
     if (!send) return
     const value = buildZoneReport(this.#campaign, this.#problem())
     const text = JSON.stringify(value)
-    if (text !== this.#reported) send({ kind: { $case: 'report', value } })
+    const transferred = this.#takeTransferred()
+    if (text !== this.#reported || transferred)
+      send({ kind: { $case: 'report', value: { ...value, ...(transferred && { transferred }) } } })
     this.#reported = text
     for (const [key, message] of listNodeMessages(this.#campaign)) {
       if (!this.#sentKeys.has(key)) this.#relay(message, send)
       this.#sentKeys.add(key)
     }
+  }
+
+  #takeTransferred(): TierReport['transferred'] {
+    clearTimeout(this.#transferTimer)
+    this.#transferTimer = undefined
+    if (this.#transferred.size === 0) return undefined
+    const bytes = Object.fromEntries(this.#transferred)
+    this.#transferred.clear()
+    return { bytes }
   }
 
   #relay(message: AggregatorMessage, send: Send<AggregatorMessage>): void {

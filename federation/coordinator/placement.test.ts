@@ -56,6 +56,7 @@ function createCampaign(situation: Situation): CampaignView {
       isCollecting: () => !isOld && is === 'collecting',
       wasAsked: () => true,
       isChosen: (node) => isOld || asked.includes(node),
+      isCutOff: () => false,
       getFailure: () => undefined,
     })
   }

@@ -9,6 +9,7 @@
 //   with FedBuff                        the same, if the buffer is not full and the update is not too stale
 //   after its edge controller was lost  the same, but skips the current round if the node trains with its zone again
 //   in a zone sum                       the first round that fits all members; members already counted are excluded
+//   from a node that was cut off        as a late update, but nobody asks for it or reports it as dropped
 //   late at an edge controller          its own round; the controller forwards it and the hub places it
 import type { StrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import type { ControllerReference, KeptUpdate, LateUpdates } from '#federation/wire/generated/tributary.ts'
@@ -44,6 +45,8 @@ export interface RoundView {
   /** Whether the node was selected in this attempt or an earlier one. */
   wasAsked(node: string): boolean
   isChosen(node: string): boolean
+  /** Whether the round closed with enough updates while the node was still working. */
+  isCutOff(node: string): boolean
   getFailure(node: string): { readonly during: 'training' | 'evaluation' } | undefined
 }
 
@@ -160,7 +163,7 @@ export function mayReopen(campaign: CampaignView, round: RoundView): boolean {
 
 /** Whether the update requested from a node is too late to be merged in any round. */
 export function isLate(campaign: CampaignView, round: RoundView, node: string): boolean {
-  if (!isOver(campaign, round) || !round.wasAsked(node)) return false
+  if (!isOver(campaign, round) || !round.wasAsked(node) || round.isCutOff(node)) return false
   if (round.updates.has(node) || round.getFailure(node)) return false
   return 'refusal' in placeDirectUpload(campaign, round, node)
 }
@@ -203,7 +206,7 @@ export function findAwaitedRound<R extends RoundView>(
   number: number,
 ): R | undefined {
   const round = campaign.rounds.get(number)
-  if (!round?.wasAsked(node) || round.updates.has(node)) return undefined
+  if (!round?.wasAsked(node) || round.updates.has(node) || round.isCutOff(node)) return undefined
   if (round.getFailure(node)?.during === 'training') return undefined
   return 'round' in placeUpdate(campaign, round, node) ? round : undefined
 }

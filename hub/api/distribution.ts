@@ -10,6 +10,7 @@ import type {
 import { validateAgentReport } from '../fleet/agent-report.ts'
 import type { AgentStream, AgentStreams } from '../fleet/agent-streams.ts'
 import type { Fleet } from '../fleet/fleet.ts'
+import type { NodeLedger } from '../fleet/node-ledger.ts'
 import { NodeView, type NodeViewContext } from '../recovery/node-view.ts'
 import { toSwitchRules } from '../rollout/target.ts'
 import { isCancelled, type CallContext } from '#federation/coordinator/server/grpc.ts'
@@ -20,6 +21,7 @@ import type { WallClock } from '#lib/clock.ts'
 
 export interface DistributionContext extends CallContext, NodeViewContext {
   readonly fleet: Fleet
+  readonly ledger: Pick<NodeLedger, 'setPower'>
   readonly metrics: HubMetrics
   readonly agentUsername: string
   readonly agents: AgentStreams
@@ -60,9 +62,11 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   }
 
   receive(report: AgentReport): Promise<void> {
-    this.#loaded = validateAgentReport(report).models
+    const { models, power } = validateAgentReport(report)
+    this.#loaded = models
     // A report that arrives late on a closed stream must not replace what a newer stream reported.
     if (this.#closed) return Promise.resolve()
+    this.#context.ledger.setPower(this.#node, power)
     if (this.#view.report(this.#loaded, report.stored?.envelopes)) this.update()
     else this.#context.fleet.report(this.#node, this.#loaded)
     return Promise.resolve()

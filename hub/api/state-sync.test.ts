@@ -33,7 +33,13 @@ const NODES = Array.from({ length: 10_000 }, (_, i) => `ip-${10_000 + i}.eu-cent
 function createHub(state: () => CampaignState, instance = 'hub', finished = false): StateSync {
   const campaign = { plan: { finished } } as Partial<Campaign> as Campaign
   const campaigns = { get: () => campaign } as Partial<Campaigns> as Campaigns
-  return new StateSync({ instance, campaigns, models: {} as Partial<Models> as Models, getState: state })
+  return new StateSync({
+    instance,
+    campaigns,
+    models: {} as Partial<Models> as Models,
+    ledger: { nodes: new Map() },
+    getState: state,
+  })
 }
 
 /** Reads the changes and round-trips them through the wire encoding. */
@@ -121,6 +127,7 @@ describe('10,000 nodes', () => {
     const models = { get: () => model } as Partial<Models> as Models
     const hub = new StateSync({
       instance: 'hub',
+      ledger: { nodes: new Map() },
       models,
       campaigns: {} as Partial<Campaigns> as Campaigns,
       getState: () => CampaignState.fromPartial({}),

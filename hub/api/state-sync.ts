@@ -22,22 +22,30 @@ import { validateCampaignPlan, validateModelPlan } from '#federation/coordinator
 import { buildModelState, unknownModel } from '../models/model-state.ts'
 import type { Model } from '../models/stored-model.ts'
 import type { Models } from '../models/models.ts'
+import { buildPlanningState } from '../campaigns/planning/planning-state.ts'
+import type { NodeLedger } from '../fleet/node-ledger.ts'
 import { StateDiffer } from './state-differ.ts'
 
 interface Context {
   readonly models: Models
   readonly campaigns: Campaigns
+  readonly ledger: Pick<NodeLedger, 'nodes'>
   readonly instance: string
   readonly getState: (campaign: Campaign) => CampaignState
 }
 
 const UNKNOWN = { version: '', whole: true, gone: [], plan: '', model: undefined, campaign: undefined }
 
+/** Snapshots of planning states are kept for this many campaigns. Any others get all nodes in each response. */
+const MAX_PLANNED_CAMPAIGNS = 32
+
 export class StateSync {
   readonly #context: Context
   readonly #differ: StateDiffer
   /** Digest of each object's last applied plan, so that the operator can skip resending it. */
   readonly #plans = new WeakMap<Model | Campaign, string>()
+  /** The differ's subjects by campaign UID, least recently read first. The hub may not know these campaigns. */
+  readonly #planned = new Map<string, object>()
 
   constructor(context: Context) {
     this.#context = context
@@ -55,8 +63,10 @@ export class StateSync {
         const completion = this.#context.campaigns.completions.find(identity)
         return { ...changes, campaign: { ...changes.campaign, completion } }
       }
+      case Change_Kind.PLANNING:
+        return this.#diffPlanning(uid, version)
       default:
-        throw new RequestError('invalid', 'KindUnknown', `kind ${kind} is neither MODEL nor CAMPAIGN`)
+        throw new RequestError('invalid', 'KindUnknown', `kind ${kind} is not MODEL, CAMPAIGN or PLANNING`)
     }
   }
 
@@ -83,6 +93,16 @@ export class StateSync {
   /** Call when a plan is applied by another route, such as the unary calls of an older operator. */
   forgetPlan(planned: Model | Campaign): void {
     this.#plans.delete(planned)
+  }
+
+  #diffPlanning(uid: string, version: string): StateChanges {
+    const subject = this.#planned.get(uid) ?? {}
+    this.#planned.delete(uid)
+    this.#planned.set(uid, subject)
+    for (const old of [...this.#planned.keys()].slice(0, -MAX_PLANNED_CAMPAIGNS)) this.#planned.delete(old)
+    const { nodes, sizes } = buildPlanningState(this.#context.ledger, this.#context.campaigns.get(uid))
+    const { changed, asked: _, ...changes } = this.#differ.diff(subject, version, { states: nodes })
+    return { ...UNKNOWN, ...changes, planning: { nodes: changed, sizes } }
   }
 
   #diffModel(uid: string, version: string): StateChanges {

@@ -44,6 +44,7 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
     current: campaign.current && {
       ...buildRoundState(campaign, campaign.current),
       participants: campaign.current.attempt.participants,
+      probing: campaign.current.attempt.probing,
     },
     history: finished
       .toSorted((a, b) => b.number - a.number)
@@ -130,6 +131,8 @@ export function buildRoundState(campaign: Campaign, round: Round): RoundState {
     phase: PHASES[getPhase(getRoundFacts(campaign, round))],
     ...sumContributions(campaign, listContributions(campaign, round)),
     wanted: campaign.lateRule?.bufferSize ?? countExpected(campaign, round),
+    enoughUpdates: round.attempt.enoughUpdates,
+    cutOff: round.commit?.cutOff?.length,
     ...buildSurveyState(campaign, round),
     minimumUpdates: round.attempt.minimumUpdates,
     ...buildRoundResults(campaign, round),
@@ -154,10 +157,11 @@ function buildSurveyState({ survey }: Campaign, round: Round): Partial<RoundStat
   }
 }
 
-function countLateUpdates({ counted }: Campaign, { number, dropped, updates }: Round): LateCounts {
+function countLateUpdates({ counted }: Campaign, round: Round): LateCounts {
+  const { number, dropped, updates } = round
   const late = [...counted.get(number).values()].filter(({ trainedFrom }) => trainedFrom < number)
   // An update rejected by an edge controller may since have arrived by another route.
-  const lost = [...dropped.keys()].filter((node) => !updates.has(node))
+  const lost = [...dropped.keys()].filter((node) => !updates.has(node) && !round.isCutOff(node))
   return { dropped: lost.length, counted: late.length }
 }
 
@@ -172,7 +176,12 @@ function getRoundReason(campaign: Campaign, round: Round): Pick<RoundState, 'rea
 }
 
 function countExpected({ counted, plan }: Campaign, { number, attempt, evaluations }: Round): number {
-  return new Set([...attempt.participants, ...(plan.task ? evaluations : counted.get(number)).keys()]).size
+  const received = plan.task ? evaluations : counted.get(number)
+  const expected = new Set(attempt.participants)
+  for (const node of attempt.probing?.nodes ?? []) expected.delete(node)
+  for (const node of received.keys()) expected.add(node)
+  const wanted = Math.min(expected.size, Math.max(received.size, attempt.enoughUpdates ?? Infinity))
+  return attempt.probing ? Math.max(wanted, attempt.minimumUpdates) : wanted
 }
 
 type Contribution = Pick<UpdateRecord, 'samples' | 'loss'>

@@ -10,6 +10,7 @@ import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'
 import { CampaignRunner, type RunnerContext } from '#federation/coordinator/campaign/runner.ts'
 import { Completions } from './completions.ts'
+import { loadHistories } from './planning/history-file.ts'
 import { dropStatistics } from './results/summarize-round.ts'
 import { getRoundLog } from './round-log/round-log.ts'
 
@@ -53,6 +54,7 @@ export class Campaigns {
         if (round.result) await dropMergedBytes(campaign, round, this.#context.spares)
         if (round.closed) await dropStatistics(round)
       }
+      await loadHistories(campaign)
       this.#add(campaign)
     }
   }

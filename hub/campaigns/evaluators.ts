@@ -1,5 +1,5 @@
-// Selects the nodes that evaluate the merged parameters, skipping nodes that failed or are still training. A node is
-// still training if it missed this round or, with FedBuff, if its update has not been merged yet.
+// Selects the nodes that evaluate the merged parameters, skipping nodes that failed, were cut off or are still training.
+// A node is still training if it missed this round or, with FedBuff, if its update has not been merged yet.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'
@@ -11,7 +11,9 @@ const ANSWERED_FAILURES = new Set(['TrainerFailed', 'TrainerResultInvalid', 'Tra
 
 export function selectEvaluators(campaign: Campaign, round: Round): string[] {
   const failed = round.failedInTraining()
-  const candidates = listCandidates(campaign, round).filter((node) => !failed.has(node))
+  const candidates = listCandidates(campaign, round).filter(
+    (node) => !failed.has(node) && !round.isCutOff(node),
+  )
   const nodes = usesTrainer(campaign.plan) ? adaptToTrainers(round, candidates) : candidates
   return nodes.filter((node) => campaign.getPod(node) !== undefined)
 }

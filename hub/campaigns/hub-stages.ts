@@ -19,6 +19,7 @@ import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { type MergedWithDeltas, withDeltas, withoutDeltas } from '#federation/coordinator/merging/deltas.ts'
 import { chooseDeltaBase, type Published } from '#federation/coordinator/merging/delta-base.ts'
+import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import { getEvaluatedVersion, getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { failOutdatedPods } from '#federation/coordinator/nodes/outdated-pods.ts'
 import { getTrainer } from '#federation/coordinator/planned-trainer.ts'
@@ -29,6 +30,9 @@ import { getRoundLog } from './round-log/round-log.ts'
 import { skipMerge, validateVersion } from './tasks.ts'
 import { selectEvaluators } from './evaluators.ts'
 import { mergeRound, type Merged } from '#federation/coordinator/merging/merging.ts'
+import { saveHistories } from './planning/history-file.ts'
+import { needsEarlySizes, setEarlySizes } from './planning/sizes.ts'
+import { checkEnough } from './zones/enough-updates.ts'
 import { attemptToOpen } from './open-attempt.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'
@@ -70,12 +74,35 @@ export class HubStages implements Stages {
     const { plan } = campaign
     await failOutdatedPods(campaign)
     await dropFinalStatistics(campaign)
+    await saveHistories(campaign)
+    checkEnough(campaign, clock.now())
     if (campaign.start) return beginTraining(campaign, clock)
     if (campaign.failure || plan.finished || getStatisticsRequest(plan) !== undefined) return
     const base = this.#context.baseVersion(plan.modelUid, getEvaluatedVersion(plan))
-    if (!base || awaitsSurvey(campaign, base, clock)) return
+    if (base) await this.#prepareStart(campaign, base)
+  }
+
+  async #prepareStart(campaign: Campaign, base: BaseVersion): Promise<void> {
+    const { blobs, clock } = this.#context
     // The version may be pruned while it is compiled.
-    await this.#start(campaign, base).finally(this.#context.blobs.pin(base))
+    if (!awaitsSurvey(campaign, base, clock)) await this.#start(campaign, base).finally(blobs.pin(base))
+    else if (needsEarlySizes(campaign)) await this.#measure(campaign, base).finally(blobs.pin(base))
+  }
+
+  /** The sizes decide which nodes are surveyed, and the survey does not change them. */
+  async #measure(campaign: Campaign, base: BaseVersion): Promise<void> {
+    const { blobs } = this.#context
+    const settings = getCompileSettings(campaign, base, undefined)
+    const configuration = JSON.stringify({
+      ...parseTraining(campaign.plan.training),
+      classWeights: undefined,
+    })
+    const compiled = await this.#compile(campaign, base, { ...settings, configuration })
+    if (compiled) {
+      const [graphs, parameters] = [await putGraphs(blobs, compiled), await blobs.put(compiled.parameters)]
+      setEarlySizes(campaign, { ...compiled, graphs, parameters })
+    }
+    campaign.changed()
   }
 
   async #start(campaign: Campaign, base: BaseVersion): Promise<void> {
@@ -87,7 +114,7 @@ export class HubStages implements Stages {
       campaign.changed()
       return
     }
-    const compiled = await this.#compile(campaign, base, survey)
+    const compiled = await this.#compile(campaign, base, getCompileSettings(campaign, base, survey))
     if (compiled) {
       await blobs.hold(async () => {
         const record = {
@@ -154,10 +181,9 @@ export class HubStages implements Stages {
   async #compile(
     campaign: Campaign,
     base: BaseVersion,
-    surveyed: Statistics | undefined,
+    settings: CompileSettings,
   ): Promise<CompiledTraining | undefined> {
     const { compiler, blobs } = this.#context
-    const settings = getCompileSettings(campaign, base, surveyed)
     try {
       const { signal, uid } = campaign
       const compiled = await raceAbort(compiler.compile(blobs.path(base.digest), settings, signal), signal)

@@ -23,13 +23,15 @@ export function attemptToOpen(campaign: Campaign, openedMs: number): AttemptReco
   if (!planned || plan.finished) return undefined
   const basis = current?.number === planned.round ? getAttemptBasis(campaign) : getNextBasis(campaign)
   if (!basis) return undefined
-  const { round, attempt, participants, minimumUpdates, deadlineSeconds } = planned
+  const { round, attempt, participants, minimumUpdates, deadlineSeconds, enoughUpdates, probing } = planned
   const deadlineMs = openedMs + deadlineSeconds * 1000
   return {
     round,
     attempt,
     participants,
     minimumUpdates,
+    ...(enoughUpdates !== undefined && { enoughUpdates }),
+    ...(probing?.nodes.length && { probing }),
     openedMs,
     deadlineMs,
     ...basis,

@@ -55,6 +55,7 @@ const ServedModel = z.object({
 const Report = z.object({
   softwareVersion: z.string().max(MAX_NAME_LENGTH),
   models: z.array(ServedModel).max(MAX_MODELS),
+  power: z.object({ onMains: z.boolean(), chargePercent: z.int().min(0).max(100).optional() }).optional(),
 })
 type ValidAgentReport = z.infer<typeof Report>
 

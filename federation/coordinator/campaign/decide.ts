@@ -1,7 +1,7 @@
 // Decides when a round enters its next phase, as a pure function of the persisted records and the time.
 //
 //   Collecting ──(all updates in, or deadline with quorum,──▶ commit ─▶ Merging ─▶ Evaluating ─▶ Done
-//       │  ▲      or FedBuff buffer full)                                  (all evaluations in,
+//       │  ▲      or enough updates)                                       (all evaluations in,
 //       ▼  │ (new attempt)                                                  or evaluation deadline)
 //      Short  (deadline below quorum, quorum unreachable, or the strategy cannot merge that many updates)
 //
@@ -13,6 +13,10 @@ export interface RoundFacts {
   readonly minimumUpdates: number
   /** The round closes early once it has this many updates. If unset, the round waits for all participants. */
   readonly bufferSize?: number | undefined
+  /** Like `bufferSize`, but the participants that are still working are cut off. */
+  readonly enoughUpdates?: number | undefined
+  /** A round that could close without these participants waits for them only until `untilMs`. */
+  readonly probes?: { readonly nodes: ReadonlySet<string>; readonly untilMs: number } | undefined
   readonly deadlineMs: number
   /** The plan currently has no round. The deadline is suspended and accepted updates are kept. */
   readonly paused: boolean
@@ -69,10 +73,10 @@ function decideCollecting(facts: RoundFacts, nowMs: number): RoundDecision {
   const phase = 'Collecting'
   if (facts.paused) return { phase, act: 'wait' }
   const received = facts.accepted.size
-  const pending = facts.participants.filter((name) => !facts.accepted.has(name) && !facts.failed.has(name))
-  const atQuorum = received >= facts.minimumUpdates
-  const isFull = received >= (facts.bufferSize ?? Number.POSITIVE_INFINITY)
-  if (atQuorum && (isFull || pending.length === 0 || nowMs >= facts.deadlineMs)) {
+  const pending = listPending(facts)
+  const closesMs =
+    received >= facts.minimumUpdates ? getClosingTime(facts, pending) : Number.POSITIVE_INFINITY
+  if (nowMs >= closesMs) {
     return facts.unmergeable
       ? { phase, act: 'endShort', reason: 'UpdatesNotMergeable' }
       : { phase, act: 'commit' }
@@ -81,7 +85,29 @@ function decideCollecting(facts: RoundFacts, nowMs: number): RoundDecision {
     return { phase, act: 'endShort', reason: 'QuorumOutOfReach' }
   }
   if (nowMs >= facts.deadlineMs) return { phase, act: 'endShort', reason: 'DeadlineExceeded' }
-  return { phase, act: 'wait', wakeAtMs: facts.deadlineMs }
+  // Also wake when the probes' time is up in a round that cannot close yet: the zones may hold what it lacks.
+  const { untilMs = nowMs } = facts.probes ?? {}
+  return { phase, act: 'wait', wakeAtMs: Math.min(untilMs > nowMs ? untilMs : Infinity, facts.deadlineMs) }
+}
+
+function listPending({ participants, accepted, failed }: RoundFacts): string[] {
+  return participants.filter((name) => !accepted.has(name) && !failed.has(name))
+}
+
+/** When a round that has its quorum closes, unless more updates arrive. */
+function getClosingTime(facts: RoundFacts, pending: readonly string[]): number {
+  const { accepted, probes, deadlineMs, bufferSize = Infinity, enoughUpdates = Infinity } = facts
+  if (accepted.size >= bufferSize) return Number.NEGATIVE_INFINITY
+  const probed = probes ? pending.filter((name) => probes.nodes.has(name)).length : 0
+  if (accepted.size < enoughUpdates && pending.length > probed) return deadlineMs
+  return probes && probed > 0 ? Math.min(probes.untilMs, deadlineMs) : Number.NEGATIVE_INFINITY
+}
+
+/** The participants that a commit at this time cuts off. At the deadline they have missed it instead. */
+export function listCutOff(facts: RoundFacts, nowMs: number): string[] {
+  const { enoughUpdates, probes, bufferSize, deadlineMs } = facts
+  const cutsOff = bufferSize === undefined && (enoughUpdates !== undefined || probes !== undefined)
+  return cutsOff && nowMs < deadlineMs ? listPending(facts) : []
 }
 
 function decideEvaluating(evaluation: EvaluationFacts, nowMs: number): RoundDecision {

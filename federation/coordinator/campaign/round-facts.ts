@@ -5,6 +5,7 @@ import type { Round } from './round.ts'
 export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
   const { presence, startedMs } = campaign
   const { attempt, result } = round
+  const { enoughUpdates, probing, openedMs } = attempt
   const accepted = new Set(
     (campaign.plan.task ? round.evaluations : campaign.counted.get(round.number)).keys(),
   )
@@ -16,6 +17,8 @@ export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
     participants: attempt.participants,
     minimumUpdates: attempt.minimumUpdates,
     bufferSize: campaign.lateRule?.bufferSize,
+    enoughUpdates,
+    probes: probing && { nodes: new Set(probing.nodes), untilMs: openedMs + probing.waitSeconds * 1000 },
     deadlineMs: campaign.getDeadline(round),
     paused: attempt.pausedMs !== undefined,
     accepted,

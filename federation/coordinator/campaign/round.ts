@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import type { z } from 'zod'
+import { memoize } from '#lib/memoize.ts'
 import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
 import {
   AttemptRecord,
@@ -39,8 +40,6 @@ export class Round {
   attempt: AttemptRecord
   #chosen: ReadonlySet<string>
   #askedBefore: ReadonlySet<string>
-  /** Cached set of `result.evaluators`, which is queried for every node on every change. */
-  #evaluators: { readonly of: ResultRecord | undefined; readonly nodes: ReadonlySet<string> }
   short: ShortRecord | undefined
   commit: CommitRecord | undefined
   result: ResultRecord | undefined
@@ -64,7 +63,6 @@ export class Round {
     this.attempt = attempt
     this.#chosen = new Set(attempt.participants)
     this.#askedBefore = new Set(attempt.askedBefore)
-    this.#evaluators = { of: undefined, nodes: new Set() }
   }
 
   static async create(directory: string, attempt: AttemptRecord): Promise<Round> {
@@ -119,6 +117,10 @@ export class Round {
   /** Whether any attempt so far selected the participant. All attempts start from the same parameters. */
   wasAsked(participant: string): boolean {
     return this.isChosen(participant) || this.#askedBefore.has(participant)
+  }
+
+  isCutOff(participant: string): boolean {
+    return includes(this.commit?.cutOff, participant) || includes(this.result?.cutOff, participant)
   }
 
   async save<K extends keyof SingletonRecords>(name: K, record: SingletonRecords[K]): Promise<void> {
@@ -255,9 +257,7 @@ export class Round {
   }
 
   awaitsEvaluation(participant: string): boolean {
-    const { result } = this
-    if (this.#evaluators.of !== result) this.#evaluators = { of: result, nodes: new Set(result?.evaluators) }
-    return this.#evaluators.nodes.has(participant) && !this.#hasAnswered(participant)
+    return includes(this.result?.evaluators, participant) && !this.#hasAnswered(participant)
   }
 
   #hasAnswered(participant: string): boolean {
@@ -273,6 +273,11 @@ export class Round {
     return !this.commit && !this.isShort()
   }
 }
+
+const toSet = memoize((nodes: readonly string[]) => new Set(nodes))
+
+/** The lists of a record are queried for every node on every change. */
+const includes = (nodes: readonly string[] | undefined, node: string) => !!nodes && toSet(nodes).has(node)
 
 async function loadAll<T extends { participant: string }>(
   directory: string,

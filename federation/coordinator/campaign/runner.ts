@@ -7,7 +7,7 @@ import { wakeAfter, type WallClock } from '#lib/clock.ts'
 import type { AttemptRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
 import { buildCommit } from './commit.ts'
-import { decideRound, type RoundDecision } from './decide.ts'
+import { decideRound, listCutOff, type RoundDecision } from './decide.ts'
 import { getRoundFacts } from './round-facts.ts'
 import { describeFullDisk } from './disk-reserve.ts'
 import type { Round } from './round.ts'
@@ -143,9 +143,12 @@ export class CampaignRunner {
   async #record(round: Round, decision: RoundDecision): Promise<void> {
     const nowMs = this.#context.clock.now()
     switch (decision.act) {
-      case 'commit':
-        await round.save('commit', buildCommit(this.#campaign.counted.get(round.number).values(), nowMs))
+      case 'commit': {
+        const commit = buildCommit(this.#campaign.counted.get(round.number).values(), nowMs)
+        const cutOff = listCutOff(getRoundFacts(this.#campaign, round), nowMs)
+        await round.save('commit', cutOff.length > 0 ? { ...commit, cutOff } : commit)
         break
+      }
       case 'endShort':
         await round.save('short', {
           attempt: round.attempt.attempt,

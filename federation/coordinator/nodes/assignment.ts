@@ -67,8 +67,10 @@ function assignRound(campaign: Campaign, node: string): Assignment {
 function assignOpenRound(campaign: Campaign, current: Round, start: StartRecord, node: string): Assignment {
   if (!current.closed && current.awaitsEvaluation(node))
     return assignEvaluation(campaign, current, start, node)
-  if (current.attempt.pausedMs !== undefined) return idle('RoundPaused')
   const round = findTrainingRound(campaign, node) ?? findRetainedUpdateRound(campaign, node)
+  // This comes first, because a pod keeps working during a pause.
+  if (!round && current.isCutOff(node)) return idle('CutOff')
+  if (current.attempt.pausedMs !== undefined) return idle('RoundPaused')
   if (round) return assignTraining(campaign, round, start, node)
   const reason = getIdleReason(campaign, current, node)
   return reason === undefined ? assignTraining(campaign, current, start, node) : idle(reason)

@@ -39,5 +39,6 @@ function buildParticipantState(campaign: Campaign, node: string): Omit<Participa
     trainsFrom,
     countsNext: counted.get(number + 1).has(node),
     idleRounds: undefined,
+    ...(round?.isCutOff(node) && { cutOff: true }),
   }
 }

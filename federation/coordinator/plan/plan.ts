@@ -27,7 +27,20 @@ const RoundPlan = z
     deadlineSeconds: seconds,
     rounds: positiveInt,
     population: positiveInt,
+    enoughUpdates: positiveInt.optional(),
+    probing: z.object({ nodes: z.array(name).max(20_000), waitSeconds: z.int().min(0) }).optional(),
   })
+  .refine(({ enoughUpdates = Infinity, minimumUpdates }) => enoughUpdates >= minimumUpdates, {
+    path: ['enoughUpdates'],
+    message: 'must be at least minimumUpdates',
+  })
+  .refine(
+    ({ probing, participants }) => !probing || new Set(probing.nodes).isSubsetOf(new Set(participants)),
+    {
+      path: ['probing', 'nodes'],
+      message: 'contains a node that is not a participant',
+    },
+  )
   .refine((plan) => new Set(plan.participants).size === plan.participants.length, {
     path: ['participants'],
     message: 'contains a duplicate node',
@@ -60,13 +73,16 @@ const CampaignFields = z.object({
   // An edge controller does not use the name, and may not know it.
   bestBy: z.string().max(64).optional(),
   podLimitBytes: positiveInt.optional(),
+  tracksNodes: z.boolean().optional(),
 })
 
 const TaskPlanSchema = CampaignFields.extend({
   modelUid: z.union([uid, z.literal('')]),
   training: TaskTraining,
   tiers: z.array(PlannedZone).max(0, 'must be empty: a task has no edge controllers').default([]),
-  round: RoundPlan.refine(({ round }) => round === 1, 'must be round 1: a task has one round').optional(),
+  round: RoundPlan.refine(({ round }) => round === 1, 'must be round 1: a task has one round')
+    .refine(({ enoughUpdates, probing }) => !enoughUpdates && !probing, 'cannot cut nodes off in a task')
+    .optional(),
 })
   .refine(({ task, modelUid }) => (task?.kind.$case === 'statistics') === (modelUid === ''), {
     path: ['modelUid'],
@@ -86,6 +102,10 @@ const TrainingPlanSchema = CampaignFields.superRefine(({ training, round }, cont
     if (strategy.type !== 'FedBuff' || !round || round.minimumUpdates <= strategy.bufferSize) return
     const message = `is ${round.minimumUpdates}; must not exceed the FedBuff bufferSize of ${strategy.bufferSize}`
     context.addIssue({ code: 'custom', path: ['round', 'minimumUpdates'], message })
+  })
+  .refine(({ training, round }) => !round?.enoughUpdates || parseStrategy(training).type !== 'FedBuff', {
+    path: ['round', 'enoughUpdates'],
+    message: 'must be absent: with FedBuff, bufferSize closes a round',
   })
   .superRefine(({ training, round, tiers }, context) => {
     const constraints = {

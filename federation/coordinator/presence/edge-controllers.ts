@@ -1,15 +1,26 @@
 // Tracks the edge controllers. Their endpoints are persisted, so training pods can be redirected immediately after a
 // restart. Connection state and reports are in memory only.
 import { join } from 'node:path'
+import { z } from 'zod'
 import type { Parent, ParticipantState, TierReport } from '#federation/wire/generated/tributary.ts'
 import type { PlannedZone } from '../plan/zones.ts'
 import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
-import { ControllerRecord } from '../store/records.ts'
 import { FallbackNodes } from './fallback-nodes.ts'
 
 /** A disconnected controller is treated as available for this long. Pods use the same timeout. */
 export const LOST_AFTER_MS = 30_000
 const MAX_FENCED = 100
+
+/** Persisted state of a zone's edge controller. */
+const ControllerRecord = z.object({
+  /** The last hello. Absent until the controller named in the plan has connected. */
+  hello: z
+    .object({ pod: z.string(), epoch: z.number(), address: z.string(), certificate: z.string() })
+    .optional(),
+  /** Pods of earlier epochs, oldest first. They may never act for the zone again. */
+  fenced: z.array(z.string()),
+})
+type ControllerRecord = z.infer<typeof ControllerRecord>
 
 export interface ControllerEndpoint {
   readonly address: string
@@ -202,14 +213,17 @@ function endGrace(state: ControllerState): void {
 }
 
 /** A controller's report, truncated and restricted to the nodes of its zone. */
-export interface CheckedReport extends Omit<TierReport, 'participants'> {
+export interface CheckedReport extends Omit<TierReport, 'participants' | 'transferred'> {
   readonly participants: ReadonlyMap<string, ParticipantState>
 }
 
 const MAX_REASON_LENGTH = 64
 const MAX_MESSAGE_LENGTH = 512
 
-export function sanitizeReport(report: TierReport, members: ReadonlySet<string>): CheckedReport {
+export function sanitizeReport(
+  { transferred: _counted, ...report }: TierReport,
+  members: ReadonlySet<string>,
+): CheckedReport {
   const own = report.participants.filter(({ node }) => members.has(node))
   return {
     ...report,

@@ -23,6 +23,8 @@ export interface BlobServerContext {
   readonly mayRead: (identity: ReviewedIdentity, digest: string) => boolean
   /** Where to count this caller's downloads, besides the metrics. */
   readonly findCounter?: (identity: ReviewedIdentity) => ByteCounter | undefined
+  /** Counts the sent bytes against the node that runs the calling pod. */
+  readonly onTransfer?: (identity: ReviewedIdentity, bytes: number) => void
   readonly idleMs: number
 }
 
@@ -48,6 +50,7 @@ export class BlobServer {
     const count = (sent: number): void => {
       this.#context.metrics.bytesSent.inc(sent)
       counter?.add(sent)
+      this.#context.onTransfer?.(identity, sent)
     }
     if (bytes && !pacer) {
       this.#sendBuffer(bytes.subarray(start), exchange.response)

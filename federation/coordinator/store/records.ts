@@ -2,12 +2,14 @@
 //
 //   format.json                              format version of the volume
 //   deleted-models.json                      EdgeModels that were deleted on purpose
+//   nodes.json                               each node's power, and the bytes that it used in the last day
 //   blobs/sha256/<hex>                       models, graphs, parameters, signed manifests
 //   spares/                                  recycled update files; removed at startup
 //   models/<uid>/plan.json admission.json versions/<n>.json agents.json rollout.json history.json
 //   models/<uid>/pruned/<n>.json             records of versions whose files were deleted
 //   models/<uid>/publishing.json             completed and pending exports
 //   campaigns/<uid>/plan.json start.json failure.json
+//   campaigns/<uid>/nodes.json               each selected node's times, loss and samples, if the plan tracks them
 //   campaigns/<uid>/rounds.jsonl             a summary of every closed round; only the newest keep their directory
 //   campaigns/<uid>/rounds/<n>/plan.json     the current attempt
 //       updates/<node>/<hex>.update          an update trained from this round, maybe partial; deleted once merged
@@ -103,6 +105,10 @@ export const AttemptRecord = z.object({
   /** Set only on an edge controller. Lists the nodes whose updates an earlier attempt committed to forward. */
   handedOn: z.array(z.string()).optional(),
   minimumUpdates: z.number(),
+  /** The round closes with this many updates and cuts off the other participants. */
+  enoughUpdates: z.number().optional(),
+  /** Participants for which a round that could close waits only until it has been open for `waitSeconds`. */
+  probing: z.object({ nodes: z.array(z.string()), waitSeconds: z.number() }).optional(),
   openedMs: z.number(),
   /** When the round's first attempt opened, if this is a later one. */
   firstOpenedMs: z.number().optional(),
@@ -143,6 +149,8 @@ export const UpdateRecord = z.object({
   /** Euclidean norm of the update's values. */
   norm: z.number().optional(),
   acceptedMs: z.number(),
+  /** From the opening of the attempt to acceptance, if the plan tracks nodes. */
+  seconds: z.number().optional(),
   /** The key of the zone sum that contains the update, if any. An update in a sum has no file of its own. */
   through: z.string().optional(),
 })
@@ -155,6 +163,7 @@ export const MemberRecord = z.object({
   steps: z.number(),
   loss: z.number(),
   norm: z.number().optional(),
+  seconds: z.number().optional(),
 })
 export type MemberRecord = z.infer<typeof MemberRecord>
 
@@ -175,17 +184,6 @@ export const SumRecord = OfferRecord.extend({
   acceptedMs: z.number(),
 })
 export type SumRecord = z.infer<typeof SumRecord>
-
-/** Persisted state of a zone's edge controller. */
-export const ControllerRecord = z.object({
-  /** The last hello. Absent until the controller named in the plan has connected. */
-  hello: z
-    .object({ pod: z.string(), epoch: z.number(), address: z.string(), certificate: z.string() })
-    .optional(),
-  /** Pods of earlier epochs, oldest first. They may never act for the zone again. */
-  fenced: z.array(z.string()),
-})
-export type ControllerRecord = z.infer<typeof ControllerRecord>
 
 /** An update that arrived too late to be merged. Recorded once per node. */
 export const DroppedRecord = z.object({ participant: z.string() })
@@ -217,6 +215,8 @@ export type ShortRecord = z.infer<typeof ShortRecord>
 /** The set of updates to merge. Immutable, except on an edge controller that reopens the round. */
 export const CommitRecord = z.object({
   closedMs: z.number(),
+  /** Participants that were still working when the round had enough updates. They are neither late nor failed. */
+  cutOff: z.array(z.string()).optional(),
   updates: z.array(
     z.object({
       participant: z.string(),
@@ -228,6 +228,7 @@ export const CommitRecord = z.object({
       loss: z.number(),
       initialLoss: z.number().optional(),
       norm: z.number().optional(),
+      seconds: z.number().optional(),
       /** Key of the zone sum that contains the update: `<zone>/<offer digest in hex>`. */
       through: z.string().optional(),
     }),
@@ -243,6 +244,8 @@ export const ResultRecord = z.object({
   mergedMs: z.number(),
   evaluationDeadlineMs: z.number(),
   evaluators: z.array(z.string()),
+  /** Edge controller only: the zone's nodes that the hub cut off. */
+  cutOff: z.array(z.string()).optional(),
 })
 export type ResultRecord = z.infer<typeof ResultRecord>
 

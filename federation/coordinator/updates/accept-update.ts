@@ -22,11 +22,38 @@ export async function acceptUpdate(
     if (round.updates.has(update.participant)) return false
     const placement = placeDirectUpload(campaign, round, update.participant)
     if ('refusal' in placement) throw roundClosedError(campaign, round, placement.refusal)
-    const record = { ...update, countsIn: placement.round }
+    const record = {
+      ...update,
+      countsIn: placement.round,
+      ...measureTime(campaign, round, update.acceptedMs),
+    }
+    using _place = reservePlace(campaign, placement.round)
     await round.addUpdate(record)
     campaign.counted.add(round.number, record)
     return true
   })
+}
+
+/** A time that includes a restart of this process says nothing about the node. */
+function measureTime({ plan, startedMs }: Campaign, { attempt }: Round, nowMs: number): { seconds?: number } {
+  if (!plan.tracksNodes || startedMs > attempt.openedMs) return {}
+  return { seconds: Math.max(0, nowMs - attempt.openedMs) / 1000 }
+}
+
+/** The number of updates whose records are being written, by the round in which they count. */
+const reserved = new WeakMap<Round, number>()
+
+/** Updates are accepted concurrently, so more than enough could arrive before the round closes. */
+function reservePlace({ rounds, counted }: Campaign, number: number): Disposable | undefined {
+  const round = rounds.get(number)
+  const { enoughUpdates, probing } = round?.attempt ?? {}
+  // While the round waits for a probe, further updates cost no time.
+  if (!round || enoughUpdates === undefined || probing || !round.isCollecting()) return undefined
+  const count = (change: number): void => void reserved.set(round, (reserved.get(round) ?? 0) + change)
+  if (counted.get(number).size + (reserved.get(round) ?? 0) >= enoughUpdates)
+    throw new RequestError('gone', 'RoundClosed', `round ${number} has enough updates`)
+  count(1)
+  return { [Symbol.dispose]: () => count(-1) }
 }
 
 /** Records once per node that the node's update was too late for this round. The status shows these nodes. */

@@ -38,6 +38,12 @@ export interface UploadsContext {
   readonly idleMs: number
   readonly kernels: Kernels
   readonly spares: SpareFiles
+  /** Counts the received bytes against the node that runs the sending pod. */
+  readonly onTransfer?: (identity: ReviewedIdentity, bytes: number) => void
+}
+
+interface Upload extends Exchange {
+  readonly identity: ReviewedIdentity
 }
 
 export class Uploads {
@@ -63,8 +69,9 @@ export class Uploads {
       key,
       headers,
     })
+    const upload = { ...exchange, identity }
     try {
-      const outcome = await (method === 'HEAD' ? this.#head(exchange, target) : this.#patch(exchange, target))
+      const outcome = await (method === 'HEAD' ? this.#head(upload, target) : this.#patch(upload, target))
       this.#context.metrics.uploadsEnded.inc({ outcome })
     } catch (error) {
       const outcome = error instanceof RequestError ? error.reason : 'Aborted'
@@ -91,7 +98,7 @@ export class Uploads {
     return 'Asked'
   }
 
-  async #patch(exchange: Exchange, target: UploadTarget): Promise<string> {
+  async #patch(exchange: Upload, target: UploadTarget): Promise<string> {
     const candidate = createCandidate(target, exchange.request.headers)
     const { announced } = candidate
     if (await this.#isAccepted(target, announced)) return this.#acknowledge(exchange, announced)
@@ -120,7 +127,7 @@ export class Uploads {
     return checkAlreadyAccepted(target, digest, this.#context.clock.now())
   }
 
-  #receiveAndAccept(exchange: Exchange, target: UploadTarget, candidate: Candidate): Promise<string> {
+  #receiveAndAccept(exchange: Upload, target: UploadTarget, candidate: Candidate): Promise<string> {
     const { clock, kernels } = this.#context
     const transfer = candidate.announced
     return this.#lock.run(
@@ -142,11 +149,11 @@ export class Uploads {
   }
 
   /** Writes the request body to disk durably. */
-  async #spool({ request }: Exchange, target: UploadTarget, transfer: TransferHeaders): Promise<Spooled> {
+  async #spool(upload: Upload, target: UploadTarget, transfer: TransferHeaders): Promise<Spooled> {
     await makeDirectory(target.directory)
     await dropUnaccepted(target.directory, transfer.digest)
     const path = updateFilePath(target.directory, transfer.digest)
-    const whole = isSingleRequest(request, transfer) ? transfer.length : undefined
+    const whole = isSingleRequest(upload.request, transfer) ? transfer.length : undefined
     const file = await SpoolFile.open({ path, whole, spares: this.#context.spares })
     try {
       const { size, handle } = file
@@ -155,7 +162,7 @@ export class Uploads {
       const directorySynced = file.syncDirectory()
       directorySynced.catch(() => undefined)
       const room = Math.min(MAX_CHUNK_BYTES, transfer.length - size)
-      const end = await this.#receive(request, { file: handle, check, room })
+      const end = await this.#receive(upload, { file: handle, check, room })
       if (end !== 'whole') {
         await file.keepPartial(check.size)
         this.#checks.put(path, check)
@@ -169,13 +176,14 @@ export class Uploads {
   }
 
   async #receive(
-    request: Exchange['request'],
+    { request, identity }: Upload,
     target: { file: FileHandle; check: UpdateCheck; room: number },
   ): Promise<BodyEnd> {
     const idle = new IdleTimer(this.#context.idleMs, () => request.destroy(new Error('the upload stalled')))
     const onBytes = (count: number): void => {
       idle.touch()
       this.#context.metrics.bytesReceived.inc(count)
+      this.#context.onTransfer?.(identity, count)
     }
     try {
       return await receiveBody(request, { ...target, onBytes })

@@ -20,6 +20,7 @@ import type { ReviewedIdentity } from '#federation/coordinator/server/identity.t
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import type { Listener } from '#federation/coordinator/server/streams.ts'
 import { sanitizeReport, type ControllerEndpoint } from '#federation/coordinator/presence/edge-controllers.ts'
+import type { NodeLedger } from '../../fleet/node-ledger.ts'
 import { buildZonePlan } from './zone-plan.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
@@ -33,6 +34,7 @@ export interface AggregationContext extends CallContext {
   readonly tokenKeys: () => Promise<TokenKeys>
   /** The user that may fetch models from edge controllers. */
   readonly agentUsername: string
+  readonly ledger: Pick<NodeLedger, 'addBytes'>
 }
 
 export interface SessionParts {
@@ -83,11 +85,15 @@ export class ControllerSession implements Listener<AggregatorMessage> {
 
   async receive({ kind }: AggregatorMessage): Promise<void> {
     const { campaign, context } = this.#parts
-    const members = getZoneMap(campaign.plan).members(this.#requireZone().name)
+    const zone = this.#requireZone()
+    const members = getZoneMap(campaign.plan).members(zone.name)
     this.#markSeen()
     switch (kind?.$case) {
       case 'report':
         campaign.presence.controllers.report(this.#name, sanitizeReport(kind.value, members))
+        // Pods on the controller's own node do not use a link to reach it.
+        for (const [node, bytes] of Object.entries(kind.value.transferred?.bytes ?? {}))
+          if (members.has(node) && node !== zone.node) context.ledger.addBytes(node, bytes)
         campaign.changedFor(...members)
         break
       case 'evaluation':

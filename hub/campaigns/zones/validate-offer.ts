@@ -6,6 +6,7 @@ import { MAX_METRIC, MAX_SAMPLES, MAX_STEPS } from '#federation/coordinator/upda
 import type { OfferRecord } from '#federation/coordinator/store/records.ts'
 
 const MAX_MEMBERS = 20_000
+const MAX_SECONDS = 366 * 24 * 3600
 
 export function validateOffer({ tier, members }: IntermediateOffer): OfferRecord {
   if (members.length === 0 || members.length > MAX_MEMBERS) {
@@ -15,13 +16,15 @@ export function validateOffer({ tier, members }: IntermediateOffer): OfferRecord
     const problem = validateMember(member, members[index - 1])
     if (problem !== undefined) throw invalidOfferError(`member "${member.node.slice(0, 64)}": ${problem}`)
   }
-  const list = members.map(({ node, digest, samples, steps, loss, norm }) => ({
+  const list = members.map(({ node, digest, samples, steps, loss, norm, seconds = -1 }) => ({
     node,
     digest,
     samples,
     steps,
     loss,
     ...(norm !== undefined && { norm }),
+    // The controller's clock may have jumped. That must not cost the zone its updates.
+    ...(seconds >= 0 && seconds <= MAX_SECONDS && { seconds }),
   }))
   return { tier, members: list }
 }

@@ -15,6 +15,7 @@ import type { StartRecord } from '#federation/coordinator/store/records.ts'
 import { withReleasedSplit } from '#federation/coordinator/plan/plan.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
+import { hasEnough } from './enough-updates.ts'
 
 /** `left` is the fraction (0 to 1) of the round's time that remained when the controller was assigned the round. */
 export function buildZonePlan(
@@ -97,6 +98,7 @@ function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<
     counted,
     failed,
     bestRound,
+    ...(hasEnough(round) && { hasEnough: true }),
   }
 }
 
@@ -109,9 +111,11 @@ function getMergedRound({ rounds }: Campaign, members: ReadonlySet<string>): Mer
   const evaluators = missing.filter((node) => members.has(node))
   const shared = { round: newest.number, parameters, deltas, evaluators }
   const { limits } = newest.attempt
+  const cutOff = newest.commit?.cutOff?.filter((node) => members.has(node)) ?? []
   return {
     ...shared,
     evaluationDeadlineUnixMs: evaluationDeadlineMs,
     ...(limits && { rounds: limits.rounds }),
+    ...(cutOff.length > 0 && { cutOff: { nodes: cutOff } }),
   }
 }

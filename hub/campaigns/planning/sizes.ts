@@ -1,0 +1,32 @@
+// The sizes from which the operator estimates a round.
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { StartRecord } from '#federation/coordinator/store/records.ts'
+import type { CampaignSizes } from '#federation/wire/generated/tributary.ts'
+
+type Compiled = Pick<StartRecord, 'graphs' | 'parameters' | 'trainableCount'>
+
+/** The sizes of campaigns that cannot start before their survey. A restarted hub compiles again. */
+const earlySizes = new WeakMap<Campaign, CampaignSizes>()
+
+export function getSizes(campaign: Campaign): CampaignSizes | undefined {
+  return campaign.start ? measure(campaign, campaign.start) : earlySizes.get(campaign)
+}
+
+export function needsEarlySizes(campaign: Campaign): boolean {
+  return campaign.plan.tracksNodes === true && !earlySizes.has(campaign)
+}
+
+export function setEarlySizes(campaign: Campaign, compiled: Compiled): void {
+  earlySizes.set(campaign, measure(campaign, compiled))
+}
+
+function measure({ strategy }: Campaign, { graphs, parameters, trainableCount }: Compiled): CampaignSizes {
+  const vectorBytes = trainableCount * Float32Array.BYTES_PER_ELEMENT
+  return {
+    parameterBytes: parameters.size,
+    updateBytes: parameters.size + strategy.sections.length * vectorBytes,
+    graphBytes: Object.values(graphs).reduce((sum, blob) => sum + (blob?.size ?? 0), 0),
+    trainableBytes: vectorBytes,
+    stateBytes: strategy.sections.includes('control') ? vectorBytes : 0,
+  }
+}

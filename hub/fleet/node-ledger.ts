@@ -1,0 +1,133 @@
+// Each node's power and the bytes that it has used, across campaigns and models. The file is written at most every
+// 10 s and on shutdown, so a crash loses no more than that. Older hubs ignore it.
+import { join } from 'node:path'
+import type { Logger } from 'pino'
+import { z } from 'zod'
+import type { Power, UsedBytes } from '#federation/wire/generated/tributary.ts'
+import type { WallClock } from '#lib/clock.ts'
+import { formatVersion } from '#lib/files/format-version.ts'
+import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
+
+const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
+/** The power of a node that has been silent for this long is forgotten, because the node is probably gone. */
+const POWER_KEPT_MS = 7 * DAY_MS
+const SAVE_INTERVAL_MS = 10_000
+const MAX_FILE_BYTES = 128 * 1024 * 1024
+
+const LedgerFile = z.object({
+  formatVersion,
+  nodes: z.array(
+    z.object({
+      node: z.string(),
+      power: z.object({ onMains: z.boolean(), chargePercent: z.number().optional() }).optional(),
+      reportedMs: z.number(),
+      /** Pairs of the hour in which the bytes expire, counted from 1970, and the bytes. */
+      usage: z.array(z.tuple([z.number(), z.number()])),
+    }),
+  ),
+})
+
+/** `power` and `usage` are replaced, never modified. */
+interface Entry {
+  power: Power | undefined
+  /** When the node last reported its power. */
+  reportedMs: number
+  usage: UsedBytes[]
+}
+
+export class NodeLedger {
+  readonly #path: string
+  readonly #clock: WallClock
+  readonly #logger: Logger
+  readonly #nodes = new Map<string, Entry>()
+  readonly #writes = new SerialQueue()
+  /** Set while there are unsaved changes. */
+  #saveTimer: NodeJS.Timeout | undefined
+  #isStopped = false
+
+  constructor({ directory, clock, logger }: { directory: string; clock: WallClock; logger: Logger }) {
+    this.#path = join(directory, 'nodes.json')
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  get nodes(): ReadonlyMap<string, Readonly<Entry>> {
+    return this.#nodes
+  }
+
+  async load(): Promise<void> {
+    const file = await readRecord(this.#path, LedgerFile, MAX_FILE_BYTES)
+    for (const { node, power, reportedMs, usage } of file?.nodes ?? []) {
+      const used = usage.map(([hour, bytes]) => ({ bytes, expiresUnixMs: hour * HOUR_MS }))
+      this.#nodes.set(node, { power, reportedMs, usage: used })
+    }
+  }
+
+  addBytes(node: string | undefined, bytes: number): void {
+    if (node === undefined || bytes <= 0) return
+    const nowMs = this.#clock.now()
+    const expiresUnixMs = (Math.floor(nowMs / HOUR_MS) + 1) * HOUR_MS + DAY_MS
+    const entry = this.#getEntry(node)
+    // An entry expires later than this hour's only if the clock was set back. It must not block the node for longer.
+    const recent = entry.usage.filter((used) => used.expiresUnixMs >= expiresUnixMs)
+    const earlier = entry.usage.filter(
+      (used) => used.expiresUnixMs > nowMs && used.expiresUnixMs < expiresUnixMs,
+    )
+    const total = recent.reduce((sum, used) => sum + used.bytes, bytes)
+    entry.usage = [...earlier, { bytes: Math.min(total, Number.MAX_SAFE_INTEGER), expiresUnixMs }]
+    this.#scheduleSave()
+  }
+
+  /** @param power undefined if the node has no battery, or does not say */
+  setPower(node: string, power: Power | undefined): void {
+    if (!power && !this.#nodes.get(node)?.power) return
+    const entry = this.#getEntry(node)
+    const nowMs = this.#clock.now()
+    const isSame =
+      entry.power?.onMains === power?.onMains && entry.power?.chargePercent === power?.chargePercent
+    if (isSame && Math.abs(nowMs - entry.reportedMs) < HOUR_MS) return
+    Object.assign(entry, { power, reportedMs: nowMs })
+    this.#scheduleSave()
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    await this.#writes.run(async () => this.#save())
+  }
+
+  #getEntry(node: string): Entry {
+    const entry = this.#nodes.get(node) ?? { power: undefined, reportedMs: 0, usage: [] }
+    this.#nodes.set(node, entry)
+    return entry
+  }
+
+  #scheduleSave(): void {
+    if (this.#isStopped) return
+    this.#saveTimer ??= setTimeout(() => this.#writes.add(async () => this.#save()), SAVE_INTERVAL_MS).unref()
+  }
+
+  async #save(): Promise<void> {
+    if (!this.#saveTimer) return
+    clearTimeout(this.#saveTimer)
+    this.#saveTimer = undefined
+    this.#dropExpired()
+    const nodes = [...this.#nodes].map(([node, { power, reportedMs, usage }]) => ({
+      ...{ node, power, reportedMs },
+      usage: usage.map(({ expiresUnixMs, bytes }) => [expiresUnixMs / HOUR_MS, bytes]),
+    }))
+    await writeRecord(this.#path, { formatVersion: 1, nodes }).catch((error: unknown) => {
+      this.#logger.warn({ err: error }, "failed to persist the nodes' power and used bytes")
+      this.#scheduleSave()
+    })
+  }
+
+  #dropExpired(): void {
+    const nowMs = this.#clock.now()
+    for (const [node, { power, reportedMs, usage }] of this.#nodes) {
+      const hasPower = power !== undefined && nowMs - reportedMs < POWER_KEPT_MS
+      if (!hasPower && usage.every(({ expiresUnixMs }) => expiresUnixMs <= nowMs)) this.#nodes.delete(node)
+    }
+  }
+}
