@@ -14,7 +14,7 @@ const authority = z.string().refine(isCertificate, "expected the X.509 certifica
 
 const podUid = z.string().min(1).max(64).optional()
 
-export const HubSettings = z.object({
+const HubSettings = z.object({
   TRIBUTARY_HUB_ADDRESS: z.string().transform((value, context) => {
     try {
       return parseHubAddress(value)
@@ -115,7 +115,12 @@ export const ServingSettings = z.object({
     .optional(),
 })
 
-export const AgentSettings = HubSettings.extend(ServingSettings.shape)
+export const FetchSettings = HubSettings.extend({
+  /** Stands in for /sys/class/power_supply. */
+  TRIBUTARY_POWER_SUPPLY_DIR: z.string().min(1).optional(),
+})
+
+export const AgentSettings = FetchSettings.extend(ServingSettings.shape)
 export type AgentSettings = z.infer<typeof AgentSettings>
 
 export const AggregateSettings = HubSettings.extend(CampaignSettings.shape)

@@ -29,7 +29,7 @@ import {
   AggregateSettings,
   AgentSettings,
   CollectSettings,
-  HubSettings,
+  FetchSettings,
   PrepareSettings,
   ServingSettings,
   TrainSettings,
@@ -176,18 +176,20 @@ async function serve(flags: ServeFlags, context: Context): Promise<never> {
 }
 
 async function fetchModels(flags: FetchFlags, context: Context): Promise<never> {
-  const hub = createHubEndpoint(readSettings(HubSettings, context.environment), flags.tokenFile, context)
+  const settings = readSettings(FetchSettings, context.environment)
+  const hub = createHubEndpoint(settings, flags.tokenFile, context)
   const { runFetcher } = await import('./fetcher/start.ts')
-  const { stateFolder } = flags
+  const dirs = { stateFolder: flags.stateFolder, powerSupplyDir: settings.TRIBUTARY_POWER_SUPPLY_DIR }
   const { log, random, shutdown } = context
-  return await runFetcher({ hub, stateFolder, softwareVersion, log, random, signal: shutdown.signal })
+  return await runFetcher({ hub, ...dirs, softwareVersion, log, random, signal: shutdown.signal })
 }
 
 async function agent(flags: ServeFlags & FetchFlags, context: Context): Promise<never> {
   const settings = readSettings(AgentSettings, context.environment)
   const hub = createHubEndpoint(settings, flags.tokenFile, context)
   const { runAgent } = await import('./fetcher/single-process.ts')
-  return await runAgent({ ...readServerOptions(flags, context), hub, random: context.random })
+  const fetching = { hub, random: context.random, powerSupplyDir: settings.TRIBUTARY_POWER_SUPPLY_DIR }
+  return await runAgent({ ...readServerOptions(flags, context), ...fetching })
 }
 
 async function aggregate(flags: AggregateFlags, context: Context): Promise<string> {

@@ -4,7 +4,7 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
-import type { AgentReport, DesiredModels, ServedModel } from '#federation/wire/generated/tributary.ts'
+import type { AgentReport, DesiredModels, Power, ServedModel } from '#federation/wire/generated/tributary.ts'
 import type { keepStreamOpen, StreamOptions } from '#federation/wire/stream.ts'
 
 import { HubFollower, type ModelServer } from './hub-follower.ts'
@@ -37,8 +37,9 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-async function follow(node: Partial<ModelServer>): Promise<never> {
+async function follow(node: Partial<ModelServer>, getPower?: () => Power): Promise<never> {
   const follower = new HubFollower({
+    power: { get: async () => Promise.resolve(getPower?.()) },
     hub: {} as HubEndpoint,
     node: { report: async () => Promise.resolve([]), install: async () => Promise.resolve(true), ...node },
     softwareVersion: 'test',
@@ -49,6 +50,17 @@ async function follow(node: Partial<ModelServer>): Promise<never> {
   })
   return await follower.run()
 }
+
+it('reports the power with the first report, and again only when it changes', async () => {
+  let chargePercent = 50
+  const running = follow({}, () => ({ onMains: false, chargePercent }))
+  await vi.advanceTimersByTimeAsync(30_000)
+  chargePercent = 49
+  await vi.advanceTimersByTimeAsync(30_000)
+  expect(sent.map(({ power }) => power?.chargePercent)).toEqual([50, 49])
+  stop.abort(told)
+  await expect(running).rejects.toBe(told)
+})
 
 it('still reports when each poll takes longer than the poll interval', async () => {
   const report = async () =>

@@ -1,5 +1,5 @@
 // Follows the hub's desired state over one long-lived stream. The latest state wins, and an incomplete install is
-// retried with backoff. Loaded versions are reported when a change is detected, and at least every 2 minutes.
+// retried with backoff. Loaded versions and power are reported when they change, and at least every 2 minutes.
 import type { Logger } from 'pino'
 
 import { SerialQueue } from '#lib/serial-queue.ts'
@@ -19,6 +19,7 @@ import { keepStreamOpen } from '#federation/wire/stream.ts'
 import type { InstallTarget } from '../server/install/install-version.ts'
 import { isObjectName } from '../server/store/store.ts'
 import { CountThrottle } from './count-throttle.ts'
+import type { PowerMonitor } from './power-monitor.ts'
 import { advanceWindow } from '../server/install/activation-rules.ts'
 import { modelKey } from '../server/store/verify.ts'
 import type { VersionUploads } from './version-uploads.ts'
@@ -43,6 +44,7 @@ export interface HubFollowerOptions {
   readonly node: ModelServer
   /** If absent, this node cannot upload versions for hub recovery. */
   readonly uploads?: Pick<VersionUploads, 'listEnvelopes' | 'onStreamOpened' | 'handle'>
+  readonly power?: Pick<PowerMonitor, 'get'>
   readonly softwareVersion: string
   readonly log: Logger
   /** Uniform in [0, 1). */
@@ -139,18 +141,24 @@ export class HubFollower {
     )
     const loaded = served.map((model) => `${modelKey(model)} ${model.version} ${model.digest}`).join()
     const envelopes = loaded === this.#listedFor ? undefined : await this.#listEnvelopes()
+    const power = await this.#options.power?.get()
     if (poll < this.#lastCompletedPoll) return
     this.#lastCompletedPoll = poll
     const isMeasuring = this.#current?.desired.some(({ rules }) => rules?.candidate) ?? false
     const models = this.#counts.apply(served, isMeasuring)
-    const report = JSON.stringify(models)
+    const report = JSON.stringify([models, power])
     // A new stream opened during this poll. Its first report must list the stored versions, so let the new stream's
     // poll send that report.
     if (!envelopes && this.#options.uploads && loaded !== this.#listedFor) return
     if (report === this.#reported && !envelopes) return
     this.#reported = report
     this.#listedFor = loaded
-    this.#send({ softwareVersion, models, ...(envelopes && { stored: { envelopes } }) })
+    this.#send({
+      softwareVersion,
+      models,
+      ...(power && { power }),
+      ...(envelopes && { stored: { envelopes } }),
+    })
   }
 
   async #listEnvelopes(): Promise<Buffer[] | undefined> {

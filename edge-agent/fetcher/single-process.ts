@@ -4,6 +4,7 @@ import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { type BlobSource, createBlobSource } from './blob-source.ts'
 import { installWhileFetching } from './download-loop.ts'
 import { HubFollower, type ModelServer } from './hub-follower.ts'
+import { PowerMonitor, type PowerOptions } from './power-monitor.ts'
 import { syncOnce } from '../server/sync-server.ts'
 import type { InstallerContext } from '../server/install/install-version.ts'
 import { type DesiredState, getDownloadDir } from '../server/sync-protocol.ts'
@@ -11,7 +12,7 @@ import { type ServerOptions, withServer } from '../server/lifecycle.ts'
 import { VersionUploads } from './version-uploads.ts'
 import type { ServerContext } from '../server/install/shadow-models.ts'
 
-export interface AgentOptions extends ServerOptions {
+export interface AgentOptions extends ServerOptions, Pick<PowerOptions, 'powerSupplyDir'> {
   readonly hub: HubEndpoint
   /** Uniform in [0, 1). */
   readonly random: () => number
@@ -26,6 +27,7 @@ export async function runAgent(options: AgentOptions): Promise<never> {
         ...options,
         node: createLocalServer(loading, source),
         uploads: new VersionUploads(options),
+        power: new PowerMonitor(options),
       }).run()
     })
   } finally {

@@ -1,21 +1,19 @@
 // The fetcher process: follows the hub using the pod's token, downloads the blobs that the server needs, and reports
 // the server's loaded versions. Restarting it does not affect inference.
-import type { Logger } from 'pino'
-
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
 import { createBlobSource } from './blob-source.ts'
 import { HubFollower } from './hub-follower.ts'
+import { PowerMonitor, type PowerOptions } from './power-monitor.ts'
 import { getDownloadDir } from '../server/sync-protocol.ts'
 import { ServerClient } from './server-client.ts'
 import { VersionUploads } from './version-uploads.ts'
 
-export interface FetcherOptions {
+export interface FetcherOptions extends PowerOptions {
   readonly hub: HubEndpoint
   /** The server's state directory. */
   readonly stateFolder: string
   readonly softwareVersion: string
-  readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number
   readonly signal: AbortSignal
@@ -32,7 +30,8 @@ export async function runFetcher(options: FetcherOptions): Promise<never> {
   try {
     // Connect only once the server is ready. An agent of another release may still be reporting for this node.
     await node.ready(signal)
-    return await new HubFollower({ ...options, node, uploads: new VersionUploads(options) }).run()
+    const [uploads, power] = [new VersionUploads(options), new PowerMonitor(options)]
+    return await new HubFollower({ ...options, node, uploads, power }).run()
   } finally {
     source.destroy()
   }

@@ -1,0 +1,93 @@
+// Reads the node's charge and mains power from Linux's power_supply class (Documentation/ABI/testing/sysfs-class-power).
+// Drivers expose only some attributes, and reading one may fail, so every attribute is optional.
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import type { Power } from '#federation/wire/generated/tributary.ts'
+import { readFileBounded } from '#lib/files/bounded.ts'
+import { ignoreMissing } from '#lib/files/disk-errors.ts'
+
+const ATTRIBUTES = [
+  ...['type', 'scope', 'present', 'online', 'status', 'capacity', 'capacity_level'],
+  ...['energy_now', 'energy_full', 'charge_now', 'charge_full'],
+] as const
+type Supply = Partial<Record<(typeof ATTRIBUTES)[number], string>>
+
+const MAX_SUPPLIES = 64
+const MAX_ATTRIBUTE_BYTES = 4096
+/** For a battery that reports only a level. */
+const PERCENT_BY_LEVEL = new Map(Object.entries({ Critical: 5, Low: 15, Normal: 50, High: 80, Full: 100 }))
+
+/** Returns undefined if no battery or UPS powers the node. */
+export async function readPower(dir: string): Promise<Power | undefined> {
+  const names = (await readdir(dir).catch(ignoreMissing)) ?? []
+  const supplies: Supply[] = []
+  for (const name of names.sort().slice(0, MAX_SUPPLIES)) supplies.push(await readSupply(join(dir, name)))
+  // The scope Device marks a peripheral, such as a wireless mouse.
+  const own = supplies.filter(({ type, scope }) => type !== undefined && scope !== 'Device')
+  const stores = own.filter((supply) => isStore(supply) && supply.present !== '0')
+  if (stores.length === 0) return undefined
+  const inputs = own.filter((supply) => supply.type !== 'Battery' && supply.present !== '0')
+  const chargePercent = combineCharge(stores)
+  return { onMains: isOnMains(stores, inputs), ...(chargePercent !== undefined && { chargePercent }) }
+}
+
+/** Reads one attribute at a time, because a stuck driver would otherwise occupy all of Node's I/O threads. */
+async function readSupply(dir: string): Promise<Supply> {
+  const supply: Supply = {}
+  for (const name of ATTRIBUTES) {
+    const bytes = await readFileBounded(join(dir, name), MAX_ATTRIBUTE_BYTES).catch(() => undefined)
+    if (bytes) supply[name] = bytes.toString().trim()
+  }
+  return supply
+}
+
+const isStore = ({ type }: Supply): boolean => type === 'Battery' || type === 'UPS'
+
+function isOnMains(stores: readonly Supply[], inputs: readonly Supply[]): boolean {
+  // An adapter that a UPS feeds stays online during a power cut.
+  if (
+    stores.some(({ type, status, online }) => type === 'UPS' && (status === 'Discharging' || online === '0'))
+  )
+    return false
+  // A programmable USB supply is online with the value 2.
+  const online = inputs.flatMap((supply) => toNumber(supply.online) ?? [])
+  const statuses = new Set(stores.map(({ status }) => status))
+  if (online.some((value) => value > 0) || statuses.has('Charging')) return true
+  if (statuses.has('Discharging') || online.length > 0) return false
+  return statuses.has('Full') || statuses.has('Not charging')
+}
+
+/** Weights the batteries by size if they all give it in the same unit. */
+function combineCharge(stores: readonly Supply[]): number | undefined {
+  const known = stores.flatMap((supply) => {
+    const percent = getPercent(supply)
+    return percent === undefined ? [] : [{ supply, percent: Math.min(100, percent) }]
+  })
+  if (known.length === 0) return undefined
+  const size = (['energy_full', 'charge_full'] as const).find((name) =>
+    known.every(({ supply }) => toNumber(supply[name])),
+  )
+  const weigh = (supply: Supply): number => (size ? Number(supply[size]) : 1)
+  const total = known.reduce((sum, { supply }) => sum + weigh(supply), 0)
+  return Math.round(known.reduce((sum, { supply, percent }) => sum + percent * weigh(supply), 0) / total)
+}
+
+function getPercent(supply: Supply): number | undefined {
+  return (
+    toNumber(supply.capacity) ??
+    toPercent(supply.energy_now, supply.energy_full) ??
+    toPercent(supply.charge_now, supply.charge_full) ??
+    PERCENT_BY_LEVEL.get(supply.capacity_level ?? '')
+  )
+}
+
+function toPercent(now: string | undefined, full: string | undefined): number | undefined {
+  const [part, whole] = [toNumber(now), toNumber(full)]
+  return part === undefined || !whole ? undefined : (100 * part) / whole
+}
+
+/** Some drivers report an unknown value as -1. */
+function toNumber(text = ''): number | undefined {
+  return /^\d{1,15}$/.test(text) ? Number(text) : undefined
+}
