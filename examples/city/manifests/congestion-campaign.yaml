@@ -7,7 +7,7 @@ spec:
   modelRef:
     name: congestion
   dataset: congestion
-  rounds: 8
+  rounds: 6
   participants:
     profiles: [city]
     selection: { type: Random } # leaves out a node whose link cannot make the deadline
@@ -24,10 +24,11 @@ spec:
     loss:
       type: MeanSquaredError # a route's time is a sum, so it needs the mean slowdown
     optimizer:
-      type: Adam
+      type: SGD
       learningRate: 0.003
+      sgd: { momentum: 0.9 }
     schedule: { type: Cosine }
-    epochs: 2
+    epochs: 1
     batchSize: 128
     seed: 1
   evaluation:

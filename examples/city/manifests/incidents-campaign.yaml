@@ -7,7 +7,7 @@ spec:
   modelRef:
     name: incidents
   dataset: incidents
-  rounds: 8
+  rounds: 6
   participants:
     profiles: [city]
     selection: { type: Random } # leaves out a node whose link cannot make the deadline
@@ -24,15 +24,17 @@ spec:
     loss:
       type: SoftmaxCrossEntropy
     optimizer:
-      type: Adam
-      learningRate: 0.01
+      type: SGD
+      learningRate: 0.1
+      sgd: { momentum: 0.9 }
     schedule: { type: Cosine }
     classWeights: SquareRoot # lanes are blocked in 0.6 % of the minutes
-    epochs: 1
+    epochs: 3
     batchSize: 128
     seed: 1
   evaluation:
     holdoutFraction: 0.1 # the end of the last day
     split: Tail
     metrics: [loss, macroF1]
+  until: { metric: macroF1, atLeast: 0.95 } # accuracy would reward never reporting a blockage
   publish: OnCompletion
