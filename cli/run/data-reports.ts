@@ -5,6 +5,8 @@ import { createInterface } from 'node:readline'
 import { DATA_READ } from '#edge-agent/trainer/data/data-log.ts'
 import { type DataReport, describeData } from '#federation/wire/reports/data-report.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
+import { getPodName } from '#operator/federated-round/participants/participants.ts'
+import type { KubeObject } from '#operator/kube/types.ts'
 
 interface LogLine {
   readonly data?: DataReport
@@ -13,12 +15,16 @@ interface LogLine {
 }
 
 /** Returns the warning lines, sorted by device. `devices` is a directory with one subdirectory per device. */
-export async function readDataReports(devices: string): Promise<string[]> {
+export async function readDataReports(devices: string, campaigns: readonly KubeObject[]): Promise<string[]> {
   const lines = new Set<string>()
   for (const log of globSync('*/pods/*/log', { cwd: devices }).sort()) {
-    const device = log.split(sep)[0] ?? ''
+    const [device = '', , podDir = ''] = log.split(sep)
+    const owner = campaigns.find(({ metadata: { name, uid = '' } }) =>
+      podDir.startsWith(getPodName({ name, uid }, device)),
+    )
+    const suffix = owner && campaigns.length > 1 ? ` (campaign ${owner.metadata.name})` : ''
     for (const line of await describeLog(join(devices, log)))
-      lines.add(`warning: ${device}: ${line.replaceAll(getDiskDir(devices, device), '')}`)
+      lines.add(`warning: ${device}: ${line.replaceAll(getDiskDir(devices, device), '')}${suffix}`)
   }
   return [...lines]
 }

@@ -21,3 +21,21 @@ it('quotes a folder with spaces in the commands for a cluster', () => {
     "configmap m '--from-file=m.onnx=my job/m.onnx'; kubectl apply -f 'my job/manifests'",
   )
 })
+
+it('creates a shared ConfigMap once, and applies no Node', () => {
+  const models = ['a', 'b', 'a'].map((key) => ({
+    metadata: { namespace: 'default' },
+    spec: { source: { storageUri: `configmap://m/${key}` } },
+  }))
+  const folder = {
+    path: 'j',
+    manifests: 'j',
+    downloads: new Map(),
+    models,
+    rounds: [],
+    hasNodeManifests: true,
+  }
+  expect(formatClusterCommands(folder as never)).toContain(
+    '; kubectl create configmap m --from-file=a=j/a --from-file=b=j/b; remove the Node manifests; kubectl apply',
+  )
+})

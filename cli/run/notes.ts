@@ -27,27 +27,34 @@ export function formatMissingData(folder: string, device: string, hostPaths: rea
   return `${device} has no file for ${hostPaths.join(', ')}; create ${files.join(', ')}`
 }
 
-export function formatClusterCommands({
-  path,
-  manifests,
-  models,
-  rounds,
-  downloads,
-}: CampaignFolder): string {
-  const files = models.flatMap(({ metadata, spec }) => {
+function formatModelSteps({ path, models, downloads }: CampaignFolder): string[] {
+  const uploads: string[] = []
+  const filesByConfigMap = new Map<string, Set<string>>()
+  for (const { metadata, spec } of models) {
     const storageUri = spec.source?.storageUri ?? ''
     const source = parseConfigMapUri(storageUri)
-    if (!source) return []
+    if (!source) continue
     const { name, key } = source
-    if (downloads.has(storageUri))
-      return [
+    if (downloads.has(storageUri)) {
+      uploads.push(
         `put ${path}/${key} on an HTTPS server and set spec.source of EdgeModel ${metadata.name} as shown above`,
-      ]
-    const namespace = metadata.namespace === 'default' ? '' : ` --namespace=${metadata.namespace ?? ''}`
-    return [
-      `kubectl create configmap ${name}${namespace} ${formatCommand([`--from-file=${key}=${path}/${key}`])}`,
-    ]
-  })
+      )
+      continue
+    }
+    const configMap =
+      metadata.namespace === 'default' ? name : `${name} --namespace=${metadata.namespace ?? ''}`
+    const files = filesByConfigMap.get(configMap) ?? new Set()
+    filesByConfigMap.set(configMap, files.add(`--from-file=${key}=${path}/${key}`))
+  }
+  const creations = [...filesByConfigMap].map(
+    ([name, files]) => `kubectl create configmap ${name} ${formatCommand([...files])}`,
+  )
+  return [...uploads, ...creations]
+}
+
+export function formatClusterCommands(folder: CampaignFolder): string {
+  const { path, manifests, rounds, hasNodeManifests } = folder
+  const files = [...formatModelSteps(folder), ...(hasNodeManifests ? ['remove the Node manifests'] : [])]
   const install = 'helm install tributary (docs/guides/install.md)'
   const trainers = rounds.some(hasTrainer)
     ? [

@@ -84,7 +84,13 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
     await using _switches = followNodeSwitches(campaign, folder, options)
     await using _attached = live?.attach(campaign)
     await using _shown = dashboard && (await showRun(dashboard, campaign, options))
-    const context = { ...options, folder, tests, incidents: new TrainerIncidents() }
+    const context = {
+      ...options,
+      folder,
+      tests,
+      incidents: new TrainerIncidents(),
+      addresses: live?.addresses,
+    }
     const isCompleted = await monitorCampaign(campaign, context)
     if (dashboard) await keepOpen(dashboard, options.signal, print)
     return isCompleted
@@ -126,6 +132,8 @@ interface RunContext extends Omit<RunOptions, 'folder'> {
   readonly folder: CampaignFolder
   readonly tests: TestSets
   readonly incidents: TrainerIncidents
+  /** What the folder's programs have said about their pages. */
+  readonly addresses: ReadonlyMap<string, string> | undefined
 }
 
 async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Promise<boolean> {
@@ -142,7 +150,7 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
         lines,
       ),
     )
-  for (const line of await readDataReports(devices)) print(line)
+  for (const line of await readDataReports(devices, campaign.caches.campaigns.list())) print(line)
   for (const round of campaign.caches.campaigns.values())
     for (const line of formatLocalResults(round, campaign.listTrainers())) printAsOnDevice(line)
   if (out !== undefined)
@@ -252,13 +260,14 @@ function formatIntro({ data, nodes, ignored, warnings }: CampaignFolder): string
 
 async function serveUntilStopped(
   campaign: LocalCampaign,
-  { folder, signal, print }: RunContext,
+  { folder, signal, print, addresses }: RunContext,
 ): Promise<void> {
   print('\nServing until Ctrl-C:')
   for (const model of folder.models) {
     for (const [device, address] of getServingAgents(campaign, folder, model))
       print(`  ${device}: ${address}/v2/models/${qualifiedName(model.metadata)}`)
   }
+  for (const [program, line] of addresses ?? []) print(`  ${program}: ${line}`)
   await new Promise<void>((resolve) => {
     signal.addEventListener('abort', () => {
       resolve()

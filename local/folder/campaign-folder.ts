@@ -28,6 +28,8 @@ export interface CampaignFolder extends Pick<ModelFiles, 'configMaps' | 'downloa
   readonly models: readonly Manifest<EdgeModelSpec>[]
   readonly rounds: readonly Manifest<FederatedRoundSpec>[]
   readonly nodes: readonly Node[]
+  /** Whether the manifests include Nodes, which must not be applied to a cluster. */
+  readonly hasNodeManifests: boolean
   /** Each device's data directory, by node name. */
   readonly data: ReadonlyMap<string, string>
   /** Kind and name of each manifest that a local run ignores. */
@@ -45,6 +47,8 @@ const DEFAULT_DEVICE = 'device-1'
 export interface FolderOptions {
   /** Names of virtual devices that replace the folder's own devices. */
   readonly virtual?: readonly string[] | undefined
+  /** Nodes that replace the manifests or generated Nodes of the same name. */
+  readonly nodes?: readonly Node[]
   /** Accept a folder that only serves models and has no campaign. */
   readonly serve?: boolean | undefined
 }
@@ -52,14 +56,15 @@ export interface FolderOptions {
 /** Throws InvalidFolderError or FileError. */
 export async function readCampaignFolder(
   folder: string,
-  { virtual, serve = false }: FolderOptions = {},
+  { virtual, nodes: given = [], serve = false }: FolderOptions = {},
 ): Promise<CampaignFolder> {
   const { place, others, duplicates, found, warnings } = await readFolderManifests(folder)
   const errors = [...duplicates, ...validateReferences(folder, found, serve)]
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const data = listDataDirs(folder)
   const nodeManifests = virtual ? [] : (others.filter(({ kind }) => kind === 'Node') as unknown as Node[])
-  const nodes = resolveNodes(folder, nodeManifests, virtual ?? [...data.keys()], found)
+  const byName = new Map([...nodeManifests, ...given].map((node) => [node.metadata.name, node]))
+  const nodes = resolveNodes(folder, [...byName.values()], virtual ?? [...data.keys()], found)
   const sources = await readModelSources(found.models, others, [place, folder])
   return {
     ...found,
@@ -68,6 +73,7 @@ export async function readCampaignFolder(
     warnings: [...warnings, ...sources.warnings],
     manifests: place,
     nodes,
+    hasNodeManifests: nodeManifests.length > 0,
     data,
     ignored: others
       .filter(({ kind }) => kind !== 'ConfigMap' && (kind !== 'Node' || virtual))

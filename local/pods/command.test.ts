@@ -65,3 +65,10 @@ describe('buildPodCommand', () => {
     expect(command.environment).toMatchObject({ TRIBUTARY_NODE_ADDRESS: '127.0.0.1' })
   })
 })
+
+it('gives an edge controller a free port instead of its fixed one', () => {
+  const env = [{ name: 'TRIBUTARY_PORT', value: '8443' }]
+  const pod = { spec: { containers: [{ args: ['aggregate'], env }] }, metadata: {} }
+  const { environment } = buildPodCommand(pod as never, { node: 'a', disk: '/disk', podDir: '/pod' })
+  expect(environment).toEqual({ TRIBUTARY_PORT: '0' })
+})

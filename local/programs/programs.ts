@@ -16,6 +16,8 @@ export interface ProgramOptions extends Pick<GroupCommand, 'cwd' | 'environment'
   readonly clock: Clock
   /** Receives the programs' output and exits. */
   readonly print: (line: string) => void
+  /** Also receives the output. */
+  readonly onOutput?: (line: string) => void
 }
 
 const GRACE_MS = 5_000
@@ -23,9 +25,12 @@ const POLL_MS = 200
 
 /** Returns a function that stops the program. */
 export function startProgram({ name, command }: Program, options: ProgramOptions): () => Promise<void> {
-  const { cwd, environment, aliases, logDir, clock, print } = options
+  const { cwd, environment, aliases, logDir, clock, print, onOutput } = options
   const log = join(logDir, `${name}.log`)
-  const follower = new LogFollower(log, (line) => print(`${name} | ${line}`))
+  const follower = new LogFollower(log, (line) => {
+    print(`${name} | ${line}`)
+    onOutput?.(line)
+  })
   const timer = setInterval(() => follower.poll(), POLL_MS)
   const [first = '', ...args] = command
   const words = [...(aliases.get(first) ?? [first]), ...args]

@@ -60,7 +60,7 @@ it.each([
 
 it.each([
   { end: 'a recent row', rowMs: 1_000_000, laterMs: 0 },
-  { end: 'a pause', rowMs: 2, laterMs: 5000 },
+  { end: 'a pause', rowMs: 2, laterMs: 10_000 },
 ])('counts samples only when $end has ended a backlog', async ({ rowMs, laterMs }) => {
   const dir = mkdtempSync(join(tmpdir(), 'tributary-gate-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
@@ -70,6 +70,7 @@ it.each([
     file,
     stepSeconds: undefined,
     minSamples: 5,
+    activity: { lastMs: 0 },
     countSamples: async () => 5,
     now: () => nowMs,
   })

@@ -43,6 +43,7 @@ export function listGates(
   { collectors }: LivePlan,
   { devices, minSamples, clock }: { devices: string } & Pick<GateOptions, 'minSamples' | 'clock'>,
 ): Gate[] {
+  const activity = { lastMs: 0 }
   return folder.rounds.flatMap((round) => {
     const candidates = getCandidates(folder, round)
     const readings = new Map<string, Readings>()
@@ -57,7 +58,7 @@ export function listGates(
       const { stepSeconds } = sensor
       readings.set(
         node,
-        new NodeReadings({ file, stepSeconds, minSamples, countSamples, now: () => clock.now() }),
+        new NodeReadings({ file, stepSeconds, minSamples, countSamples, activity, now: () => clock.now() }),
       )
     }
     return readings.size > 0 ? [{ round, readings, others: candidates.size - readings.size }] : []

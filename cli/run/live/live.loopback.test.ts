@@ -129,7 +129,7 @@ it('collects, trains, drives actuators, serves twins, loses a node, and ends its
     clearInterval(timer)
     client.end(true)
   })
-  await printed('Serving until Ctrl-C')
+  await printed(/Serving until Ctrl-C:\n.*\n {2}app: .*https:/)
   await expect
     .poll(getTwins)
     .toMatchObject({ items: [{ device: 'p1', node: 'a', stale: false, prediction: { modelVersion: 2 } }] })

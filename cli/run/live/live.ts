@@ -32,6 +32,8 @@ export interface Live extends AsyncDisposable {
   readonly setup: LiveSetup
   /** Starts the programs and releases the campaigns in the background, until the result is disposed. */
   attach(campaign: LocalCampaign): AsyncDisposable
+  /** By program: the first line of its output that has a web address. */
+  readonly addresses: ReadonlyMap<string, string>
 }
 
 interface Context extends LiveOptions {
@@ -40,6 +42,7 @@ interface Context extends LiveOptions {
   readonly broker: Broker
   readonly twins: LocalTwinsApi
   readonly minSamples: number
+  readonly addresses: Map<string, string>
 }
 
 const SECRETS_DIR = 'secrets'
@@ -60,8 +63,17 @@ export async function openLive(folder: CampaignFolder, plan: LivePlan, options: 
   // If these exist first, no link to a directory of the user can take their place.
   for (const { dir } of stores) await mkdir(dir, { recursive: true })
   const broker = await startBroker(options.brokerPort ?? 0)
-  const context = { ...options, folder, plan, broker, twins, minSamples }
+  const context = {
+    ...options,
+    folder,
+    plan,
+    broker,
+    twins,
+    minSamples,
+    addresses: new Map<string, string>(),
+  }
   return {
+    addresses: context.addresses,
     setup: {
       collectors: {
         connect: plan.connect,
@@ -129,7 +141,7 @@ function getNamespace({ profiles }: CampaignFolder): string {
 }
 
 async function runPrograms({ twinsUrl }: LocalCampaign, context: Context): Promise<void> {
-  const { folder, plan, broker, twins, runtime, signal } = context
+  const { folder, plan, broker, twins, runtime, signal, addresses } = context
   if (plan.programs.length === 0) return
   const print = (line: string): void => context.print(sanitize(line))
   const logDir = await createLogDir(context.out)
@@ -157,7 +169,13 @@ async function runPrograms({ twinsUrl }: LocalCampaign, context: Context): Promi
     print(
       `Program ${program.name}: ${formatCommand(program.command)}; log: ${join(logDir, `${program.name}.log`)}`,
     )
-    running.defer(startProgram(program, { cwd, environment, aliases, logDir, clock: runtime.clock, print }))
+    const onOutput = (line: string): void => {
+      if (!addresses.has(program.name) && /\bhttps?:\/\//.test(line))
+        addresses.set(program.name, sanitize(line))
+    }
+    running.defer(
+      startProgram(program, { cwd, environment, aliases, logDir, clock: runtime.clock, print, onOutput }),
+    )
   }
   await new Promise((stop) => signal.addEventListener('abort', stop))
 }

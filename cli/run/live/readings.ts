@@ -10,13 +10,15 @@ export interface ReadingsOptions {
   readonly minSamples: number
   /** Rejects with the reason why the rows make no samples. */
   readonly countSamples: () => Promise<number>
+  /** When any node last got a row. All share it, because a replay may pause for one node while it sends to another. */
+  readonly activity: { lastMs: number }
   readonly now: () => number
 }
 
 /** A row this young is no backlog. */
 const RECENT_MS = 10_000
 /** A backlog has ended after a pause this long. */
-const QUIET_MS = 5_000
+const QUIET_MS = 10_000
 /** A source whose clock is behind never catches up. */
 const MAX_BACKLOG_MS = 120_000
 /** Counting takes at most about this share of the time. */
@@ -27,7 +29,6 @@ export class NodeReadings {
   #lastRow = 0
   #countedRow = 0
   #firstSeenMs = Infinity
-  #changedMs = 0
   #nextCountMs = 0
   isEnough = false
   /** What the node has so far. */
@@ -38,15 +39,15 @@ export class NodeReadings {
   }
 
   async update(): Promise<void> {
-    const { file, now, stepSeconds = 0 } = this.#options
+    const { file, now, activity, stepSeconds = 0 } = this.#options
     const last = this.isEnough ? undefined : readLastRow(file)
     if (!last || last.row === this.#countedRow) return
-    if (last.row !== this.#lastRow) this.#changedMs = now()
+    if (last.row !== this.#lastRow) activity.lastMs = now()
     this.#lastRow = last.row
     this.#firstSeenMs = Math.min(this.#firstSeenMs, now())
     const isBacklog =
       now() - last.timeMs > RECENT_MS + 2000 * stepSeconds &&
-      now() - this.#changedMs < QUIET_MS &&
+      now() - activity.lastMs < QUIET_MS &&
       now() - this.#firstSeenMs < MAX_BACKLOG_MS
     if (isBacklog) this.state = 'receiving earlier readings'
     else if (now() >= this.#nextCountMs) await this.#count()
