@@ -91,7 +91,8 @@ function estimateUpdate(
       return exactBytes + (exactBytes + bytes) / 2
     case 'Int8':
     case 'Int4':
-      return exactBytes + estimateContainer(bytes, type)
+      // The control vector has the shapes of the parameters, so it compresses as they do.
+      return exactBytes + estimateContainer(trainableBytes, type) * (controlBytes > 0 ? 2 : 1)
     case 'TopK':
       return exactBytes + estimateSparse(bytes / 4, fraction, 16)
     case 'SparseTernary':
