@@ -1,7 +1,8 @@
-// Warns about the references in a campaign folder that `tributary run` would refuse.
+// Warns about the references and programs in a campaign folder that `tributary run` would refuse.
 import { getErrorMessage } from '#lib/errors.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import { readFolderManifests, readModelSources } from '#local/folder/campaign-folder.ts'
+import { readPrograms } from '#local/folder/programs.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
 
 /** The folder's manifests must be valid. */
@@ -15,5 +16,6 @@ export async function checkReferences(folder: string): Promise<string[]> {
       problems.push(getErrorMessage(error))
     }
   }
+  await readPrograms(folder).catch((error: unknown) => problems.push(getErrorMessage(error)))
   return problems.map((problem) => escapeControlChars(`${folder}: warning: ${problem}`))
 }

@@ -42,11 +42,13 @@ it('warns of a model that the hub would reject', async () => {
   ])
 })
 
-it('warns of an unknown data set and a missing model file, and still exits with 0', async () => {
+it('warns of an unknown data set, a missing model file and an invalid program, and still exits with 0', async () => {
   writeTrainerCampaign(folder, { round: { dataset: 'typo' } })
   rmSync(join(folder, 'model.safetensors'))
+  writeFileSync(join(folder, 'tributary-run.yaml'), 'programs: [{ name: app }]')
   expect((await check()).warnings).toEqual([
     expect.stringContaining('none of its profiles has data set "typo"'),
     expect.stringContaining('model file not found'),
+    expect.stringMatching(/tributary-run.yaml: .*command/),
   ])
 })
