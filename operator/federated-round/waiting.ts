@@ -24,7 +24,9 @@ interface TimedOut {
 }
 
 export function waitOrTimeOut(observed: Observation, shortage: Shortage): Waiting | TimedOut {
-  const clock = readStartClock(observed, isPauseReason(shortage.reason))
+  // Compiling does not count in other campaigns either, where it follows the plan of the first round.
+  const isFree = isPauseReason(shortage.reason) || shortage.reason === 'ModelCompiling'
+  const clock = readStartClock(observed, isFree)
   const waiting = { kind: 'waiting', ...shortage, ...clock } as const
   if (clock.since === undefined)
     return { ...waiting, until: shortage.nextStart ?? findNextOpening(observed) ?? Infinity }

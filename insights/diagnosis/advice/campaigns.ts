@@ -86,7 +86,7 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
   ),
   TooSlow: critical(
     'Too few nodes have a link that can make the deadline.',
-    'Raise spec.completion.deadlineSeconds, or use the codec that the message names in spec.transfer.',
+    'Raise spec.completion.deadlineSeconds, or recreate the campaign with the codec that the message names in spec.transfer.',
     DESCRIBE_CAMPAIGN,
   ),
   DataAllowanceUsed: info(
@@ -95,7 +95,7 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
   ),
   DataAllowanceTooSmall: critical(
     'One round needs more data than the nodes may use in a day.',
-    "Raise the DeviceProfile's spec.link.bytesPerDay, or use a smaller codec in spec.transfer.",
+    "Raise the DeviceProfile's spec.link.bytesPerDay, or recreate the campaign with a smaller codec in spec.transfer.",
     DESCRIBE_CAMPAIGN,
   ),
   LowCharge: info(

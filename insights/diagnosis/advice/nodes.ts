@@ -45,7 +45,7 @@ export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
   ),
   TooSlow: info(
     'The node cannot make the deadline, so it is not asked.',
-    'To include it, raise spec.completion.deadlineSeconds, or use a smaller codec in spec.transfer.',
+    'To include it, raise spec.completion.deadlineSeconds, or recreate the campaign with a smaller codec in spec.transfer.',
     DESCRIBE_CAMPAIGN,
   ),
   DataAllowanceUsed: info(

@@ -85,9 +85,14 @@ function checkCharge(observed: Observation, { node }: Candidate): Exclusion | un
   return { reason: 'LowCharge', message: `the battery is at ${chargePercent}%, minCharge is ${minCharge}` }
 }
 
-/** Why each usable node would not be asked if a round were to start now. A running round ignores the windows. */
+/** Why each usable node is not asked. A running round ignores the windows, and what its own nodes have used up. */
 export const listExclusions = memoize((observed: Observation): ReadonlyMap<string, Exclusion> => {
   const { eligible, recalled, excluded } = assessNodes(observed)
+  const open = findOpenRound(observed)
+  if (open && excluded.size > 0) {
+    const working = new Set(open.participants)
+    return new Map([...excluded].filter(([node, { reason }]) => reason === 'TooSlow' || !working.has(node)))
+  }
   const untilMs = isBetweenRounds(observed) ? findNextOpening(observed) : undefined
   if (untilMs === undefined) return excluded
   const message = `the next window opens at ${formatTimestamp(untilMs)}`

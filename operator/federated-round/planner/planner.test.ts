@@ -117,6 +117,7 @@ describe('a slow node', () => {
     )
     expect(result).toMatchObject({ pods: [], plan: { round: undefined, tracksNodes: true } })
     expect(result.status.conditions?.[1]).toMatchObject({ type: 'ModelReady', reason: 'ModelCompiling' })
+    expect(result.status.waitingSince).toBeUndefined()
   })
 
   it("is no part of its zone's quorum while it is probed", () => {
@@ -297,7 +298,8 @@ describe('a data allowance', () => {
 
   it('that the running round has used up is no shortage', () => {
     const options = { links: { a: link, b: link }, facts: [used('a', [50, 9]), used('b', [50, 9])] }
-    expect(plan(options, { hub: aHubState({ current: aRoundState() }) }).available?.status).toBe('True')
+    const { available, status } = plan(options, { hub: aHubState({ current: aRoundState() }) })
+    expect([available?.status, status.excluded]).toEqual(['True', undefined])
   })
 })
 

@@ -123,7 +123,7 @@ function diagnoseNode(facts: NodeFacts): Cause | undefined {
 /** Explains why a participant that has not failed has no update. */
 function diagnoseDelay(facts: NodeFacts, round: RoundState): Cause | undefined {
   const { exclusion, state, buffered } = facts
-  if (exclusion && (exclusion.reason === 'TooSlow' || !isOpen(round))) return exclusion
+  if (exclusion) return exclusion
   const podIssue = diagnosePod(facts)
   if (podIssue) return podIssue
   if (isOpen(round) || buffered || state?.cutOff) return undefined
