@@ -52,21 +52,20 @@ export class StateSync {
     this.#differ = new StateDiffer(context.instance)
   }
 
-  getChanges({ kind, uid, version, identity }: StateRequest): StateChanges {
+  getChanges({ kind, uid, version, identity, planning }: StateRequest): StateChanges {
     switch (kind) {
       case Change_Kind.MODEL:
         return this.#diffModel(uid, version)
       case Change_Kind.CAMPAIGN: {
+        if (planning) return this.#diffPlanning(uid, version)
         const changes = this.#diffCampaign(uid, version)
         if (!identity || !changes.campaign) return changes
         // Send an empty string if there is no record, so that the operator knows that this hub supports completions.
         const completion = this.#context.campaigns.completions.find(identity)
         return { ...changes, campaign: { ...changes.campaign, completion } }
       }
-      case Change_Kind.PLANNING:
-        return this.#diffPlanning(uid, version)
       default:
-        throw new RequestError('invalid', 'KindUnknown', `kind ${kind} is not MODEL, CAMPAIGN or PLANNING`)
+        throw new RequestError('invalid', 'KindUnknown', `kind ${kind} is neither MODEL nor CAMPAIGN`)
     }
   }
 

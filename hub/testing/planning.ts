@@ -5,6 +5,9 @@ import { bearer } from './clients.ts'
 import { operatorToken } from './fakes.ts'
 
 export async function readPlanning(control: ControlClient, uid: string, version = ''): Promise<StateChanges> {
-  const pieces = control.readState({ kind: Change_Kind.PLANNING, uid, version }, bearer(operatorToken))
+  const pieces = control.readState(
+    { kind: Change_Kind.CAMPAIGN, planning: true, uid, version },
+    bearer(operatorToken),
+  )
   return StateChanges.decode(await joinPieces(pieces))
 }

@@ -1,5 +1,5 @@
 // Tests state and plan exchange between the operator's client and the hub, including the fallback for older hubs.
-import { status as Code, type UntypedServiceImplementation } from '@grpc/grpc-js'
+import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { afterEach, describe, expect, it } from 'vitest'
 import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
@@ -112,13 +112,6 @@ async function startStub(calls: Partial<ControlServer>): Promise<{ client: HubCl
   closing.push(() => server.close())
   return { client: connectClient(server.port, authority), called }
 }
-
-it('has no planning state from a hub that rejects its kind', async () => {
-  const { client } = await startStub({
-    readState: (call) => call.emit('error', { code: Code.INVALID_ARGUMENT, details: 'KindUnknown' }),
-  })
-  expect(await client.getPlanning(CAMPAIGN)).toBeUndefined()
-})
 
 describe('plan deduplication', () => {
   it('resends a plan only if it has changed or the hub has restarted', async () => {

@@ -1,5 +1,4 @@
 // Caches the hub's model and campaign states and fetches only changes. Requests for an object run serially.
-import { status as Code } from '@grpc/grpc-js'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import {
   Change_Kind as Kind,
@@ -9,7 +8,6 @@ import {
   type StateChanges,
   type StateRequest,
 } from '#federation/wire/generated/tributary.ts'
-import { HubError } from './rpc.ts'
 
 type CachedState = Pick<StateChanges, 'version' | 'plan' | 'model' | 'campaign' | 'planning'>
 
@@ -47,21 +45,16 @@ export class StateCache {
   }
 
   async model(uid: string): Promise<ModelState> {
-    return requireState((await this.#latest(Kind.MODEL, uid)).model)
+    return requireState((await this.#latest({ kind: Kind.MODEL, uid })).model)
   }
 
   async campaign(uid: string): Promise<CampaignState> {
-    return requireState((await this.#latest(Kind.CAMPAIGN, uid)).campaign)
+    return requireState((await this.#latest({ kind: Kind.CAMPAIGN, uid })).campaign)
   }
 
-  /** Undefined for an older hub, which rejects this kind or answers with the campaign's state. */
+  /** Undefined for an older hub, which answers with the campaign's state. */
   async planning(uid: string): Promise<PlanningState | undefined> {
-    try {
-      return (await this.#latest(Kind.PLANNING, uid)).planning
-    } catch (error) {
-      if (error instanceof HubError && error.code === Code.INVALID_ARGUMENT) return undefined
-      throw error
-    }
+    return (await this.#latest({ kind: Kind.CAMPAIGN, uid, planning: true })).planning
   }
 
   /** Digest of the hub's current plan, if the hub has reported it since the last plan was sent. */
@@ -76,12 +69,12 @@ export class StateCache {
 
   forget(uid: string): void {
     this.#entries.delete(uid)
-    this.#entries.delete(toKey(Kind.PLANNING, uid))
+    this.#entries.delete(toKey({ uid, planning: true }))
   }
 
-  async #latest(kind: Kind, uid: string): Promise<CachedState> {
-    const key = toKey(kind, uid)
-    const entry = this.#entries.get(key) ?? new Entry((version) => this.#read({ kind, uid, version }))
+  async #latest(request: Omit<StateRequest, 'version'>): Promise<CachedState> {
+    const key = toKey(request)
+    const entry = this.#entries.get(key) ?? new Entry((version) => this.#read({ ...request, version }))
     this.#entries.set(key, entry)
     const latest = await entry.latest()
     // The hub does not know the object, or is an older release without incremental state.
@@ -91,7 +84,8 @@ export class StateCache {
 }
 
 /** A campaign has two states under one UID. */
-const toKey = (kind: Kind, uid: string): string => (kind === Kind.PLANNING ? `${uid}/planning` : uid)
+const toKey = ({ uid, planning }: Pick<StateRequest, 'uid' | 'planning'>): string =>
+  planning ? `${uid}/planning` : uid
 
 function requireState<State>(state: State | undefined): State {
   if (!state) throw new Error('the hub response contains no state')

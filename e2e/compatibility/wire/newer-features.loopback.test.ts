@@ -70,9 +70,10 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       released = await ensureSources(release)
     }, TIMEOUT_MS)
 
-    it('counts the nodes whose pod or controller sends no statistics, and keeps their loss', async () => {
+    it('counts the nodes whose pod or controller sends no statistics, and keeps their loss and times', async () => {
       await admit()
-      await site.apply(plan([ZONE_NODE, OLD_NODE, NEW_NODE]))
+      const { round, ...planned } = plan([ZONE_NODE, OLD_NODE, NEW_NODE])
+      await site.apply({ ...planned, tracksNodes: true, round: round && { ...round, enoughUpdates: 3 } })
       await site.startController(released, 'east')
       await site.startPod(released, OLD_NODE)
       for (const node of [ZONE_NODE, NEW_NODE]) await site.startPod(PRESENT, node)
@@ -80,6 +81,8 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       const { current } = await site.campaign()
       expect(current).toMatchObject({ evaluations: 3, details: { nodes: 1, withheld: { NotSupported: 2 } } })
       expect(Object.keys(current?.metrics ?? {})).toEqual(expect.arrayContaining(['loss', 'r2']))
+      const { nodes = [] } = (await site.operator.getPlanning(CAMPAIGN)) ?? {}
+      expect(nodes.flatMap(({ history }) => history?.seconds ?? [])).toHaveLength(3)
     })
 
     it('relays a stratified split through a controller, and fails a pod that lacks it', async () => {

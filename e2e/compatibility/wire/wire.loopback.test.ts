@@ -67,6 +67,7 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       await site.apply(plan(1))
       expect(await finishRound(1)).toBe(MEMBERS.length)
       expect(await site.operator.readRounds(plan().uid, 0)).toEqual([])
+      expect(await site.operator.getPlanning(plan().uid)).toBeUndefined()
 
       // The first release's hub does not support rollouts and would send a version to all nodes at once.
       await site.applyModel({})

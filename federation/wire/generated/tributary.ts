@@ -1149,7 +1149,6 @@ export const Change_Kind = {
   MODEL: "MODEL",
   CAMPAIGN: "CAMPAIGN",
   PROFILE: "PROFILE",
-  PLANNING: "PLANNING",
 } as const;
 
 export type Change_Kind = typeof Change_Kind[keyof typeof Change_Kind];
@@ -1159,7 +1158,6 @@ export namespace Change_Kind {
   export type MODEL = typeof Change_Kind.MODEL;
   export type CAMPAIGN = typeof Change_Kind.CAMPAIGN;
   export type PROFILE = typeof Change_Kind.PROFILE;
-  export type PLANNING = typeof Change_Kind.PLANNING;
 }
 
 export function change_KindFromJSON(object: any): Change_Kind {
@@ -1176,9 +1174,6 @@ export function change_KindFromJSON(object: any): Change_Kind {
     case 3:
     case "PROFILE":
       return Change_Kind.PROFILE;
-    case 4:
-    case "PLANNING":
-      return Change_Kind.PLANNING;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum Change_Kind");
   }
@@ -1194,8 +1189,6 @@ export function change_KindToNumber(object: Change_Kind): number {
       return 2;
     case Change_Kind.PROFILE:
       return 3;
-    case Change_Kind.PLANNING:
-      return 4;
     default:
       throw new globalThis.Error("Unrecognized enum value " + object + " for enum Change_Kind");
   }
@@ -1364,13 +1357,16 @@ export interface CollectorProblem {
 }
 
 export interface StateRequest {
-  /** PLANNING takes a campaign's UID, known or not; hubs of 0.2.0 and older reject it */
   kind: Change_Kind;
   uid: string;
   /** the state version that the operator has; empty: none */
   version: string;
   /** campaigns only; used to look up CampaignState.completion */
-  identity?: CampaignIdentity | undefined;
+  identity?:
+    | CampaignIdentity
+    | undefined;
+  /** campaigns only, known or not: return the PlanningState; hubs of 0.2.0 and older ignore it */
+  planning?: boolean | undefined;
 }
 
 /** Identifies a campaign across a restore, which changes its UID. */
@@ -1401,7 +1397,7 @@ export interface StateChanges {
   campaign:
     | CampaignState
     | undefined;
-  /** set instead of both for kind PLANNING; `nodes` lists only those that changed */
+  /** set instead of both if requested; `nodes` lists only those that changed */
   planning?: PlanningState | undefined;
 }
 
@@ -13218,7 +13214,7 @@ export const CollectorProblem: MessageFns<CollectorProblem> = {
 };
 
 function createBaseStateRequest(): StateRequest {
-  return { kind: Change_Kind.UNSPECIFIED, uid: "", version: "", identity: undefined };
+  return { kind: Change_Kind.UNSPECIFIED, uid: "", version: "", identity: undefined, planning: undefined };
 }
 
 export const StateRequest: MessageFns<StateRequest> = {
@@ -13234,6 +13230,9 @@ export const StateRequest: MessageFns<StateRequest> = {
     }
     if (message.identity !== undefined) {
       CampaignIdentity.encode(message.identity, writer.uint32(34).fork()).join();
+    }
+    if (message.planning !== undefined) {
+      writer.uint32(40).bool(message.planning);
     }
     return writer;
   },
@@ -13283,6 +13282,14 @@ export const StateRequest: MessageFns<StateRequest> = {
             message.identity = CampaignIdentity.decode(reader, reader.uint32());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.planning = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -13306,6 +13313,7 @@ export const StateRequest: MessageFns<StateRequest> = {
     message.identity = (object.identity !== undefined && object.identity !== null)
       ? CampaignIdentity.fromPartial(object.identity)
       : undefined;
+    message.planning = object.planning ?? undefined;
     return message;
   },
 };
