@@ -144,8 +144,7 @@ export class HubFollower {
     const power = await this.#options.power?.get()
     if (poll < this.#lastCompletedPoll) return
     this.#lastCompletedPoll = poll
-    const isMeasuring = this.#current?.desired.some(({ rules }) => rules?.candidate) ?? false
-    const models = this.#counts.apply(served, isMeasuring)
+    const models = this.#counts.apply(served, this.#isMeasuring())
     const report = JSON.stringify([models, power])
     // A new stream opened during this poll. Its first report must list the stored versions, so let the new stream's
     // poll send that report.
@@ -159,6 +158,10 @@ export class HubFollower {
       ...(power && { power }),
       ...(envelopes && { stored: { envelopes } }),
     })
+  }
+
+  #isMeasuring(): boolean {
+    return this.#current?.desired.some(({ rules }) => rules?.candidate) ?? false
   }
 
   async #listEnvelopes(): Promise<Buffer[] | undefined> {

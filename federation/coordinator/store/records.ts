@@ -151,7 +151,7 @@ export const UpdateRecord = z.object({
   acceptedMs: z.number(),
   /** From the opening of the attempt to acceptance, if the plan tracks nodes. */
   seconds: z.number().optional(),
-  /** The key of the zone sum that contains the update, if any. An update in a sum has no file of its own. */
+  /** `<zone>/<offer digest in hex>` if a zone sum contains the update. It then has no file of its own. */
   through: z.string().optional(),
 })
 export type UpdateRecord = z.infer<typeof UpdateRecord>
@@ -218,19 +218,9 @@ export const CommitRecord = z.object({
   /** Participants that were still working when the round had enough updates. They are neither late nor failed. */
   cutOff: z.array(z.string()).optional(),
   updates: z.array(
-    z.object({
-      participant: z.string(),
+    UpdateRecord.omit({ countsIn: true, size: true, acceptedMs: true }).extend({
       /** The round that the update was trained from. Defaults to the round being merged. */
       trainedFrom: z.number().optional(),
-      digest: z.string(),
-      samples: z.number(),
-      steps: z.number(),
-      loss: z.number(),
-      initialLoss: z.number().optional(),
-      norm: z.number().optional(),
-      seconds: z.number().optional(),
-      /** Key of the zone sum that contains the update: `<zone>/<offer digest in hex>`. */
-      through: z.string().optional(),
     }),
   ),
 })

@@ -116,6 +116,23 @@ describe('a round with enoughUpdates', () => {
   })
 })
 
+it('knows the sizes before a survey, which cannot start without participants', async () => {
+  const training = campaignPlan().training!
+  const weighted = {
+    loss: { type: 'SoftmaxCrossEntropy' },
+    optimizer: { type: 'SGD' },
+    batchSize: 8,
+    classWeights: 'Balanced',
+  }
+  const survey = { minimumSamples: 1, columns: 0, classes: 2 }
+  const changes = { training: { ...training, training: JSON.stringify(weighted), survey } }
+  await scenario.applyCampaign({ ...changes, tracksNodes: true, round: undefined })
+  const read = async () => (await readPlanning(scenario.clients.control, CAMPAIGN)).planning?.sizes
+  await expect.poll(read).toMatchObject({ parameterBytes: 16 })
+  await plan({}, changes)
+  expect((await scenario.campaign()).current?.phase).toBe(Phase.SURVEYING)
+})
+
 it('waits for a probe only as long as the plan says', async () => {
   const round = { probing: { nodes: ['c'], waitSeconds: 10 } }
   await plan(round)

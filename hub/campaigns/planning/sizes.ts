@@ -12,8 +12,10 @@ export function getSizes(campaign: Campaign): CampaignSizes | undefined {
   return campaign.start ? measure(campaign, campaign.start) : earlySizes.get(campaign)
 }
 
+/** The operator asks for them with a plan that has no round. */
 export function needsEarlySizes(campaign: Campaign): boolean {
-  return campaign.plan.tracksNodes === true && !earlySizes.has(campaign)
+  const { tracksNodes = false, round } = campaign.plan
+  return tracksNodes && !round && !earlySizes.has(campaign)
 }
 
 export function setEarlySizes(campaign: Campaign, compiled: Compiled): void {
