@@ -58,7 +58,12 @@ export interface BaselineInput {
 const NAME = 'baseline'
 /** Limits memory use: each thread has its own copy of all tables. */
 const MAX_THREADS = 4
-const INSTANT = { secondsPerStep: 0, bytesPerSecond: Infinity, rows: 0, absences: () => NO_OUTAGE }
+const INSTANT = {
+  secondsPerStep: 0,
+  link: { downBytesPerSecond: Infinity, upBytesPerSecond: Infinity, latencySeconds: 0 },
+  rows: 0,
+  absences: () => NO_OUTAGE,
+}
 
 /** Runs one baseline per thread and yields the results in order. A failed baseline yields its error. */
 export async function* simulateBaselines(

@@ -57,7 +57,7 @@ it("caps a device's bandwidth at the profile's limit and the campaign's limit", 
     ...{ rounds: limited, data: 9, profile: { link: { bandwidth: '100k' } } },
     fleet: 'devices: 2\ndata: { file: samples.csv, split: { type: Even } }\nbytesPerSecond: { median: 70k }',
   })
-  const rates = (await loadFleets()).map(({ devices }) => devices.map(({ bytesPerSecond }) => bytesPerSecond))
+  const rates = (await loadFleets()).map(({ devices }) => devices.map(({ link }) => link.downBytesPerSecond))
   expect(rates).toEqual([
     [70_000, 70_000],
     [50_000, 50_000],

@@ -9,6 +9,9 @@ import { getCandidates } from './candidates.ts'
 import { readByDevice } from './fleet/split-by-column.ts'
 import type { DeviceParts } from './engine/device.ts'
 import { createOutageSchedule, drawSpeeds } from './fleet/speeds-and-outages.ts'
+import { assignGroups, buildGroupNodes } from './fleet/groups.ts'
+import { resolveDeviceLink } from './fleet/links.ts'
+import { drawBattery } from './fleet/battery.ts'
 import { FleetError, type Fleet, type Split } from './fleet/fleet.ts'
 import type { SimulationInput } from './input.ts'
 import { partitionRows } from './fleet/split.ts'
@@ -28,15 +31,26 @@ export async function listVirtualDevices(folder: string, fleet: Fleet): Promise<
   const { devices = 0, data } = fleet
   const { split, file = '' } = data
   if (split.type === 'Folders') return undefined
-  if (split.type === 'Column') return await readDeviceNames(folder, resolve(folder, file), split.column)
+  if (split.type === 'Column')
+    return await readDeviceNames(folder, fleet, resolve(folder, file), split.column)
   const digits = String(devices).length
   return Array.from({ length: devices }, (_, index) => `device-${String(index + 1).padStart(digits, '0')}`)
 }
 
 /** Uses a placeholder device, because reading the file requires a device's data set configuration. */
-async function readDeviceNames(folder: string, path: string, column: string): Promise<string[]> {
+async function readDeviceNames(
+  folder: string,
+  fleet: Fleet,
+  path: string,
+  column: string,
+): Promise<string[]> {
   const placeholder = await choosePlaceholderName(folder)
-  const campaign = await readCampaignFolder(folder, { virtual: [placeholder] })
+  const groups = fleet.groups
+    ?.filter(({ profile }) => profile)
+    .slice(0, 1)
+    .map((group) => ({ ...group, devices: 1 }))
+  const nodes = await buildGroupNodes(folder, { groups }, [placeholder])
+  const campaign = await readCampaignFolder(folder, { virtual: [placeholder], nodes })
   const datasets = campaign.rounds.flatMap(
     (round) => getCandidates(campaign, round).get(placeholder)?.dataset ?? [],
   )
@@ -140,16 +154,18 @@ export function buildDevices(
   data: ReadonlyMap<string, DeviceData>,
 ): DeviceParts[] {
   const names = getNodeNames(campaign)
-  const speeds = drawSpeeds(fleet, names.length)
+  const groups = assignGroups(fleet, names)
+  const settings = names.map((name) => ({ ...fleet, ...groups.get(name) }))
+  const speeds = drawSpeeds(fleet.seed, settings)
+  const selects = campaign.rounds.some(({ spec }) => spec.participants.selection)
   return names.flatMap((name, index) => {
     const [deviceData, speed] = [data.get(name), speeds[index]]
     if (!deviceData || !speed) return []
-    const allowed = candidates.get(name)?.bytesPerSecond ?? Infinity
-    const bytesPerSecond = Math.min(speed.bytesPerSecond, allowed)
     return [
       {
-        ...speed,
-        bytesPerSecond,
+        secondsPerStep: speed.secondsPerStep,
+        link: resolveDeviceLink(speed, candidates.get(name) ?? {}, selects),
+        battery: drawBattery(settings[index]?.battery, fleet.seed, index),
         name,
         rows: countRows(deviceData),
         absences: createOutageSchedule(fleet, index),

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { readBounded } from '#lib/files/bounded.ts'
-import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
+import { listDataDirs, readCampaignFolder, SELECTOR_CONFLICT_MESSAGE } from '#local/folder/campaign-folder.ts'
 import { type Downloader, downloadModels } from '#local/folder/download-models.ts'
 import { FLEET_FILE } from '#local/folder/manifests.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
@@ -14,6 +14,7 @@ import { hasTrainer } from '#local/folder/trainers.ts'
 import { validateCandidates } from './candidates.ts'
 import { listVirtualDevices } from './fleet-data.ts'
 import { MAX_FLEET_BYTES, readFleet } from './fleet/fleet.ts'
+import { buildGroupNodes, validateGroups } from './fleet/groups.ts'
 import { loadModelBytes } from './model-bytes.ts'
 import type { SimulationInput } from './input.ts'
 
@@ -22,7 +23,10 @@ export async function prepareSimulation(folder: string, downloader?: Downloader)
   const file = join(folder, FLEET_FILE)
   const source = existsSync(file) ? await readBounded(file, MAX_FLEET_BYTES) : undefined
   const fleet = readFleet(source && Buffer.from(source).toString())
-  const campaign = await readCampaignFolder(folder, { virtual: await listVirtualDevices(folder, fleet) })
+  const virtual = await listVirtualDevices(folder, fleet)
+  const nodes = await buildGroupNodes(folder, fleet, virtual ?? [...listDataDirs(folder).keys()])
+  const campaign = await readCampaignFolder(folder, { virtual, nodes }).catch(adviseGroups)
+  validateGroups(fleet, campaign)
   const errors = campaign.rounds.flatMap((round) => [
     ...findUnsupportedFeatures(round),
     ...validateCandidates(campaign, round),
@@ -32,6 +36,15 @@ export async function prepareSimulation(folder: string, downloader?: Downloader)
   const sources = downloader ? await downloadModels(campaign, downloader) : campaign
   for (const model of campaign.models) models.set(model, await loadModelBytes(sources, model))
   return { folder, fleet, campaign, models }
+}
+
+/** Node manifests, which the usual advice names, do not apply to devices that share a data set. */
+function adviseGroups(error: unknown): never {
+  if (!(error instanceof InvalidFolderError) || error.message !== SELECTOR_CONFLICT_MESSAGE) throw error
+  const example = 'groups: [{ profile: NAME, devices: 10 }]'
+  throw new InvalidFolderError([
+    `cannot generate labels that match every nodeSelector in these manifests; in ${FLEET_FILE}, give every device a DeviceProfile: ${example}`,
+  ])
 }
 
 /** Returns an error for each feature that cannot be simulated, so that no feature is silently ignored. */

@@ -3,12 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { CompiledTraining, ModelCompiler } from '#federation/coordinator/compiler.ts'
-import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { prepareSimulation } from './prepare.ts'
 import { formatResultsCsv, formatResultsTable } from './report/report.ts'
 import type { RunResult } from './engine/engine.ts'
 import { simulate } from './simulate.ts'
+import { startCompiler } from './testing/compiler-cache.ts'
 import { writeTestFolder } from './testing/folder.ts'
 
 const THREAD = new URL('./engine/thread.ts', import.meta.url)
@@ -18,32 +17,6 @@ beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tributary-simulation-'))
 })
 afterEach(() => rm(folder, { recursive: true }))
-
-/** Caches compiled graphs by training configuration across tests. */
-const compiled = new Map<string, Promise<CompiledTraining>>()
-
-function startCompiler(own: string): ModelCompiler {
-  const compiler = startModelCompiler({ folder: own })
-  return {
-    ...compiler,
-    compile: async (model, settings, signal) => {
-      const known =
-        compiled.get(settings.configuration) ?? loadIntoMemory(compiler.compile(model, settings, signal))
-      compiled.set(settings.configuration, known)
-      return known
-    },
-  }
-}
-
-async function loadIntoMemory(compiling: Promise<CompiledTraining>): Promise<CompiledTraining> {
-  const { manifest, trainingStep, evaluation, parameters, ...rest } = await compiling
-  const bytes = async (made: typeof manifest) => ('path' in made ? await readFile(made.path) : made)
-  return {
-    ...rest,
-    ...{ manifest: await bytes(manifest), trainingStep: await bytes(trainingStep!) },
-    ...{ evaluation: await bytes(evaluation!), parameters: await bytes(parameters) },
-  }
-}
 
 async function runSimulation(threads: number): Promise<RunResult[]> {
   return simulate(await prepareSimulation(folder), {

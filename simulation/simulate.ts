@@ -46,7 +46,8 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
   const root = await mkdtemp(join(await chooseScratchDir(copies, largest), 'tributary-'))
   const compiler = startCompiler(root)
   const pools = new TrainerPoolCache(prepared, options)
-  const shared = { seed: fleet.seed, campaign, compiler, kernels: loadKernels().kernels, log, signal }
+  const { seed, startTime } = fleet
+  const shared = { seed, startTime, campaign, compiler, kernels: loadKernels().kernels, log, signal }
   const outcomes: RunResult[] = []
   try {
     for (const round of campaign.rounds) {

@@ -1,4 +1,5 @@
 // Formats the results of a simulation: the comparison, then each campaign's details and the devices that had problems.
+import { formatSeconds } from '#crds/estimate/format.ts'
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import type { DeviceWarning } from '#simulation/engine/device-reports.ts'
@@ -28,10 +29,27 @@ function formatRun(run: RunResult): string[] {
     ...(skipped ? [`the devices skipped files: ${skipped}`] : []),
     ...groupWarnings(notes),
   ]
+  const planning = formatPlanning(run)
   return [
-    ...(results.length === 0 && warnings.length > 0 ? [`\nResults of ${name}:`] : results),
+    ...(results.length === 0 && warnings.length + planning.length > 0 ? [`\nResults of ${name}:`] : results),
     ...(rates.length > 0 ? [`  test set: ${rates.join(', ')}`] : []),
+    ...planning,
     ...warnings.map((warning) => `  warning: ${warning}`),
+  ]
+}
+
+/** The final status no longer says why the campaign waited, or left devices out. */
+function formatPlanning({ planning }: RunResult): string[] {
+  const { pauses = [], exclusions = [] } = planning ?? {}
+  return [
+    ...pauses.map(({ reason, count, seconds, message }) => {
+      const times = count > 1 ? ` in ${count} pauses, the first` : ''
+      return `  waited ${formatSeconds(seconds)}${times}: ${reason}: ${message}`
+    }),
+    ...exclusions.map(({ reason, most, example }) => {
+      const devices = most === 1 ? '1 device' : `up to ${most} devices`
+      return `  not asked, ${devices} in a round: ${reason}${example ? `: ${example.node}: ${example.message}` : ''}`
+    }),
   ]
 }
 
@@ -43,10 +61,13 @@ function describeDivergence({ name, rounds }: RunResult): string[] {
 }
 
 /** Omits a failed campaign's devices, which are listed with its conditions. */
-function listDeviceProblems({ round: { status }, failures }: RunResult): DeviceWarning[] {
+function listDeviceProblems({ round: { status }, failures, planning }: RunResult): DeviceWarning[] {
   if (status?.phase !== 'Completed') return []
   const failed = new Set(failures.map(({ device }) => device))
-  const others = (status.participants ?? []).filter(({ node }) => !failed.has(node))
+  const planned = new Set(planning?.exclusions.map(({ reason }) => reason))
+  const others = (status.participants ?? []).filter(
+    ({ node, reason }) => !failed.has(node) && !planned.has(reason),
+  )
   return [
     ...failures.map(({ device, message }) => ({ device, message: `left out: ${message}` })),
     ...others.map(({ node, reason, message }) => ({ device: node, message: `${reason}: ${message}` })),

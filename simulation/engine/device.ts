@@ -13,9 +13,10 @@ import type { EventQueue } from './event-queue.ts'
 import { submitUpdate, type Upload, type Destination } from './upload.ts'
 import type { TrainerPool } from './trainer-pool.ts'
 import { executeWork, getUpdateFileName, type WorkAnswer, type WorkContext } from './device-jobs.ts'
-import { getTransferEnd, type OutageSchedule, type DeviceSpeed } from '../fleet/speeds-and-outages.ts'
+import type { NodeLedger } from '#hub/fleet/node-ledger.ts'
+import { VirtualBattery, type BatteryParts } from '../fleet/battery.ts'
+import { DeviceLink, type LinkParts, type Traffic } from './device-link.ts'
 import type { DeviceReports } from './device-reports.ts'
-import { planDownload } from './download.ts'
 
 export interface DeviceContext {
   readonly eventQueue: EventQueue
@@ -29,22 +30,16 @@ export interface DeviceContext {
   readonly uid: string
   readonly batchSize: number
   readonly traffic: Traffic
+  readonly ledger: NodeLedger
   readonly reports: DeviceReports
   /** Called after any change that the hub must process. */
   readonly onChange: (device: Device) => Promise<void>
 }
 
-export interface Traffic {
-  sentBytes: number
-  fetchedBytes: number
-  /** Number of training jobs that were canceled or that finished too late to be aggregated. */
-  dropped: number
-}
-
-export interface DeviceParts extends DeviceSpeed {
-  readonly name: string
+export interface DeviceParts extends LinkParts {
   readonly rows: number
-  readonly absences: OutageSchedule
+  readonly secondsPerStep: number
+  readonly battery?: BatteryParts | undefined
 }
 
 interface Running {
@@ -62,7 +57,8 @@ export class Device {
   readonly #context: DeviceContext
   readonly #state: ClientState
   readonly #unsentEvaluation: WorkContext['unsent'] = {}
-  #cachedBlobs: ReadonlySet<string> = new Set()
+  readonly #link: DeviceLink
+  readonly #battery: VirtualBattery | undefined
   #running: Running | undefined
   #answered: WorkOutcome | undefined
   /** A finished update that the hub has not acknowledged. It is resent if the hub repeats the assignment. */
@@ -77,6 +73,13 @@ export class Device {
     this.#parts = parts
     this.#context = context
     this.#state = new ClientState(join(context.stateFolder, parts.name), context.uid)
+    this.#link = new DeviceLink(parts, context)
+    this.#battery = parts.battery && new VirtualBattery(parts.battery, context.eventQueue.now())
+  }
+
+  reportPower(): void {
+    const { ledger, eventQueue } = this.#context
+    ledger.setPower(this.name, this.#battery?.read(eventQueue.now()))
   }
 
   /** The round that the device reports when it connects to the hub. */
@@ -107,24 +110,30 @@ export class Device {
   }
 
   #cancelWork(): void {
-    if (this.#running?.work.kind === 'train') this.#context.traffic.dropped += 1
-    this.#running?.abort.abort(new Error('assignment canceled by the hub'))
-    this.#running?.cancel()
+    if (!this.#running) return
+    const { work, abort, cancel } = this.#running
+    if (work.kind === 'train') this.#countDropped(work.value.round)
+    // Other campaigns keep the figures of earlier releases, in which a download always completes.
+    if (this.#context.destination().campaign?.plan.tracksNodes) this.#link.interrupt()
+    abort.abort(new Error('assignment canceled by the hub'))
+    cancel()
     this.#running = undefined
   }
 
+  #countDropped(round: number): void {
+    const { destination, traffic } = this.#context
+    if (!destination().campaign?.rounds.get(round)?.isCutOff(this.name)) traffic.dropped += 1
+  }
+
   #start(key: string, work: Work): void {
-    const { eventQueue, traffic } = this.#context
     const running: Running = { key, work, abort: new AbortController(), cancel: () => undefined }
     this.#running = running
-    const { bytes, cached: held } = planDownload(work, this.#cachedBlobs)
-    this.#cachedBlobs = held
-    traffic.fetchedBytes += bytes
-    const ready = this.#getTransferEndMs(eventQueue.now(), bytes)
+    const ready = this.#link.download(work)
     if (this.#unsent?.key === key) {
       this.#scheduleUpload(running, this.#unsent)
       return
     }
+    if (work.kind === 'train') this.#battery?.drainRound(this.#context.eventQueue.now())
     const prepare = memoize(() => this.#runWork(running))
     this.#schedule(running, {
       atMs: ready + this.#countSteps(work) * this.#parts.secondsPerStep * 1000,
@@ -135,11 +144,6 @@ export class Device {
 
   #schedule(running: Running, event: { atMs: number; prepare?: () => void; run: () => Promise<void> }): void {
     running.cancel = this.#context.eventQueue.add({ ...event, name: this.name })
-  }
-
-  #getTransferEndMs(startMs: number, bytes: number): number {
-    const { bytesPerSecond, absences } = this.#parts
-    return getTransferEnd(startMs, (bytes / bytesPerSecond) * 1000, absences)
   }
 
   /** Returns how many batches the job processes. Evaluation and training batches are assumed equally slow. */
@@ -157,6 +161,7 @@ export class Device {
   async #onWorkDone(running: Running, outcome: Outcome): Promise<void> {
     const { work } = running
     const { round } = work.value
+    this.#link.finishDownload()
     if ('failure' in outcome) return this.#finishWork(running, toFailureMessage(round, outcome.failure))
     if ('summary' in outcome.answer)
       return this.#finishWork(running, {
@@ -178,9 +183,9 @@ export class Device {
 
   #scheduleUpload(running: Running, update: Upload): void {
     this.#schedule(running, {
-      atMs: this.#getTransferEndMs(this.#context.eventQueue.now(), update.size),
+      atMs: this.#link.startUpload(update.size),
       run: async () => {
-        this.#context.traffic.sentBytes += update.size
+        this.#link.finishUpload()
         await this.#finishWork(running, await this.#submit(update))
       },
     })
@@ -191,7 +196,7 @@ export class Device {
     this.#unsent = undefined
     const outcome = await catchTrainingFailure(submitUpdate(this.#context.destination(), update))
     if ('failure' in outcome) return toFailureMessage(update.round, outcome.failure)
-    if (!outcome.answer) this.#context.traffic.dropped += 1
+    if (!outcome.answer) this.#countDropped(update.round)
     else if (update.state.length > 0) await this.#state.commit(update.digest, update.round, update.state)
     return undefined
   }

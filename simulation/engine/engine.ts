@@ -32,6 +32,7 @@ import { openHub, type SimulatedHub } from './hub.ts'
 import { getNodesAt } from './nodes.ts'
 import { createObserver, type Observation } from './observer.ts'
 import { SimulatedOperator } from './operator.ts'
+import { PlanningLog, type PlanningSummary } from './pauses.ts'
 import { deriveUid } from './uid.ts'
 
 export interface RunPlan {
@@ -43,6 +44,8 @@ export interface RunPlan {
   readonly test?: TestSet | undefined
   readonly campaign: Pick<CampaignFolder, 'profiles' | 'nodes'>
   readonly seed: number
+  /** The virtual time at which the campaign is created. */
+  readonly startTime?: string | undefined
   readonly devices: readonly DeviceParts[]
   readonly pool: TrainerPool
   readonly compiler: ModelCompiler
@@ -70,6 +73,7 @@ export interface RunResult {
   readonly notes: readonly DeviceWarning[]
   /** What the devices skipped, summed. */
   readonly skipped?: SkipCounts | undefined
+  readonly planning?: PlanningSummary | undefined
   /** Absent unless the campaign completed. */
   readonly final?: FinalResult | undefined
 }
@@ -83,8 +87,7 @@ export interface FinalResult extends FinishedRound {
   readonly model?: Uint8Array
 }
 
-/** Virtual start time of every campaign. */
-const START_TIME_MS = Date.parse('2000-01-01T00:00:00Z')
+const DEFAULT_START_TIME = '2000-01-01T00:00:00Z'
 /** How many upcoming events each thread computes in advance. */
 const LOOKAHEAD_PER_THREAD = 4
 /** Determines only the virtual duration of an Evaluation task without `training`. */
@@ -92,7 +95,7 @@ const DEFAULT_BATCH_SIZE = 32
 
 export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   const { round, seed, directory, modelBytes: model, compiler, kernels, log: logger } = plan
-  const eventQueue = new EventQueue(START_TIME_MS)
+  const eventQueue = new EventQueue(Date.parse(plan.startTime ?? DEFAULT_START_TIME))
   const store = new ObjectStore({ clock: eventQueue, newUid: (type, ref) => deriveUid(seed, type, ref) })
   await createObjects(store, plan)
   const uid = deriveUid(seed, federatedRounds, round.metadata)
@@ -143,7 +146,7 @@ async function runToCompletion(
   const reports = new DeviceReports()
   const deviceContext: DeviceContext = {
     ...{ eventQueue, pool, uid, traffic, reports },
-    blobs: hub.blobs,
+    ...{ blobs: hub.blobs, ledger: hub.ledger },
     ...(await createDeviceDirs(plan.directory)),
     batchSize: round.spec.training?.batchSize ?? DEFAULT_BATCH_SIZE,
     destination: () => ({ campaign: hub.campaign(), kernels: plan.kernels, clock: eventQueue }),
@@ -155,25 +158,29 @@ async function runToCompletion(
     rounds.push(finished)
     plan.onRound(finished)
   }
-  const test = async (digest: string) => (await evaluate(digest))?.metrics
-  const lookahead = LOOKAHEAD_PER_THREAD * pool.threads
   const world = { eventQueue, store, hub, operator, devices, absences, traffic }
   const classNames = plan.model && getClassNames(plan.model.spec)
+  const observe =
+    onObservation && createObserver({ ...world, events, rounds, classNames, now }, onObservation)
+  const log = new PlanningLog(now)
   const run: SimulationRun = new SimulationRun({
     ...world,
-    lookahead,
-    evaluateOnTestSet: test,
+    lookahead: LOOKAHEAD_PER_THREAD * pool.threads,
+    evaluateOnTestSet: async (digest) => (await evaluate(digest))?.metrics,
     onRound,
-    onStatus: onObservation && createObserver({ ...world, events, rounds, classNames, now }, onObservation),
+    onStatus: async (resource) => {
+      log.add(resource)
+      await observe?.(resource)
+    },
     signal,
   })
   const ended = await run.run()
-  const warnings = {
-    failures: reports.listFailures(),
-    notes: reports.listNotes(),
-    skipped: reports.sumSkipped(),
-  }
-  return { name, round: ended, endedMs: eventQueue.now(), rounds, events: events.all(), ...warnings }
+  const results = { name, round: ended, endedMs: eventQueue.now(), rounds, events: events.all() }
+  return { ...results, ...listWarnings(reports), planning: log.summarize() }
+}
+
+function listWarnings(reports: DeviceReports): Pick<RunResult, 'failures' | 'notes' | 'skipped'> {
+  return { failures: reports.listFailures(), notes: reports.listNotes(), skipped: reports.sumSkipped() }
 }
 
 async function buildFinalResult(

@@ -1,10 +1,13 @@
 // Drives one FederatedRound to completion in virtual time, coordinating the operator, the hub and the virtual devices.
+import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { ParticipantHandler } from '#federation/coordinator/nodes/participant-handler.ts'
 import { getProgressKey } from '#hub/campaigns/progress-key.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import type { ObjectStore } from '#local/kube/store.ts'
 import type { EventQueue } from './event-queue.ts'
-import type { Device, Traffic } from './device.ts'
+import type { Device } from './device.ts'
+import type { Traffic } from './device-link.ts'
+import { stretchPause } from './pauses.ts'
 import { NO_OUTAGE, type Outage, type OutageSchedule } from '../fleet/speeds-and-outages.ts'
 import type { SimulatedHub } from './hub.ts'
 import type { SimulatedOperator } from './operator.ts'
@@ -25,6 +28,10 @@ export interface FinishedRound {
   /** Number of updates that missed their own round and were aggregated in a later round. */
   readonly late: number
   readonly dropped: number
+  /** Cumulative. Absent until a round has closed without some of its participants because it had enough updates. */
+  readonly cutOff?: number | undefined
+  /** How many different devices have been asked so far, and how many have had an update merged. */
+  readonly devices?: { readonly asked: number; readonly merged: number }
   /** Digest of the merged parameters. */
   readonly parameters: string
 }
@@ -54,6 +61,9 @@ export class SimulationRun {
   #cancelRequeue = (): void => undefined
   #isReconcileDue = true
   #late = 0
+  #cutOff = 0
+  readonly #asked = new Set<string>()
+  readonly #merged = new Set<string>()
   #lastReportedRound = 0
 
   constructor(parts: SimulationRunParts) {
@@ -97,6 +107,7 @@ export class SimulationRun {
     const { eventQueue, operator, hub, devices } = this.#parts
     let before: string
     let requeueAfterMs: number | undefined
+    for (const device of devices.values()) device.reportPower()
     do {
       before = this.#snapshotState()
       requeueAfterMs = await operator.reconcileOnce()
@@ -111,7 +122,7 @@ export class SimulationRun {
     this.#cancelRequeue()
     this.#isReconcileDue = false
     if (requeueAfterMs === undefined) return
-    this.#cancelRequeue = eventQueue.after(requeueAfterMs, () => {
+    this.#cancelRequeue = eventQueue.after(stretchPause(this.#round, requeueAfterMs), () => {
       this.#isReconcileDue = true
     })
   }
@@ -158,6 +169,12 @@ export class SimulationRun {
     return this.#parts.absences.get(name)?.(this.#parts.eventQueue.now()) ?? NO_OUTAGE
   }
 
+  #recordDevices(round: Round | undefined): void {
+    const { participants = [], askedBefore = [] } = round?.attempt ?? {}
+    for (const node of [...participants, ...askedBefore]) this.#asked.add(node)
+    for (const { participant } of round?.commit?.updates ?? []) this.#merged.add(participant)
+  }
+
   async #reportRounds(): Promise<void> {
     const { hub, traffic, evaluateOnTestSet, onRound } = this.#parts
     const campaign = hub.campaign()
@@ -166,7 +183,11 @@ export class SimulationRun {
     for (const round of history.filter(({ round }) => round > this.#lastReportedRound).reverse()) {
       this.#lastReportedRound = round.round
       this.#late += round.late?.counted ?? 0
+      this.#cutOff += round.cutOff ?? 0
+      this.#recordDevices(campaign.rounds.get(round.round))
       onRound({
+        ...(this.#cutOff > 0 && { cutOff: this.#cutOff }),
+        devices: { asked: this.#asked.size, merged: this.#merged.size },
         round: round.round,
         metrics: round.metrics,
         trainingLoss: campaign.plan.task ? undefined : round.trainingLoss,

@@ -1,7 +1,7 @@
 import type { Random } from '#training/random.ts'
 
 /** Draws from the open interval (0, 1). */
-function sampleUniform(random: Random): number {
+export function sampleUniform(random: Random): number {
   return (random.uint32() + 0.5) / 2 ** 32
 }
 

@@ -7,8 +7,6 @@ describe('readFleet', () => {
   it('creates one device per data directory if fleet.yaml is missing', () => {
     expect(readFleet(undefined)).toEqual({
       data: { split: { type: 'Folders' } },
-      secondsPerStep: { median: 0.05, spread: 1 },
-      bytesPerSecond: { median: 1_000_000, spread: 1 },
       seed: 1,
     })
   })
@@ -43,6 +41,12 @@ describe('readFleet', () => {
     ],
     ['offline: { share: 1, seconds: 5 }', 'offline.share is 1; expected a number from 0 to 0.9'],
     ['offline: { share: 0.1 }', 'offline.seconds is missing; expected a number above 0'],
+    ['bytesPerSecond: 2k', 'bytesPerSecond is "2k"; expected { median: VALUE }'],
+    ['bytesPerSecond: { min: 2k, max: 1k }', 'or min and a max that is not below it'],
+    ['bytesPerSecond: { median: 2k, max: 3k }', 'expected either median'],
+    ['battery: { charge: 0.4 }', 'battery.charge is 0.4; expected a percentage from 0% to 100%'],
+    ['groups: [{ profile: a }]', 'groups.0.devices is missing; expected the number of devices'],
+    ['startTime: tonight', 'startTime is "tonight"; expected a time such as'],
     ['colour: red', 'unknown field "colour"'],
     ['data: { split: { type: Folders, alpha: 1 } }', 'unknown field "data.split.alpha"'],
     ['seed: [', 'fleet.yaml: '],

@@ -1,4 +1,4 @@
-// Parses fleet.yaml, which defines a simulation's virtual devices: their number, data split, speed and bandwidth.
+// Parses fleet.yaml, which defines a simulation's virtual devices: their number, data split, speed, links and power.
 import { parse } from 'yaml'
 import { z } from 'zod'
 import { parseQuantity } from '#crds/common/quantity.ts'
@@ -43,15 +43,66 @@ const quantity = (minimum: number, maximum: number) => {
 }
 
 const speed = (minimum: number, maximum: number) =>
-  z.strictObject({
-    median: quantity(minimum, maximum),
-    /** For 90% of the devices, the value is within this factor of the median. */
-    spread: z
-      .number({ error: 'expected a number from 1 to 1000' })
-      .min(1, { error: 'expected a number from 1 to 1000; 1 makes all devices identical' })
-      .max(1000, { error: 'expected a number from 1 to 1000' })
-      .default(1),
-  })
+  z
+    .strictObject(
+      {
+        median: quantity(minimum, maximum).optional(),
+        /** For 90% of the devices, the value is within this factor of the median. */
+        spread: z
+          .number({ error: 'expected a number from 1 to 1000' })
+          .min(1, { error: 'expected a number from 1 to 1000; 1 makes all devices identical' })
+          .max(1000, { error: 'expected a number from 1 to 1000' })
+          .optional(),
+        min: quantity(minimum, maximum).optional(),
+        max: quantity(minimum, maximum).optional(),
+      },
+      { error: 'expected { median: VALUE } with an optional spread, or { min: VALUE, max: VALUE }' },
+    )
+    .transform(({ median, spread, min, max }, context): Speed => {
+      if (median !== undefined && (min ?? max) === undefined) return { median, spread: spread ?? 1 }
+      if ((median ?? spread) === undefined && min !== undefined && min <= (max ?? 0))
+        return { min, max: max ?? min }
+      const message = 'expected either median with an optional spread, or min and a max that is not below it'
+      context.addIssue({ code: 'custom', message })
+      return z.NEVER
+    })
+
+export type Speed = Readonly<Record<'median' | 'spread', number> | Record<'min' | 'max', number>>
+
+/** In percentage points. */
+const percent = (minimum: number, maximum: number) => {
+  const error = `expected a percentage from ${minimum}% to ${maximum}%`
+  return z
+    .string({ error })
+    .transform((value) => (/^\d+(\.\d+)?%$/.test(value) ? Number.parseFloat(value) : NaN))
+    .refine((value) => value >= minimum && value <= maximum, { error })
+}
+
+/** A battery always drains and is recharged, so a campaign that waits for charge continues at some point. */
+const Battery = z.strictObject({
+  charge: percent(0, 100).optional(),
+  drainPerHour: percent(0.1, 1000).prefault('2%'),
+  drainPerRound: percent(0, 100).prefault('0%'),
+  plugInAt: percent(0, 99).prefault('10%'),
+  chargePerHour: percent(1, 1000).prefault('50%'),
+})
+export type Battery = z.output<typeof Battery>
+
+const DeviceSettings = z.strictObject({
+  secondsPerStep: speed(1e-6, 86_400).optional(),
+  bytesPerSecond: speed(1, 1e12).optional(),
+  uploadBytesPerSecond: speed(1, 1e12).optional(),
+  battery: Battery.optional(),
+})
+export type DeviceSettings = z.output<typeof DeviceSettings>
+
+const Group = DeviceSettings.extend({
+  devices: z.union([integerInRange(1, MAX_DEVICES), z.array(text).min(1)], {
+    error: 'expected the number of devices in the group, or a list of their names',
+  }),
+  profile: text.optional(),
+})
+export type Group = z.output<typeof Group>
 
 const Fleet = z
   .strictObject({
@@ -64,8 +115,11 @@ const Fleet = z
         split: Split.optional(),
       })
       .prefault({}),
-    secondsPerStep: speed(1e-6, 86_400).prefault({ median: 0.05 }),
-    bytesPerSecond: speed(1, 1e12).prefault({ median: '1M' }),
+    ...DeviceSettings.shape,
+    groups: z.array(Group, { error: 'expected a list' }).optional(),
+    startTime: z.iso
+      .datetime({ offset: true, error: 'expected a time such as 2026-03-01T09:00:00+09:00' })
+      .optional(),
     offline: z
       .strictObject({
         share: z
@@ -100,7 +154,6 @@ const Fleet = z
 
 export type Fleet = z.output<typeof Fleet>
 export type Split = z.output<typeof Split>
-export type Speed = Fleet['secondsPerStep']
 
 /** Thrown if fleet.yaml is invalid. Each line of the message gives a field, its value and the expected value. */
 export class FleetError extends Error {

@@ -6,12 +6,22 @@ import {
   drawSpeeds,
   type OutageSchedule,
 } from './speeds-and-outages.ts'
-import { readFleet } from './fleet.ts'
+import { readFleet, type Fleet } from './fleet.ts'
+
+const draw = (source: string, devices: number) =>
+  drawSpeeds(1, new Array<Fleet>(devices).fill(readFleet(source)))
 
 describe('drawSpeeds', () => {
+  it('spreads a range evenly on a logarithmic scale', () => {
+    const rates = draw('bytesPerSecond: { min: 1k, max: 100k }', 4001).map((speed) => speed.bytesPerSecond!)
+    expect(rates.filter((rate) => rate < 1000 || rate > 100_000)).toEqual([])
+    expect(rates.filter((rate) => rate < 10_000).length / rates.length).toBeCloseTo(0.5, 1)
+  })
+
   it('draws speeds that match the configured median and spread', () => {
-    const fleet = readFleet('secondsPerStep: { median: 0.1, spread: 4 }')
-    const speeds = drawSpeeds(fleet, 4001).map(({ secondsPerStep }) => secondsPerStep)
+    const speeds = draw('secondsPerStep: { median: 0.1, spread: 4 }', 4001).map(
+      ({ secondsPerStep }) => secondsPerStep,
+    )
     const sorted = speeds.toSorted((a, b) => a - b)
     expect(sorted[2000]).toBeCloseTo(0.1, 2)
     const near = speeds.filter((seconds) => seconds > 0.1 / 4 && seconds < 0.1 * 4)
@@ -19,9 +29,7 @@ describe('drawSpeeds', () => {
   })
 
   it('gives all devices the same speed if no spread is configured', () => {
-    expect(
-      new Set(drawSpeeds(readFleet(undefined), 5).map(({ bytesPerSecond }) => bytesPerSecond)).size,
-    ).toBe(1)
+    expect(new Set(draw('', 5).map(({ secondsPerStep }) => secondsPerStep)).size).toBe(1)
   })
 })
 

@@ -1,26 +1,42 @@
 // Derives a virtual device's speed, bandwidth and outages. They depend only on the fleet and the device index.
 import { Random } from '#training/random.ts'
-import type { Fleet, Speed } from './fleet.ts'
-import { sampleNormal } from './distributions.ts'
+import type { DeviceSettings, Fleet, Speed } from './fleet.ts'
+import { sampleNormal, sampleUniform } from './distributions.ts'
 
 export interface DeviceSpeed {
   readonly secondsPerStep: number
-  readonly bytesPerSecond: number
+  /** Both are undefined if the fleet does not set them. */
+  readonly bytesPerSecond: number | undefined
+  readonly uploadBytesPerSecond: number | undefined
 }
 
+const DEFAULT_STEP = { median: 0.05, spread: 1 }
+
 const SPEED_STREAM = 0x73_70_65_65
+const RANGE_STREAM = 0x72_61_6e_67
 const OUTAGE_STREAM = 0x61_77_61_79
 /** 90% of a standard normal distribution lies within this distance of 0. */
 const Z_90 = 1.6448536269514722
 
-export function drawSpeeds({ secondsPerStep, bytesPerSecond, seed }: Fleet, devices: number): DeviceSpeed[] {
-  const random = new Random(seed, SPEED_STREAM)
-  const draw = ({ median, spread }: Speed): number =>
-    median * Math.exp((Math.log(spread) / Z_90) * sampleNormal(random))
-  return Array.from({ length: devices }, () => ({
-    secondsPerStep: draw(secondsPerStep),
-    bytesPerSecond: draw(bytesPerSecond),
-  }))
+/** Every device takes the same random numbers whatever its settings, so one device's settings affect no other. */
+export function drawSpeeds(seed: number, devices: readonly DeviceSettings[]): DeviceSpeed[] {
+  const [normals, uniforms] = [new Random(seed, SPEED_STREAM), new Random(seed, RANGE_STREAM)]
+  const drawScale = () => {
+    const [normal, uniform] = [sampleNormal(normals), sampleUniform(uniforms)]
+    return (speed: Speed): number =>
+      'median' in speed
+        ? speed.median * Math.exp((Math.log(speed.spread) / Z_90) * normal)
+        : speed.min * (speed.max / speed.min) ** uniform
+  }
+  return devices.map(({ secondsPerStep = DEFAULT_STEP, bytesPerSecond, uploadBytesPerSecond }) => {
+    // A link that is slow in one direction is slow in the other too.
+    const [step, link] = [drawScale(), drawScale()]
+    return {
+      secondsPerStep: step(secondsPerStep),
+      bytesPerSecond: bytesPerSecond && link(bytesPerSecond),
+      uploadBytesPerSecond: uploadBytesPerSecond && link(uploadBytesPerSecond),
+    }
+  })
 }
 
 export interface Outage {

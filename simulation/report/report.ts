@@ -49,6 +49,8 @@ export function formatResultsTable(runs: readonly RunResult[]): string {
     rowWithUnit('fetched by devices', ({ fetchedBytes }) => fetchedBytes, chooseSizeUnit),
     last('late updates', ({ late }) => String(late)),
     last('dropped updates', ({ dropped }) => String(dropped)),
+    ...(runs.some(hasCutOff) ? [last('cut-off updates', ({ cutOff = 0 }) => String(cutOff))] : []),
+    ...(runs.some(isSelective) ? [last('devices asked / merged', formatDevices)] : []),
     row(
       'parameters',
       ({ final, rounds: all }) =>
@@ -56,6 +58,18 @@ export function formatResultsTable(runs: readonly RunResult[]): string {
     ),
   ])
 }
+
+const hasCutOff = ({ rounds }: RunResult): boolean => rounds.at(-1)?.cutOff !== undefined
+
+/** Such a campaign may gain time by leaving devices out, which its metric need not reveal. */
+function isSelective(run: RunResult): boolean {
+  return hasCutOff(run) || run.planning !== undefined || getSelection(run) !== undefined
+}
+
+const getSelection = ({ round }: RunResult) => round.spec.participants.selection
+
+const formatDevices = ({ devices }: FinishedRound): string =>
+  devices ? `${devices.asked} / ${devices.merged}` : ''
 
 /** One row per round of each campaign. */
 export function formatResultsCsv(runs: readonly RunResult[]): string {
@@ -72,13 +86,14 @@ export function formatResultsCsv(runs: readonly RunResult[]): string {
     'dropped',
     'parameters',
     'trainingLoss',
+    ...(runs.some(hasCutOff) ? (['cutOff'] as const) : []),
   ] as const
   return [
     ['campaign', 'round', ...metrics, ...tests.map((metric) => `test ${metric}`), ...fields],
     ...all.map(({ name, round }) => [
       ...[name, round.round, ...metrics.map((metric) => round.metrics[metric] ?? '')],
       ...tests.map((metric) => round.test?.[metric] ?? ''),
-      ...fields.map((field) => round[field] ?? ''),
+      ...fields.map((field) => round[field] ?? (field === 'cutOff' ? 0 : '')),
     ]),
   ]
     .map((line) => `${line.join(',')}\n`)

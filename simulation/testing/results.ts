@@ -20,6 +20,12 @@ export function createRunResult(name: string, accuracies: readonly number[]): Ru
   })
   const metadata = { name, namespace: 'default' }
   const status = { phase: 'Completed', metricName: 'accuracy' }
-  const round = { apiVersion: '', kind: '', metadata, spec: {}, status } as RunResult['round']
+  const round = {
+    apiVersion: '',
+    kind: '',
+    metadata,
+    spec: { participants: {} },
+    status,
+  } as RunResult['round']
   return { name, round, endedMs: 0, rounds, events: [], failures: [], notes: [] }
 }
