@@ -20,21 +20,27 @@ interface Weighted {
 
 const EXPLORATION = { first: 0.9, decay: 0.98, least: 0.2 }
 const SLOWNESS_EXPONENT = 2
+/** Exploring in the order of speed puts slow nodes into the same few rounds, where they do not cut each other off. */
+const EXPLORATION_EXPONENT = 3
+/** Nodes slower than this share of the fleet get one place for exploration. More would fill whole rounds with them. */
+const RETRY_QUANTILE = 0.8
 const CLIP_QUANTILE = 0.95
 /** Nodes compete for a place if they have this share of the last winner's score, or are among the best few. */
 const CUT_OFF = 0.95
 const CONTENDERS_PER_PLACE = 10
 const MAX_LOSS = 1e80
-const MIN_WEIGHT = 1e-9
+const MIN_WEIGHT = 1e-30
 
 export function drawByUtility(nodes: readonly Contender[], count: number, round: number): string[] {
-  const preferred = getQuantile(
-    nodes.flatMap(({ seconds }) => seconds ?? []),
-    0.5,
-  )
+  const times = nodes.flatMap(({ seconds }) => seconds ?? [])
+  const [preferred, retryLimit] = [getQuantile(times, 0.5), getQuantile(times, RETRY_QUANTILE)]
+  const isUnexplored = ({ history, seconds = 0 }: Contender): boolean =>
+    !history || (hadNoChance(history) && seconds <= retryLimit)
   const getSpeed = ({ seconds = 0 }: Contender): number =>
     preferred > 0 && seconds > preferred ? (preferred / seconds) ** SLOWNESS_EXPONENT : 1
-  const unexplored = nodes.filter(isUnexplored).map((node) => ({ node, weight: getSpeed(node) }))
+  const unexplored = nodes
+    .filter(isUnexplored)
+    .map((node) => ({ node, weight: getSpeed(node) ** EXPLORATION_EXPONENT }))
   const explored = score(
     nodes.filter((node) => !isUnexplored(node)),
     round,
@@ -50,9 +56,9 @@ export function drawByUtility(nodes: readonly Contender[], count: number, round:
   return [...explorers, ...draw(keepBest(explored, places), places)]
 }
 
-/** A node that was cut off has had no chance yet. One that failed has, or it would fill these places for ever. */
-function isUnexplored({ history }: Contender): boolean {
-  return !history || (history.samples === 0 && history.cutOffSeconds > 0)
+/** A node that was cut off has had no chance yet. One that failed has, or it would be explored for ever. */
+function hadNoChance(history: NodeHistory | undefined): boolean {
+  return history?.samples === 0 && history.cutOffSeconds > 0
 }
 
 /** The statistical utility, from 0 to 1, plus a bonus for nodes that were last asked long ago. */
@@ -62,7 +68,11 @@ function score(nodes: readonly Contender[], round: number): Weighted[] {
       nodes.flatMap(({ history }) => history?.loss ?? []),
       0.5,
     ) || 1
-  const utilities = nodes.map(({ history }) => (history?.samples ?? 0) * clamp(history?.loss ?? typicalLoss))
+  const typicalSamples = getQuantile(nodes.map(({ history }) => history?.samples ?? 0).filter(Boolean), 0.5)
+  const utilities = nodes.map(({ history }) => {
+    const samples = hadNoChance(history) ? typicalSamples : (history?.samples ?? 0)
+    return samples * clamp(history?.loss ?? typicalLoss)
+  })
   const least = getQuantile(utilities, 0)
   // Limits what a node gains from an extreme loss, true or not.
   const most = getQuantile(utilities, CLIP_QUANTILE)
