@@ -127,6 +127,18 @@ describe('a slow node', () => {
     expect([result.asked?.length, result.plan?.tiers[0]?.minimumUpdates]).toEqual([3, 2])
   })
 
+  it('that the last round found slow leaves the condition True', () => {
+    const facts = [
+      measured('a', [600]),
+      measured('b', [600]),
+      someFacts('d', undefined, { power: { onMains: false, chargePercent: 1 } }),
+    ]
+    const hub = aHubState({ current: aRoundState({ phase: Phase.EVALUATING }) })
+    const options = { nodes: ['a', 'b', 'c', 'd'], facts, participants: { ...RANDOM, minCharge: '40%' } }
+    expect(plan(options, { hub }).available?.status).toBe('True')
+    expect(plan({ ...options, done: 1 }).available?.reason).toBe('LowCharge')
+  })
+
   it('is asked with Int4', () => {
     const spec = { transfer: { upload: { codec: { type: 'Int4' } } } }
     expect(plan({ links: { a: SLOW_UPLOAD }, participants: RANDOM, spec }).asked).toEqual(['a', 'b', 'c'])

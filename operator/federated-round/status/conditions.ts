@@ -14,7 +14,7 @@ import { buildControllerConditions } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
 import { findProfileError } from '../participants/profile-errors.ts'
 import { countNodes } from '../planner/shortage.ts'
-import { assessNodes, isPermanent } from '../planner/exclusions.ts'
+import { assessNodes } from '../planner/exclusions.ts'
 import { listPlannedFields } from '../planner/facts.ts'
 
 export function buildConditions(
@@ -196,14 +196,14 @@ function evaluateParticipants(observed: Observation, situation: Situation): Cond
     : { status: 'True', reason: 'EnoughNodes', message }
 }
 
-/** A round uses up charge and allowance. That is no shortage until another round is due. */
+/** A round uses up charge and allowance, and finds nodes slow. That is no shortage until another round is due. */
 function listWorkingNodes(observed: Observation, situation: Situation): string[] {
   const { hub } = observed
   if (hub.kind !== 'known' || situation.kind === 'suspended' || situation.kind === 'backingOff') return []
   const { excluded } = assessNodes(observed)
-  return (hub.state.current?.participants ?? []).filter(
-    (node) => excluded.has(node) && !isPermanent(excluded.get(node)),
-  )
+  const { participants = [], probing } = hub.state.current ?? {}
+  const probes = new Set(probing?.nodes)
+  return participants.filter((node) => excluded.has(node) && !probes.has(node))
 }
 
 function evaluateOutcome(
