@@ -23,6 +23,7 @@ import { loseVolumeThenObjects } from './restore-scenario.ts'
 import { runLocally } from './local-run.ts'
 import { servePersonalized } from './personal-scenario.ts'
 import { deleteNamespaceWithoutHub, pushToNodes } from './push-scenario.ts'
+import { trainBehindSlowLink } from './slow-link-scenario.ts'
 import { ALLOW_TRAINERS } from './trainer/campaign.ts'
 import { SECRET, trainInContainers } from './trainer/scenario.ts'
 
@@ -173,6 +174,20 @@ describe('a personalized campaign', () => {
       const { status, outputs } = await servePersonalized(cluster, ref, test[0]?.features ?? [])
       expect(status).toEqual({ personalized: 4, global: 0 })
       expect(new Set(outputs).size).toBe(4)
+    }))
+})
+
+describe('a node behind a link of 2 kB/s', () => {
+  it('is not asked for exact updates, kubectl describe says why, and a campaign with Int4 includes it', () =>
+    withNamespace('e2e-slow-link', async ({ namespace }) => {
+      const { fastNode, slowNode, exact, quantized, delays } = await trainBehindSlowLink(cluster, namespace)
+      expect(exact).toMatchObject({ podNodes: [fastNode], wanted: 1 })
+      const why = 'uploading 153 kB at 2 kB/s takes 76 s, the deadline is 70 s; Int4 would take 6 s'
+      expect(exact.description).toMatch(
+        new RegExp(`Message: +${why}\\s+Node: +${slowNode}\\s+Reason: +TooSlow`),
+      )
+      expect(quantized?.history).toMatchObject([{ wanted: 2, updates: 2, evaluations: 2 }])
+      expect(delays).toBeGreaterThan(0)
     }))
 })
 
