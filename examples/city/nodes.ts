@@ -2,6 +2,12 @@
 import { checkNodes } from '../prepared.ts'
 import { DISTRICTS } from '../traffic/history.ts'
 
+interface NodeManifest {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly metadata: { readonly name: string; readonly labels: Record<string, string> }
+}
+
 /** In the order of the districts. The test cluster has edge nodes of the same names, in the same zones. */
 export const NODES = ['edge-a1', 'edge-a2', 'edge-b1', 'edge-b2'] as const
 
@@ -14,7 +20,7 @@ export function assignDistricts(nodes: readonly string[]): Map<string, string> {
 }
 
 /** Returns Node manifests for a local run. The northern districts form one zone, and the southern ones another. */
-export function buildNodes(nodes: readonly string[]) {
+export function buildNodes(nodes: readonly string[]): NodeManifest[] {
   return [...assignDistricts(nodes)].map(([district, name]) => ({
     apiVersion: 'v1',
     kind: 'Node',
