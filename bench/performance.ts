@@ -96,6 +96,16 @@ export const PERFORMANCE: Page = {
         'The traffic example’s model predicts from each device’s last ten messages. Broker, collector and ' +
         'agent are separate processes and need idle cores.',
     },
+    city: {
+      text:
+        'The [city example](../../examples/city/README.md), with its own routing and alert code. `tributary run` trains on ' +
+        'three simulated days, which also served for tuning; five other days are measured. Each day has 6,600 trips of at ' +
+        'least four blocks, planned ten minutes before departure and driven at each minute’s recorded speeds, which do not ' +
+        'react to them. ± is the standard error of 55 hourly means, because trips of one hour meet the same jams. ' +
+        '**Forecasts are not clearly better than present speeds**, which stay on the nodes. Standstills account for a third of ' +
+        'the percentage saved against free flow, and two of the five days stay below 10 %. A blocked lane is found if its own ' +
+        'road has an alert while it is blocked. Every other alert is false, even on a neighboring road.',
+    },
     dashboard: {
       text:
         'Headless Chromium with an empty cache, and a real API server, on the same cores. The benchmark writes the ' +
