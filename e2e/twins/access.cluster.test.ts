@@ -174,7 +174,10 @@ describe('a stream', () => {
   it('ends when its token expires, even if the API server still accepts it', async () => {
     const token = await createToken('reader')
     const before = clock.now()
-    const expire = () => Promise.resolve(clock.setWall(Date.now() + 600_000))
+    const expire = async (): Promise<void> => {
+      clock.setWall(Date.now() + 600_000)
+      await clock.advance(RECHECK_MS)
+    }
     expect(await readEndAfter(token, expire)).toBe('Unauthenticated')
     clock.setWall(before)
   })

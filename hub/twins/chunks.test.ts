@@ -125,6 +125,7 @@ describe('a stream', () => {
     const replica = new Replica().connect(toSource(store))
     expect(replica.catchUp()).toEqual(['reset', 'twin', 'synced'])
     expect([...replica.twins.values()]).toMatchObject([{ device }])
+    expect(new TwinEncoder().encode({ ...makeTwin(0), device }, 0)).toMatch(/^[ -~]+$/)
   })
 })
 

@@ -21,7 +21,7 @@ export class TwinEncoder {
     const { prediction, ...rest } = twin
     const stale = twin.staleSinceMs !== undefined
     const fields: Record<Exclude<keyof TwinJson, keyof Twin>, unknown> = { id: toTwinId(twin), stale }
-    const json = JSON.stringify({ ...fields, ...rest, prediction })
+    const json = toLine({ ...fields, ...rest, prediction })
     const start = prediction ? json.slice(0, -2) : json
     this.#length += start.length
     if (this.#length > GENERATION_LENGTH) {
@@ -35,5 +35,11 @@ export class TwinEncoder {
 }
 
 export function encodeKey(key: TwinKey): string {
-  return JSON.stringify({ id: toTwinId(key), ...key })
+  return toLine({ id: toTwinId(key), ...key })
+}
+
+/** Some clients, such as Python's `splitlines`, also end a line at these characters, which JSON need not escape. */
+function toLine(value: object): string {
+  const escape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  return JSON.stringify(value).replaceAll(/[\u0085\u2028\u2029]/g, escape)
 }
