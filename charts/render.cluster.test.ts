@@ -1,7 +1,7 @@
 // Tests what Helm renders for valid values and which errors it prints for invalid ones. Needs helm but no API server.
 import { describe, expect, it } from 'vitest'
 import { parseOperatorEnvironment } from '#operator/settings.ts'
-import { HubSettings, ServingSettings } from '#edge-agent/environment.ts'
+import { FetchSettings, ServingSettings } from '#edge-agent/environment.ts'
 import { captureRejection } from '#crds/testing/cluster.ts'
 import { parseHubEnvironment } from '#hub/settings.ts'
 import {
@@ -399,7 +399,8 @@ describe('container configuration', () => {
     const serving = getEnvironment(getPodSpec(objects, 'agent'), provided)
     expect(Object.keys(serving)).toEqual(Object.keys(ServingSettings.shape))
     const fetching = getEnvironment(getPodSpec(objects, 'agent-fetcher'), provided)
-    expect(Object.keys(fetching)).toEqual([...Object.keys(HubSettings.shape), 'HTTPS_PROXY'])
+    const onCluster = FetchSettings.omit({ TRIBUTARY_POWER_SUPPLY_DIR: true })
+    expect(Object.keys(fetching)).toEqual([...Object.keys(onCluster.shape), 'HTTPS_PROXY'])
   })
 
   it.each([0, 5, 2_000_000])(
