@@ -64,24 +64,30 @@ export async function startSmallCity(nodeCount: number): Promise<SmallCity> {
   }
 }
 
+/** The fields of the campaign and of tributary-run.yaml that differ from the example. */
+interface Edited {
+  spec: object
+  programs: { name: string }[]
+}
+
 function writeFolder(folder: string, nodeCount: number): void {
   writeCity(folder)
-  const edit = <T>(file: string, change: (content: T) => void): void => {
-    const content = parse(readFileSync(join(folder, file), 'utf8')) as T
+  const edit = (file: string, change: (content: Edited) => void): void => {
+    const content = parse(readFileSync(join(folder, file), 'utf8')) as Edited
     change(content)
     writeFileSync(join(folder, file), stringify(content))
   }
   const nodes = buildNodes(NODES).slice(0, nodeCount)
   writeFileSync(join(folder, 'manifests/nodes.yaml'), nodes.map((node) => stringify(node)).join('---\n'))
   rmSync(join(folder, 'manifests/incidents-campaign.yaml'))
-  edit<{ spec: object }>('manifests/congestion-campaign.yaml', ({ spec }) => {
+  edit('manifests/congestion-campaign.yaml', ({ spec }) => {
     Object.assign(spec, {
       rounds: 3,
       hierarchy: undefined,
       completion: { minUpdates: 1, deadlineSeconds: 180 },
     })
   })
-  edit<{ programs: { name: string }[] }>('tributary-run.yaml', (content) => {
+  edit('tributary-run.yaml', (content) => {
     content.programs = content.programs.filter(({ name }) => name === 'app')
   })
 }

@@ -38,15 +38,17 @@ export class City {
         return
       case 'synced':
         for (const key of this.#unconfirmed) this.#entries.delete(key)
-        return this.#setProblem(undefined)
+        this.#setProblem(undefined)
+        return
       case 'twin':
-        return this.#store(event.data, nowMs)
+        this.#store(event.data, nowMs)
+        return
       case 'removed':
         if (this.#entries.get(toKey(event.data))?.twin.node === event.data.node)
           this.#entries.delete(toKey(event.data))
         return
       case 'lost':
-        return this.#setProblem(`the application cannot read the twins API (${event.data.message})`)
+        this.#setProblem(`the application cannot read the twins API (${event.data.message})`)
     }
   }
 

@@ -37,10 +37,14 @@ export async function startServer(city: City, port: number): Promise<Server> {
   return server
 }
 
-function handle(city: City, files: Files, request: IncomingMessage, response: ServerResponse): void {
-  const send = (status: number, body: string, type = 'text/plain; charset=utf-8'): void => {
+function handle(
+  city: City,
+  files: Files,
+  request: IncomingMessage,
+  response: ServerResponse,
+): ServerResponse {
+  const send = (status: number, body: string, type = 'text/plain; charset=utf-8'): ServerResponse =>
     response.writeHead(status, { ...HEADERS, 'content-type': type }).end(body)
-  }
   const [path = '', query] = (request.url ?? '').split('?')
   const file = files.get(path === '/' ? '/index.html' : path)
   if (!LOOPBACK_HOST.test(request.headers.host ?? '')) return send(403, 'open this page as localhost')
@@ -53,6 +57,7 @@ function handle(city: City, files: Files, request: IncomingMessage, response: Se
   const [name, value] = Object.entries(trip).find(([, junction]) => !junctions.includes(junction)) ?? []
   if (name) return send(400, `${name}: ${JSON.stringify(value)} is not one of ${junctions.join(', ')}`)
   streamViews(city, trip, response)
+  return response
 }
 
 function streamViews(city: City, trip: Trip, response: ServerResponse): void {

@@ -65,7 +65,7 @@ export class MapDrawing {
       ...incidents.map(({ segment }) => drawMarker('incident', this.#beside(segment, 0.45, 2 * LANE))),
     )
     for (const junction of find('map-junctions').children)
-      junction.classList.toggle('chosen', [route.from, route.to].includes(junction.textContent ?? ''))
+      junction.classList.toggle('chosen', [route.from, route.to].includes(junction.textContent))
   }
 
   #at(junction: string | undefined): Point {

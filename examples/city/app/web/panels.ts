@@ -32,9 +32,9 @@ const tableRow = (...cells: Child[]): Element => html('tr', {}, ...cells.map((ce
 
 export function showPanels(view: View): void {
   showConnection(view)
-  showTrip(view)
+  show('trip', ...describeTrip(view))
   showIncidents(view)
-  showSignals(view.roads)
+  show('signals', ...describeSignals(view.roads))
   show('nodes', ...view.districts.map(describeDistrict))
   show('roads', ...view.roads.map(describeRoad))
 }
@@ -49,12 +49,11 @@ function showConnection({ problem, districts }: View): void {
   else show('notice', ...(notices.length > 0 ? [notices.join(' ')] : []))
 }
 
-function showTrip({ route, usualRoute }: View): void {
-  if (route.segments.length === 0) return show('trip', paragraph('muted', 'Choose two different junctions.'))
+function describeTrip({ route, usualRoute }: View): Child[] {
+  if (route.segments.length === 0) return ['Choose two different junctions.']
   const saved = Math.round(usualRoute.seconds - route.seconds)
   const comparison = saved > 0 ? `${formatDuration(saved)} faster than` : 'as fast as'
-  show(
-    'trip',
+  return [
     html(
       'p',
       {},
@@ -63,7 +62,7 @@ function showTrip({ route, usualRoute }: View): void {
     ),
     html('p', {}, formatRoute(route)),
     ...listCaveats(route),
-  )
+  ]
 }
 
 function listCaveats({ segments, withoutForecast, blocked }: Route): Element[] {
@@ -100,15 +99,14 @@ function showIncidents({ incidents, districts }: View): void {
   show('incidents', ...items)
 }
 
-function showSignals(roads: readonly RoadView[]): void {
+function describeSignals(roads: readonly RoadView[]): Child[] {
   const relieved = roads.filter(({ plan, desiredPlan }) => [plan, desiredPlan].includes('relief'))
-  if (relieved.length === 0) return show('signals', 'No signal is on the relief plan.')
+  if (relieved.length === 0) return ['No signal is on the relief plan.']
   const badges = relieved.map((road) => badge('', `${road.name}${qualifyPlan(road)}`))
-  show(
-    'signals',
+  return [
     paragraph('muted', 'On the relief plan, because a jam is forecast:'),
     paragraph('badges', ...badges),
-  )
+  ]
 }
 
 function qualifyPlan({ state, plan, desiredPlan }: RoadView): string {
