@@ -134,11 +134,7 @@ export class HubFollower {
   async #poll(): Promise<void> {
     const { softwareVersion, node } = this.#options
     const poll = ++this.#pollsStarted
-    // An open stream counts as contact with the hub.
-    if (this.#isConnected) this.#lastContactMs = performance.now()
-    const served = await node.report(
-      this.#lastContactMs === undefined ? undefined : (performance.now() - this.#lastContactMs) / 1000,
-    )
+    const served = await node.report(this.#getSecondsSinceContact())
     const loaded = served.map((model) => `${modelKey(model)} ${model.version} ${model.digest}`).join()
     const envelopes = loaded === this.#listedFor ? undefined : await this.#listEnvelopes()
     const power = await this.#options.power?.get()
@@ -158,6 +154,12 @@ export class HubFollower {
       ...(power && { power }),
       ...(envelopes && { stored: { envelopes } }),
     })
+  }
+
+  #getSecondsSinceContact(): number | undefined {
+    // An open stream counts as contact with the hub.
+    if (this.#isConnected) this.#lastContactMs = performance.now()
+    return this.#lastContactMs === undefined ? undefined : (performance.now() - this.#lastContactMs) / 1000
   }
 
   #isMeasuring(): boolean {
