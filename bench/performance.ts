@@ -81,6 +81,13 @@ export const PERFORMANCE: Page = {
         'runs ONNX Runtime in a Python model, with its per-request logs turned off. ResNet-18 has random weights.',
     },
     asynchronous: { text: 'Both strategies are Tributary’s.' },
+    selection: {
+      text:
+        '`tributary simulate` trains a 784-32-10 network on 4,000 digits, split among 100 nodes with Dirichlet 0.5. Links ' +
+        'range from 6 kB/s to 1.25 MB/s, in five profiles that each declare the middle of their range. A round merges 10 ' +
+        'updates; over-provisioning asks 13. Times include evaluation. The planner was tuned on this scenario with other ' +
+        'seeds. **Seeds 6 to 10 miss the first goal of 0.75:** they give 0.84 and 0.30, and all ten seeds 0.64 and 0.29.',
+    },
     idle: { text: 'Resident memory; Node.js alone uses 57 MB.' },
     image: { text: 'A node’s download before it can train.' },
     reading: {
