@@ -30,6 +30,8 @@ export interface CampaignPlan {
   readonly model?: ModelSize
   /** Only the profiles that have the campaign's data set. */
   readonly profiles: readonly ProfilePlan[]
+  /** About the model's file, such as that a local file stands in for its source. */
+  readonly warnings?: readonly string[]
   readonly error?: string
 }
 
@@ -61,8 +63,9 @@ async function planCampaign(folder: Folder, campaign: Manifest<FederatedRoundSpe
     ...(linkFraction && { linkFraction }),
   }
   try {
-    const model = await findModelSize(folder, campaign)
-    if (!model) return { ...plan, profiles: [] }
+    const measured = await findModelSize(folder, campaign)
+    if (!measured) return { ...plan, profiles: [] }
+    const { model, warnings } = measured
     const profiles = folder.found.profiles
       .filter(
         (each) =>
@@ -70,7 +73,7 @@ async function planCampaign(folder: Folder, campaign: Manifest<FederatedRoundSpe
       )
       .filter((each) => each.spec.datasets.some((dataset) => dataset.name === spec.dataset))
       .map((each) => planProfile(each.metadata.name, each.spec.link, { spec, model, deadlineSeconds }))
-    return { ...plan, model, profiles }
+    return { ...plan, model, profiles, ...(warnings.length > 0 && { warnings }) }
   } catch (error) {
     if (!(error instanceof ModelError || error instanceof InvalidFolderError || error instanceof FileError))
       throw error
@@ -86,7 +89,7 @@ function getNodeDeadline({ hierarchy, completion }: FederatedRoundSpec): number 
 async function findModelSize(
   { found, others, place, path }: Folder,
   { metadata, spec }: Manifest<FederatedRoundSpec>,
-): Promise<ModelSize | undefined> {
+): Promise<{ model: ModelSize; warnings: readonly string[] } | undefined> {
   const model = found.models.find(
     (each) => each.metadata.namespace === metadata.namespace && each.metadata.name === spec.modelRef?.name,
   )
@@ -94,5 +97,6 @@ async function findModelSize(
   const sources = await readModelSources([model], others, [place, path])
   // The source of a model with a local stand-in is replaced.
   const [local = model] = sources.models
-  return await measureModel(await loadSourceBytes(sources, local), model.spec, spec)
+  const bytes = await loadSourceBytes(sources, local)
+  return { model: await measureModel(bytes, model.spec, spec), warnings: sources.warnings }
 }

@@ -27,6 +27,7 @@ export function formatPlans(plans: readonly CampaignPlan[]): string {
   const hasNamespaces = new Set(plans.map(({ namespace }) => namespace)).size > 1
   const blocks = plans.flatMap((plan) => [
     sanitize(`FederatedRound ${hasNamespaces ? `${plan.namespace}/` : ''}${plan.name}: ${summarize(plan)}`),
+    ...(plan.warnings ?? []).map(sanitize),
     ...plan.profiles.map(formatProfile),
   ])
   const hasTable = plans.some(({ profiles }) => profiles.length > 0)

@@ -80,6 +80,11 @@ it('gives bytes without times for a container trainer on a profile without a lin
   expect(problems).toMatchObject([{ reason: 'LinkUnknown' }])
 })
 
+it('says so if a local file stands in for a model without a source', async () => {
+  writeTrainerCampaign(folder, { model: { source: undefined } })
+  expect(formatPlans(await planCampaigns(folder))).toMatch(/^EdgeModel "mean".*model\.safetensors/m)
+})
+
 it('rejects the link of a sensor with advice', async () => {
   write({ any: training() }, { technology: 'LoRaWAN' })
   await expect(planCampaigns(folder)).rejects.toThrow(/spec.link.technology.*sensors of a gateway/)
