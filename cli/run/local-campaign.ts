@@ -31,8 +31,8 @@ export interface LocalRuntime {
   readonly fetch: Fetch
   /** Entry module of every child process. */
   readonly entry: URL
-  /** Executable and arguments of the `tributary` command. */
-  readonly cli: readonly string[]
+  /** Executable and arguments of the edge program. */
+  readonly program: readonly string[]
   readonly environment: Readonly<Record<string, string>>
   /** The user's whole environment, which only trainers and the folder's programs inherit. */
   readonly userEnvironment: LocalTrainersOptions['environment']
@@ -72,12 +72,12 @@ export async function startLocalCampaign(
   folder: CampaignFolder,
   root: string,
   runtime: LocalRuntime,
-  { trainers: trainerOptions, live }: Extras,
+  { trainers: trainerOptions, live }: Extras = {},
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
   const missing = await linkAllDatasets(folder, devices, live)
   await live?.afterLinking()
-  const { clock, random, log, entry, cli, environment } = runtime
+  const { clock, random, log, entry, program, environment } = runtime
   const shared = { clock, random, log }
   const plane = await startControlPlane({
     ...shared,
@@ -90,7 +90,6 @@ export async function startLocalCampaign(
   })
   const { client, issuer, metrics, caches, details, twinsUrl } = plane
   const trainers = trainerOptions && new LocalTrainers(trainerOptions)
-  const program = [...cli, 'edge']
   const power = new LocalNodes({
     ...shared,
     client,

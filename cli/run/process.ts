@@ -70,7 +70,7 @@ function createLocalRuntime({ entry, environment, now, random }: Dependencies): 
     log: pino({ ...LOG_FORMAT, level }, pino.destination(STANDARD_ERROR)),
     fetch: createFetch(environment),
     entry,
-    cli: [process.execPath, ...process.execArgv, fileURLToPath(entry)],
+    program: [process.execPath, ...process.execArgv, fileURLToPath(entry), 'edge'],
     environment: Object.fromEntries(variables.filter(([, value]) => value !== '')),
     userEnvironment: environment,
   }

@@ -1,6 +1,7 @@
 // The parts of a run that has live readings: the broker, the twins API, waiting campaigns and the folder's programs.
 import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { getProfileDir, READINGS_DIR } from '#crds/device-profile/readings.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { getErrorMessage } from '#lib/errors.ts'
@@ -162,7 +163,7 @@ async function runPrograms({ twinsUrl }: LocalCampaign, context: Context): Promi
   }
   const aliases = new Map([
     ['node', [process.execPath]],
-    ['tributary', runtime.cli],
+    ['tributary', [process.execPath, ...process.execArgv, fileURLToPath(runtime.entry)]],
   ])
   await using running = new AsyncDisposableStack()
   for (const program of plan.programs) {
