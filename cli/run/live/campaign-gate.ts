@@ -2,13 +2,15 @@
 // attempts, or its rounds and survey, on the first few rows.
 import { join } from 'node:path'
 import { getProfileDir, READINGS_DIR } from '#crds/device-profile/readings.ts'
+import { readTable } from '#datasets/read.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import type { Clock } from '#lib/clock.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
+import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { getCandidates } from '#simulation/candidates.ts'
-import { getReport, readSharedData } from '#simulation/fleet/tables.ts'
+import { getReport, hasFiles, readSharedData, toConfiguration } from '#simulation/fleet/tables.ts'
 import { formatList } from '../../output/findings.ts'
 import type { LivePlan } from './plan.ts'
 import { NodeReadings } from './readings.ts'
@@ -36,6 +38,7 @@ const PRINT_MS = 10_000
 /** How long a quorum waits for the other nodes. */
 const STRAGGLER_MS = 30_000
 const MAX_LISTED = 4
+const FIRST_ROWS = 2_000
 
 /** `devices` has a directory for each node. */
 export function listGates(
@@ -54,7 +57,7 @@ export function listGates(
       const sensor = sensors.find((each) => dataset?.hostPath.startsWith(`${prefix}${each.name}.`))
       if (!dataset || !sensor) continue
       const file = join(getDiskDir(devices, node), dataset.hostPath)
-      const countSamples = async () => getReport(await readSharedData([file], dataset)).samples
+      const countSamples = (lastRow: number) => countUpTo(file, dataset, { lastRow, minSamples })
       const { stepSeconds } = sensor
       readings.set(
         node,
@@ -63,6 +66,20 @@ export function listGates(
     }
     return readings.size > 0 ? [{ round, readings, others: candidates.size - readings.size }] : []
   })
+}
+
+/** Stops early if the first rows are enough, because reading delays the broker and the hub in this process. */
+async function countUpTo(
+  file: string,
+  dataset: Candidate['dataset'],
+  { lastRow, minSamples }: { lastRow: number; minSamples: number },
+): Promise<number> {
+  if (lastRow > FIRST_ROWS && !hasFiles(dataset)) {
+    const options = { ...toConfiguration(file, dataset), ends: { rows: FIRST_ROWS } }
+    const first = await readTable(file, dataset.labelColumns, options).catch(() => undefined)
+    if (first && first.rows >= minSamples) return first.rows
+  }
+  return getReport(await readSharedData([file], dataset)).samples
 }
 
 /** Resolves when the campaign should start, or when the signal aborts. */

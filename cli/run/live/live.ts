@@ -63,7 +63,9 @@ export async function openLive(folder: CampaignFolder, plan: LivePlan, options: 
   })
   // If these exist first, no link to a directory of the user can take their place.
   for (const { dir } of stores) await mkdir(dir, { recursive: true })
-  const broker = await startBroker(options.brokerPort ?? 0)
+  const broker = await startBroker(options.brokerPort ?? 0, (line) =>
+    options.print(sanitize(`warning: ${line}`)),
+  )
   const context = {
     ...options,
     folder,

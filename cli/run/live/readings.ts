@@ -9,7 +9,7 @@ export interface ReadingsOptions {
   readonly stepSeconds: number | undefined
   readonly minSamples: number
   /** Rejects with the reason why the rows make no samples. */
-  readonly countSamples: () => Promise<number>
+  readonly countSamples: (lastRow: number) => Promise<number>
   /** When any node last got a row. All share it, because a replay may pause for one node while it sends to another. */
   readonly activity: { lastMs: number }
   readonly now: () => number
@@ -58,7 +58,7 @@ export class NodeReadings {
     const startMs = now()
     this.#countedRow = this.#lastRow
     try {
-      const samples = await countSamples()
+      const samples = await countSamples(this.#lastRow)
       this.state = `${samples} ${samples === 1 ? 'sample' : 'samples'}`
       this.isEnough = samples >= minSamples
     } catch (error) {
