@@ -1,5 +1,5 @@
 // The directories imitate /sys/class/power_supply, because a test machine has no battery.
-import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -56,12 +56,29 @@ it.each([
     ['type=Battery,capacity=100,energy_full=20', 'type=Battery,capacity=20,charge_full=60'],
     battery(60),
   ],
+  [
+    'a charger that is too weak',
+    ['type=USB,online=1', 'type=Battery,status=Discharging,capacity=3'],
+    battery(3),
+  ],
+  [
+    'two batteries of which one charges',
+    [PLUGGED, 'type=Battery,status=Charging,capacity=30', 'type=Battery,status=Discharging,capacity=50'],
+    mains(40),
+  ],
   ['a UPS on mains', ['type=UPS,online=1,capacity=90'], mains(90)],
   ['a UPS in a power cut', [PLUGGED, 'type=UPS,status=Discharging,capacity=70'], battery(70)],
 ])('reads %s', async (_, supplies, expected) => {
   await using dir = await createDir()
   await writeSupplies(dir.path, supplies)
   expect(await readPower(dir.path)).toEqual(expected)
+})
+
+it('reads attributes whose file size is a page of 64 KiB, as sysfs reports it', async () => {
+  await using dir = await createDir()
+  await writeSupplies(dir.path, ['type=Battery,capacity=3'])
+  for (const name of ['type', 'capacity']) await truncate(join(dir.path, '0', name), 65_536)
+  expect(await readPower(dir.path)).toEqual(battery(3))
 })
 
 it('takes a missing directory for a node without a battery', async () => {

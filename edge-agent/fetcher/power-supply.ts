@@ -1,10 +1,11 @@
 // Reads the node's charge and mains power from Linux's power_supply class (Documentation/ABI/testing/sysfs-class-power).
 // Drivers expose only some attributes, and reading one may fail, so every attribute is optional.
+import { createReadStream } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 
 import type { Power } from '#federation/wire/generated/tributary.ts'
-import { readFileBounded } from '#lib/files/bounded.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
 
 const ATTRIBUTES = [
@@ -14,7 +15,8 @@ const ATTRIBUTES = [
 type Supply = Partial<Record<(typeof ATTRIBUTES)[number], string>>
 
 const MAX_SUPPLIES = 64
-const MAX_ATTRIBUTE_BYTES = 4096
+/** Only the beginning is read, because sysfs gives every attribute the size of a memory page. */
+const ATTRIBUTE_BYTES = 256
 /** For a battery that reports only a level. */
 const PERCENT_BY_LEVEL = new Map(Object.entries({ Critical: 5, Low: 15, Normal: 50, High: 80, Full: 100 }))
 
@@ -36,8 +38,9 @@ export async function readPower(dir: string): Promise<Power | undefined> {
 async function readSupply(dir: string): Promise<Supply> {
   const supply: Supply = {}
   for (const name of ATTRIBUTES) {
-    const bytes = await readFileBounded(join(dir, name), MAX_ATTRIBUTE_BYTES).catch(() => undefined)
-    if (bytes) supply[name] = bytes.toString().trim()
+    const file = createReadStream(join(dir, name), { end: ATTRIBUTE_BYTES })
+    const [line] = (await text(file).catch(() => '')).split('\n', 1)
+    if (line) supply[name] = line.trim()
   }
   return supply
 }
@@ -53,8 +56,10 @@ function isOnMains(stores: readonly Supply[], inputs: readonly Supply[]): boolea
   // A programmable USB supply is online with the value 2.
   const online = inputs.flatMap((supply) => toNumber(supply.online) ?? [])
   const statuses = new Set(stores.map(({ status }) => status))
-  if (online.some((value) => value > 0) || statuses.has('Charging')) return true
-  if (statuses.has('Discharging') || online.length > 0) return false
+  if (statuses.has('Charging')) return true
+  // An input is online as soon as it has voltage, even a weak charger or a solar panel that cannot carry the node.
+  if (statuses.has('Discharging')) return false
+  if (online.length > 0) return online.some((value) => value > 0)
   return statuses.has('Full') || statuses.has('Not charging')
 }
 
