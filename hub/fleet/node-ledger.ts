@@ -11,8 +11,11 @@ import { SerialQueue } from '#lib/serial-queue.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
-/** The power of a node that has been silent for this long is forgotten, because the node is probably gone. */
-const POWER_KEPT_MS = 7 * DAY_MS
+/** Older reports say nothing about the battery, and must not keep a campaign waiting. Fetchers report every 2 min. */
+const POWER_KEPT_MS = 2 * HOUR_MS
+/** After a start, nodes have this long to report again. Otherwise a long outage would have empty batteries asked. */
+const RECONNECT_MS = 600_000
+const EXPIRY_INTERVAL_MS = 60_000
 const SAVE_INTERVAL_MS = 10_000
 const MAX_FILE_BYTES = 128 * 1024 * 1024
 
@@ -32,7 +35,7 @@ const LedgerFile = z.object({
 /** `power` and `usage` are replaced, never modified. */
 interface Entry {
   power: Power | undefined
-  /** When the node last reported its power. */
+  /** When the node last reported its power. An unchanged report updates it once an hour. */
   reportedMs: number
   usage: UsedBytes[]
 }
@@ -46,14 +49,18 @@ export class NodeLedger {
   /** Set while there are unsaved changes. */
   #saveTimer: NodeJS.Timeout | undefined
   #isStopped = false
+  readonly #startedMs: number
+  #expiredMs = -Infinity
 
   constructor({ directory, clock, logger }: { directory: string; clock: WallClock; logger: Logger }) {
     this.#path = join(directory, 'nodes.json')
     this.#clock = clock
     this.#logger = logger
+    this.#startedMs = clock.now()
   }
 
   get nodes(): ReadonlyMap<string, Readonly<Entry>> {
+    if (Math.abs(this.#clock.now() - this.#expiredMs) >= EXPIRY_INTERVAL_MS) this.#dropExpired()
     return this.#nodes
   }
 
@@ -125,9 +132,12 @@ export class NodeLedger {
 
   #dropExpired(): void {
     const nowMs = this.#clock.now()
-    for (const [node, { power, reportedMs, usage }] of this.#nodes) {
-      const hasPower = power !== undefined && nowMs - reportedMs < POWER_KEPT_MS
-      if (!hasPower && usage.every(({ expiresUnixMs }) => expiresUnixMs <= nowMs)) this.#nodes.delete(node)
+    this.#expiredMs = nowMs
+    const isSettled = Math.abs(nowMs - this.#startedMs) >= RECONNECT_MS
+    for (const [node, entry] of this.#nodes) {
+      if (isSettled && Math.abs(nowMs - entry.reportedMs) >= POWER_KEPT_MS) entry.power = undefined
+      if (!entry.power && entry.usage.every(({ expiresUnixMs }) => expiresUnixMs <= nowMs))
+        this.#nodes.delete(node)
     }
   }
 }
