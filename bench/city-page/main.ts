@@ -25,7 +25,8 @@ await waitForView(city.url, { what: 'the other roads', timeoutMs: 120_000 }, ({ 
   roads.every(({ name, slowdown }) => name === ROAD || slowdown !== undefined),
 )
 await using browser = await launchChromium()
-await using tab = await openTab(browser, city.url)
+// waitForFunction needs eval, which the page forbids.
+await using tab = await openTab(browser, city.url, { bypassCSP: true })
 const seconds: number[] = []
 for (let change = 0; change < Number(values.changes); change++) {
   await delay(PAUSE_MS)

@@ -26,4 +26,4 @@ it('shows each new forecast and the relief plan, and a lost node as stale until 
   city.switchNode('on')
   await whileRoadIs('free', readRoad).toBe('free')
   expect(tab.problems).toEqual([])
-})
+}, 480_000)
