@@ -4,6 +4,7 @@ import { CHUNK_LENGTH, generateEvents, generatePage, type Source } from './chunk
 import { TwinEncoder } from './encoder.ts'
 import { SCHEMAS } from './schemas.ts'
 import { MAX_REMOVALS } from './store/feed.ts'
+import { TwinStore } from './store/store.ts'
 import { toTwinId, type TwinReader, type TwinScope } from './store/twin.ts'
 import { EventParser, type ServerEvent } from './testing/client.ts'
 import { createStore, makeTwin } from './testing/fixtures.ts'
@@ -116,6 +117,17 @@ describe('a stream', () => {
     for (let index = 1; index <= MAX_REMOVALS + 1; index += 1) store.remove(makeTwin(index))
     expect(replica.catchUp()).toEqual(['reset', 'twin', 'synced'])
     expect(replica.causes).toEqual(['New', 'Behind'])
+  })
+
+  it('sends the profiles again when they change', () => {
+    let silentNodes = 0
+    const replica = new Replica().connect(toSource(new TwinStore(() => [{ name: 'tunnel', silentNodes }])))
+    expect(replica.catchUp()).toEqual(['reset', 'synced'])
+    silentNodes = 1
+    expect(replica.read()).toEqual([
+      { event: 'profiles', data: { profiles: [{ name: 'tunnel', silentNodes }] } },
+    ])
+    expect(replica.catchUp()).toEqual([])
   })
 
   it('keeps the name of a device inside its event', () => {

@@ -65,8 +65,7 @@ export function* generateEvents(
 ): Generator<string, never> {
   const { store, encoder, clock } = source
   const prefix = getIdPrefix(source, scope)
-  const synced = (revision: number): string =>
-    formatEvent('synced', JSON.stringify({ profiles: store.listProfiles(scope) }), `${prefix}${revision}`)
+  const profiles = followProfiles(store, scope)
   const format = (change: TwinChange): string =>
     'twin' in change
       ? formatEvent('twin', encoder.encode(change.twin, clock.now()), `${prefix}${change.revision}`)
@@ -79,7 +78,7 @@ export function* generateEvents(
     position ??= goal = yield* generateSnapshot(source, scope)
     if (position >= goal) {
       goal = Infinity
-      yield synced(position)
+      yield profiles.formatSynced(`${prefix}${position}`)
     }
     const { changes, revision, forgottenRevision } = store.readChanges(scope, position, BATCH)
     if (position < forgottenRevision) {
@@ -89,7 +88,20 @@ export function* generateEvents(
     }
     const { text, last } = fillChunk(changes, format)
     position = last?.revision ?? revision
-    if (last || position < goal) yield text
+    if (last || position < goal) yield text + profiles.formatChange()
+  }
+}
+
+/** `synced` carries the profiles. From then on, `profiles` carries them whenever they differ. */
+function followProfiles(store: TwinReader, scope: TwinScope) {
+  const read = (): string => JSON.stringify({ profiles: store.listProfiles(scope) })
+  let sent: string | undefined
+  return {
+    formatSynced: (id: string): string => formatEvent('synced', (sent = read()), id),
+    formatChange: (): string => {
+      const json = read()
+      return json === (sent ?? json) ? '' : formatEvent('profiles', (sent = json))
+    },
   }
 }
 

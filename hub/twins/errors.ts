@@ -5,7 +5,7 @@ export const ERRORS = {
   Unauthenticated: { status: 401, when: 'The token is missing, expired, invalid or for another audience.' },
   Forbidden: { status: 403, when: 'RBAC does not allow the caller to get these twins.' },
   NotFound: { status: 404, when: 'No such route, or no DeviceProfile of this name with a `report`.' },
-  MethodNotAllowed: { status: 405, when: 'The method is not GET.' },
+  MethodNotAllowed: { status: 405, when: 'The method is not GET or HEAD.' },
   TooManyRequests: { status: 429, when: 'Too many requests or readers. Retry after Retry-After seconds.' },
   InternalError: { status: 500, when: "See the hub's log." },
   Unavailable: {

@@ -1,6 +1,7 @@
 // A response in progress. It sends a chunk only on its turn and while the socket has room, and it can be stopped.
 import { once } from 'node:events'
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
+import { TWINS_AUDIENCE } from '#federation/wire/twins-api.ts'
 import { formatEvent } from './chunks.ts'
 import { ERRORS, type Reason, TwinsError } from './errors.ts'
 import type { Turns } from './turns.ts'
@@ -9,11 +10,19 @@ import type { Turns } from './turns.ts'
 export const LINGER_MS = 1_000
 const EVENT_STREAM = 'text/event-stream'
 const COMMON_HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
+const CHALLENGE = `Bearer realm="${TWINS_AUDIENCE}"`
 const ERROR_HEADERS: Partial<Record<Reason, OutgoingHttpHeaders>> = {
-  Unauthenticated: { 'www-authenticate': 'Bearer' },
-  MethodNotAllowed: { allow: 'GET' },
+  Unauthenticated: { 'www-authenticate': `${CHALLENGE}, error="invalid_token"` },
+  Forbidden: { 'www-authenticate': `${CHALLENGE}, error="insufficient_scope"` },
+  MethodNotAllowed: { allow: 'GET, HEAD' },
   TooManyRequests: { 'retry-after': '1' },
   Unavailable: { 'retry-after': '2' },
+}
+
+/** A request without a token gets no error code (RFC 6750, section 3.1). */
+function getErrorHeaders(reason: Reason, { headers }: IncomingMessage): OutgoingHttpHeaders | undefined {
+  const isAnonymous = reason === 'Unauthenticated' && !/^Bearer /i.test(headers.authorization ?? '')
+  return isAnonymous ? { 'www-authenticate': CHALLENGE } : ERROR_HEADERS[reason]
 }
 
 interface ReplyOptions {
@@ -87,7 +96,7 @@ export class Reply {
     if (this.signal.aborted || response.writableEnded) return
     if (this.#isStream) response.end(formatEvent('end', JSON.stringify(error)))
     else if (!response.headersSent) {
-      this.beginJson(ERRORS[error.reason].status, ERROR_HEADERS[error.reason])
+      this.beginJson(ERRORS[error.reason].status, getErrorHeaders(error.reason, response.req))
       response.end(`${JSON.stringify(error)}\n`)
     } else response.destroy()
     this.#stop.abort(error)

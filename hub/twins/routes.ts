@@ -30,13 +30,22 @@ export interface Target {
 }
 
 export function findTarget(url: string): Target {
-  const [path = ''] = url.split('?', 1)
-  const query = new URLSearchParams(url.slice(path.length))
+  const [given = ''] = url.split('?', 1)
+  const query = new URLSearchParams(url.slice(given.length))
+  const path = normalizePath(given)
   for (const { kind, pattern } of PATTERNS) {
     const match = pattern.exec(path)
     if (match) return { kind, parameters: match.groups ?? {}, query }
   }
   return { kind: 'unknown', parameters: {}, query }
+}
+
+/** A target may be absolute (RFC 9112, section 3.2.2), and may encode unreserved characters (RFC 9110, section 4.2.3). */
+function normalizePath(path: string): string {
+  return path.replace(/^https?:\/\/[^/]*/i, '').replaceAll(/%[0-7][\da-f]/gi, (encoded) => {
+    const character = decodeURIComponent(encoded)
+    return /[\w.~-]/.test(character) ? character : encoded
+  })
 }
 
 export function parseScope({ parameters }: Target): TwinScope {

@@ -103,6 +103,7 @@ export const EVENTS = {
   twin: { data: 'Twin', when: 'A twin is part of the snapshot, is new, has changed or has become stale.' },
   removed: { data: 'TwinKey', when: 'A twin is gone. It may be one that this stream has never sent.' },
   synced: { data: 'Synced', when: 'The snapshot is complete, or a resumed stream has reached its start.' },
+  profiles: { data: 'Synced', when: 'The profiles or their silent nodes have changed since `synced`.' },
   end: {
     data: 'Failure',
     when: 'The hub closes the stream. Reconnect with a fresh token and Last-Event-ID.',

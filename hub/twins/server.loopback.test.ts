@@ -28,7 +28,8 @@ describe('a request', () => {
     { path: `${TWINS}?limit=1&limit=2`, status: 400, says: 'given twice' },
     { path: `${TWINS}?device=a`, status: 400, says: 'unknown parameter "device"; use limit or continue' },
     { path: `${EVENTS}?limit=1`, status: 400, says: 'this route has none' },
-    { path: '/v1/namespaces/%2e%2e/twins', status: 400, says: 'namespace is "%2e%2e"' },
+    { path: '/v1/namespaces/%2e%2e/twins', status: 400, says: 'namespace is ".."' },
+    { path: '/v1/namespaces/city%2Ftwins/twins', status: 400, says: 'namespace is "city%2Ftwins"' },
     { path: TWINS, token: '', status: 401, says: 'Authorization: Bearer' },
     { path: EVENTS, token: 'other', status: 401, says: 'audience tributary-twins' },
     { path: '/v1/namespaces/farm/deviceprofiles/a/twins', status: 403, says: 'tributary-twins-reader' },
@@ -39,6 +40,37 @@ describe('a request', () => {
     const { api } = await start()
     const body = { message: expect.stringContaining(says) as unknown }
     expect(await fetchJson(api, path, options)).toMatchObject({ status, body })
+  })
+
+  it.each([
+    { token: '', path: TWINS, error: '' },
+    { token: 'other', path: TWINS, error: ', error="invalid_token"' },
+    { token: 'reader', path: '/v1/namespaces/farm/twins', error: ', error="insufficient_scope"' },
+  ])('is challenged with the token $token', async ({ token, path, error }) => {
+    const { api } = await start()
+    const { headers } = await fetchJson(api, path, { token })
+    expect(headers['www-authenticate']).toBe(`Bearer realm="tributary-twins"${error}`)
+  })
+
+  it.each([`https://localhost:8444${TWINS}?limit=1`, '/v1/namespaces/%63ity/twin%73?limit=1'])(
+    'may have the target %s',
+    async (path) => {
+      const { api } = await start()
+      expect(await fetchJson(api, path)).toMatchObject({ status: 200, body: { items: [{}] } })
+    },
+  )
+
+  it('gets the status and type of GET with HEAD, and opens no stream', async () => {
+    const { api, readMetric } = await start()
+    const head = async (path: string, token = 'reader'): Promise<string> => {
+      const { statusCode = 0, headers } = (await send(api, path, { method: 'HEAD', token })).resume()
+      return `${statusCode} ${headers['content-type'] ?? ''}`
+    }
+    expect(await head(TWINS)).toBe('200 application/json')
+    expect(await head('/openapi.json', '')).toBe('200 application/json')
+    expect(await head(EVENTS, '')).toBe('401 application/json')
+    expect(await head(EVENTS)).toBe('200 text/event-stream')
+    expect(await readMetric('streams')).toBe(0)
   })
 
   it('gets the twins of one profile, and its silent nodes', async () => {

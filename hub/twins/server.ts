@@ -9,7 +9,7 @@ import type { TwinsAccess } from './access.ts'
 import { generatePage, type Source } from './chunks.ts'
 import { TwinEncoder } from './encoder.ts'
 import { TwinsError } from './errors.ts'
-import { Gate } from './gate.ts'
+import { Gate, type Pass } from './gate.ts'
 import { TwinsLimits } from './limits.ts'
 import { listen, type Listener, type ListenerOptions } from './listener.ts'
 import { createTwinsApiMetrics, type TwinsApiMetrics } from './metrics.ts'
@@ -24,6 +24,8 @@ import { Turns } from './turns.ts'
 
 /** Unanswered requests on one connection. */
 const MAX_PIPELINED = 4
+
+const isRead = (method: string | undefined): boolean => method === 'GET' || method === 'HEAD'
 
 export interface TwinsApiSettings extends Pick<ListenerOptions, 'port' | 'tls'> {
   readonly access: TwinsAccess
@@ -116,27 +118,38 @@ class TwinsApi {
   async #answer(request: IncomingMessage, reply: Reply, target: Target): Promise<void> {
     const { method, headers, socket } = request
     const address = socket.remoteAddress ?? ''
-    if (target.kind === 'unknown' || target.kind === 'openapi' || method !== 'GET') {
+    if (target.kind === 'unknown' || target.kind === 'openapi' || !isRead(method)) {
       this.#context.gate.admitAnonymous(address)
       this.#answerAnonymous(reply, target, method)
       return
     }
     const scope = parseScope(target)
     const pass = await this.#context.gate.admit(headers.authorization, address, scope)
+    await this.#answerReader(request, reply, target, { scope, pass })
+  }
+
+  async #answerReader(
+    { method, headers }: IncomingMessage,
+    reply: Reply,
+    target: Target,
+    { scope, pass }: { scope: TwinScope; pass: Pass },
+  ): Promise<void> {
     if (target.kind === 'stream') parseQuery(NoQuery, target)
     const query = target.kind === 'page' ? parseQuery(PageQuery, target) : undefined
     this.#requireProfile(scope)
     this.#holdReaderSlot(reply, pass.user.username)
     const lastEventId = headers['last-event-id']?.toString()
-    if (!query) return serveStream(this.#context, reply, { scope, pass, lastEventId })
-    reply.beginJson()
-    await reply.send(generatePage(this.#context, scope, query))
+    if (query) {
+      reply.beginJson()
+      if (method === 'GET') await reply.send(generatePage(this.#context, scope, query))
+    } else if (method === 'GET') await serveStream(this.#context, reply, { scope, pass, lastEventId })
+    else reply.beginStream()
     reply.end()
   }
 
   #answerAnonymous(reply: Reply, target: Target, method: string | undefined): void {
     if (target.kind === 'unknown') throw new TwinsError('NotFound', `no such route; see ${OPENAPI_PATH}`)
-    if (method !== 'GET') throw new TwinsError('MethodNotAllowed', 'twins are read-only; use GET')
+    if (!isRead(method)) throw new TwinsError('MethodNotAllowed', 'twins are read-only; use GET')
     parseQuery(NoQuery, target)
     reply.beginJson()
     reply.end((this.#openApi ??= `${JSON.stringify(buildOpenApi())}\n`))

@@ -39,9 +39,14 @@ export class TwinStore implements TwinReader {
     return () => this.#listeners.delete(listener)
   }
 
-  #change(namespace: string): TwinFeed {
+  /** Call when the namespace's profiles or their silent nodes may have changed. */
+  wakeReaders(namespace: string): void {
     if (this.#changed.size === 0) setImmediate(() => this.#notify())
     this.#changed.add(namespace)
+  }
+
+  #change(namespace: string): TwinFeed {
+    this.wakeReaders(namespace)
     let feed = this.#feeds.get(namespace)
     if (!feed) this.#feeds.set(namespace, (feed = new TwinFeed()))
     return feed

@@ -81,7 +81,7 @@ export interface TwinReader {
   list(scope: TwinScope, afterId: string, limit: number): readonly Twin[]
   /** Revision 0 gives every twin. Revisions mean nothing to another hub process. */
   readChanges(scope: TwinScope, afterRevision: number, limit: number): TwinChanges
-  /** The listener is called after changes, at most once per namespace and turn of the event loop. */
+  /** The listener is called after changes of twins or profiles, at most once per namespace and turn of the event loop. */
   subscribe(listener: (namespace: string) => void): () => void
 }
 

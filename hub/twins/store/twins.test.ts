@@ -295,3 +295,14 @@ it('notifies the operator of a new twin, but not of a new prediction or an unkno
   expect(notified).toBe(1)
   expect(await readdir(join(directory, 'twins'))).toEqual(['uid-1.json'])
 })
+
+it('wakes readers when the silent nodes change, although no twin does', async () => {
+  await setImmediate()
+  const seen: unknown[] = []
+  twins.store.subscribe((namespace) => seen.push(twins.store.listProfiles({ namespace })[0]?.silentNodes))
+  connect('a')
+  await setImmediate()
+  await twins.apply({ ...PLAN, nodes: ['a', 'b', 'c'] })
+  await setImmediate()
+  expect(seen).toEqual([1, 2])
+})

@@ -121,6 +121,7 @@ export class Twins {
     const profile = this.#find(key)
     if (!profile) return
     profile.elect(node, this.#writers.get(toKey(key))?.get(node) ?? [])
+    this.store.wakeReaders(key.namespace)
     this.#options.onChange(profile.plan)
   }
 
@@ -155,6 +156,7 @@ export class Twins {
     for (const [node, writers] of this.#writers.get(toKey(plan)) ?? []) profile.elect(node, writers)
     await profile.prune(before)
     this.#files.saveSoon(plan.uid)
+    this.store.wakeReaders(plan.namespace)
     this.#options.onChange(plan)
   }
 }
