@@ -9,7 +9,7 @@ export const PROFILE_REASONS = {
   SpecWarnings: {
     conditions: ['Misconfigured'],
     meaning:
-      'A sensor or actuator is valid but cannot work as written. The message names the fields, as `tributary check` does. The condition exists only while it is True.',
+      'A sensor, actuator or report is valid but cannot work as written. The message names the fields, as `tributary check` does. The condition exists only while it is True.',
   },
   ModelNotFound: {
     conditions: ['Collecting', 'ModelsOffered', 'Reporting'],

@@ -1,6 +1,16 @@
 // The data sets of a DeviceProfile that report predictions, and the status of the resulting twins.
 import { z } from 'zod'
 import type { Dataset } from './dataset.ts'
+import { type Link, resolveLink } from './link.ts'
+
+/** Twins may use this share of a declared link. The rest is for rounds and models. */
+const LINK_SHARE = 0.1
+
+/** In bytes per second. Returns undefined without a link. */
+export function getTwinsRate(link: Link | undefined): number | undefined {
+  const share = resolveLink(link).upBytesPerSecond * LINK_SHARE
+  return Number.isFinite(share) ? Math.floor(share) : undefined
+}
 
 export interface ReportedDataset extends NonNullable<Dataset['report']> {
   readonly dataset: string

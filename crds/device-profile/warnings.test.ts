@@ -176,3 +176,21 @@ it.each<[string, object, object, string[]]>([
 ])('checks %s', (_, sensor, actuator, want) => {
   expect(getWarnedFields(sensor, actuator)).toEqual(want)
 })
+
+it.each([
+  [{ bytesPerDay: '1M' }, {}, 1],
+  [{ bytesPerDay: '1M' }, { intervalSeconds: 600 }, 0],
+  [{ bytesPerDay: '50M' }, {}, 0],
+  [{}, {}, 0],
+])('checks whether twins can exceed the allowance of %o with %o', (link, report, count) => {
+  const { spec } = profileWithSensor({
+    link: { technology: 'NBIoT', ...link },
+    sensors: [{ name: 's', ...topic('a/{device}'), properties: [{ name: 'value' }] }],
+    datasets: [{ name: 'd', sensor: 's', report: { model: 'm', ...report } }],
+    actuators: [],
+  })
+  const warning = expect.stringMatching(
+    /^spec.datasets\[0\].report: .* 22 MB a day.* set intervalSeconds$/,
+  ) as unknown
+  expect(profileWarnings(DeviceProfileSpec.parse(spec))).toEqual(Array<unknown>(count).fill(warning))
+})

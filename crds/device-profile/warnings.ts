@@ -2,9 +2,11 @@
 // settings, so they cause warnings rather than validation errors.
 import type { Actuator } from './actuators.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
+import { resolveLink } from './link.ts'
 import { type Sensor, isCamera } from './sensors.ts'
+import { getTwinsRate } from './twins.ts'
 
-type Spec = Pick<DeviceProfileSpec, 'sensors' | 'actuators' | 'datasets'>
+type Spec = Pick<DeviceProfileSpec, 'sensors' | 'actuators' | 'datasets' | 'link'>
 
 const NODE_ID = /^(ns=[0-9]{1,5};|nsu=[^;]+;)?[isgb]=./
 const ADDRESS = /^([a-z.]+):\/\/(\[[^\]]*\]|[^:/]*)(?::([0-9]+))?/
@@ -13,7 +15,7 @@ const WILDCARDS = new Set(['+', '{device}', '{property}', '{label}'])
 const UNKNOWN_PLACEHOLDER = /[{](?!(?:device|node|property)[}])[A-Za-z]+[}]/
 
 /** Each warning starts with the field path and ends with the remedy. */
-export function profileWarnings({ sensors = [], actuators = [], datasets }: Spec): string[] {
+export function profileWarnings({ sensors = [], actuators = [], datasets, link }: Spec): string[] {
   const sensorWarnings = sensors.flatMap((sensor, index) =>
     [
       ...portWarnings(sensor),
@@ -37,7 +39,17 @@ export function profileWarnings({ sensors = [], actuators = [], datasets }: Spec
       ...conflictWarnings(actuator, actuators.slice(0, index)),
     ].map((text) => `spec.actuators[${index}].${text}`)
   })
-  return [...sensorWarnings, ...actuatorWarnings]
+  return [...sensorWarnings, ...actuatorWarnings, ...allowanceWarnings({ datasets, link })]
+}
+
+function allowanceWarnings({ datasets, link }: Spec): string[] {
+  const { bytesPerDay = Infinity } = resolveLink(link)
+  const most = (getTwinsRate(link) ?? 0) * 86_400
+  if (most <= bytesPerDay) return []
+  const text = `twins may send up to ${Math.round(most / 1e6)} MB a day, which link.bytesPerDay neither counts nor limits: set intervalSeconds`
+  return datasets.flatMap(({ report }, index) =>
+    report && report.intervalSeconds === undefined ? [`spec.datasets[${index}].report: ${text}`] : [],
+  )
 }
 
 function portWarnings(part: Sensor | Actuator): string[] {

@@ -4,8 +4,7 @@ import { findClassProblem, findInputKindProblem, getOutputKind } from './model-o
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { type Sensor, isCamera } from '#crds/device-profile/sensors.ts'
-import { resolveLink } from '#crds/device-profile/link.ts'
-import { listReports } from '#crds/device-profile/twins.ts'
+import { getTwinsRate, listReports } from '#crds/device-profile/twins.ts'
 import type { DeviceProfile } from '../runtime/types.ts'
 import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
@@ -18,9 +17,6 @@ export type Models = ReadonlyMap<
 
 /** An actuator or a report. */
 export type ModelUse = Pick<Actuator, 'model' | 'dataset' | 'switchOn' | 'switchOff'>
-
-/** Twins may use this share of a declared link. The rest is for rounds and models. */
-const TWINS_LINK_SHARE = 0.1
 
 /** Linux fails to start a process if a single environment variable exceeds 128 KiB. */
 const MAX_CONFIG_BYTES = 130_000
@@ -95,8 +91,7 @@ function toReportingConfig(
     intervalSeconds: report.intervalSeconds,
   }))
   if (reports.length === 0) return undefined
-  const share = resolveLink(spec.link).upBytesPerSecond * TWINS_LINK_SHARE
-  return { reports, bytesPerSecond: Number.isFinite(share) ? Math.floor(share) : undefined }
+  return { reports, bytesPerSecond: getTwinsRate(spec.link) }
 }
 
 export const needsCollectors = ({ spec }: Pick<DeviceProfile, 'spec'>): boolean =>

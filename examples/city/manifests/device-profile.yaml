@@ -8,7 +8,7 @@ spec:
   nodeSelector:
     matchExpressions:
       - { key: node-role.kubernetes.io/edge, operator: Exists }
-  link: { technology: LTE, bandwidth: 1250k, uploadBandwidth: 250k, bytesPerDay: 100M }
+  link: { technology: LTE, bandwidth: 1250k, uploadBandwidth: 250k }
   sensors:
     # One message per minute and road segment. examples/traffic/README.md describes the series.
     - name: roadside
