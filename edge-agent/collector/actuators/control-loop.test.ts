@@ -190,6 +190,19 @@ it('ignores readings that are older than failSafe.afterSeconds', async () => {
   expect(sent).toEqual(['a safe', 'a on'])
 })
 
+it('reports no problem while a device catches up from its buffer, but does if its clock is behind', async () => {
+  const loop = createLoop()
+  const takeAged = async (device: string, ageSeconds: number): Promise<string> => {
+    loop.take({ ...makeRow(55, device), timeMs: (seconds - ageSeconds) * 1000 }, seconds * 1000)
+    await tickAt(loop, seconds + 10)
+    return loop.report().problemReason
+  }
+  seconds = 1_000
+  for (const age of [900, 750, 600, 450, 300, 150, 0, 0, 0, 0]) expect(await takeAged('a', age)).toBe('')
+  expect(loop.report().ignored).toEqual({ outdated: 6 })
+  for (const reason of ['', '', 'MessagesRefused']) expect(await takeAged('b', 100)).toBe(reason)
+})
+
 it("resends only each device's latest state after a reconnect", async () => {
   const loop = createLoop()
   await take(loop, 55)

@@ -14,6 +14,7 @@ import type { Problem } from '../problems.ts'
 import { Backlog } from './backlog.ts'
 import { type DeviceState, applyPrediction, applyTimeout, initialState } from './decide.ts'
 import { DeliveryTracker, getExpirySeconds } from './delivery.ts'
+import { Lag } from './lag.ts'
 import type { Target } from './target.ts'
 
 export interface LoopOptions {
@@ -30,6 +31,7 @@ interface Device {
   failSafeMs: number
   readonly delivery: DeliveryTracker
   readonly backlog: Backlog<Sample>
+  readonly lag: Lag
   /** The payload that the target last acknowledged. */
   delivered?: string
 }
@@ -99,13 +101,18 @@ export class ActuatorLoop implements Consumer {
 
   take(name: string, arrival: Arrival): boolean {
     const { actuator, clock } = this.#options
-    const { delivery, backlog } = this.#markSeen(name)
+    const { delivery, backlog, lag } = this.#markSeen(name)
     if (arrival.kind !== 'queued') delivery.recordRow(clock())
     if (arrival.kind !== 'newest') {
       this.#ignore(arrival.kind)
       return false
     }
-    if (this.#rejectOutdated(arrival.overMs) || !arrival.sample) return false
+    if (this.#rejectOutdated(arrival.overMs)) {
+      lag.recordOutdated(clock() - arrival.overMs, clock())
+      return false
+    }
+    lag.recordCurrent()
+    if (!arrival.sample) return false
     if (backlog.isWaiting) this.#ignore('backlog')
     // Defer only state commands. An event carries a timestamp, so an old event is not misleading.
     return !hasState(actuator) || !backlog.defer(arrival.sample, clock())
@@ -119,7 +126,9 @@ export class ActuatorLoop implements Consumer {
   }
 
   stillWants({ overMs }: Sample): boolean {
-    return !this.#rejectOutdated(overMs)
+    if (!this.#rejectOutdated(overMs)) return true
+    this.#reportOutdated()
+    return false
   }
 
   skip({ isConfirmation }: Sample): void {
@@ -140,6 +149,7 @@ export class ActuatorLoop implements Consumer {
     const nowMs = clock()
     if (target.problem && !target.connection) this.#disconnectedMs = nowMs
     for (const [name, device] of this.#devices) {
+      if (device.lag.takeProblem(nowMs)) this.#reportOutdated()
       const state = applyTimeout(actuator, device.state, nowMs)
       if (state !== device.state) device.failSafeMs = nowMs
       this.#setState(name, device, state)
@@ -197,6 +207,7 @@ export class ActuatorLoop implements Consumer {
       failSafeMs: -Infinity,
       delivery: new DeliveryTracker(actuator, (sensor.stepSeconds ?? 1) * 1000, this.#restartedMs),
       backlog: new Backlog(),
+      lag: new Lag(this.memoryMs),
     })
     // Sensors admit no more devices per hour than this map holds, so an evicted device has long been silent.
     return this.#devices.getOrCreate(name, begin)
@@ -206,14 +217,17 @@ export class ActuatorLoop implements Consumer {
     this.#ignored[reason] = (this.#ignored[reason] ?? 0) + 1
   }
 
-  /** Returns true and records a problem if the row is older than failSafe.afterSeconds. */
+  /** Returns true and counts it if the row is older than failSafe.afterSeconds. */
   #rejectOutdated(overMs: number): boolean {
-    const { actuator, sensor, clock } = this.#options
+    const { actuator, clock } = this.#options
     if (clock() - overMs < (actuator.failSafe?.afterSeconds ?? Infinity) * 1000) return false
     this.#ignore('outdated')
-    // OPC UA rows use the node's clock, so they cannot have clock skew. The sensor itself reports a hung server.
-    if (!sensor.opcua) this.#failure.fail(OUTDATED)
     return true
+  }
+
+  #reportOutdated(): void {
+    // OPC UA rows use the node's clock, so they cannot have clock skew. The sensor itself reports a hung server.
+    if (!this.#options.sensor.opcua) this.#failure.fail(OUTDATED)
   }
 
   #apply(name: string, { rows, overMs, heardMs, isConfirmation }: Sample, prediction: Prediction): void {
