@@ -78,8 +78,28 @@ describe('a simulated campaign', () => {
   it('learns from a missed deadline that an undeclared link is too slow', async () => {
     const rounds = { a: select({ selection: { type: 'Utility' } }) }
     const [result] = await run({ rounds, fleet: twoProfiles('bytesPerSecond: { median: 1 }') })
-    expect(result?.rounds.at(-1)).toMatchObject({ round: 3, dropped: 1 })
+    expect(result?.rounds.at(-1)).toMatchObject({ round: 3, dropped: 2 })
     expect(result?.planning?.exclusions[0]?.example?.message).toMatch(/last round took at least 5 min/)
+  })
+
+  it('selects nodes for FedBuff, and leaves out a slow link', async () => {
+    const aggregation = { strategy: { type: 'FedBuff', fedBuff: { bufferSize: 2 } } }
+    const spec = { aggregation, rounds: 12, completion: { minUpdates: 2, deadlineSeconds: 60 } }
+    const rounds = Object.fromEntries(
+      ['Random', 'Utility'].map((type) => [
+        type.toLowerCase(),
+        select({ perRound: 3, selection: { type } }, spec),
+      ]),
+    )
+    const fleet = `${twoProfiles()}secondsPerStep: { median: 1, spread: 2 }`
+    const runs = await run({ rounds, fleet }, { technology: 'NBIoT' })
+    expect(runs).toHaveLength(2)
+    for (const { round, rounds: finished, planning } of runs) {
+      expect(round.status?.phase).toBe('Completed')
+      expect(finished.at(-1)).toMatchObject({ round: 12, devices: { asked: 5, merged: 5 } })
+      expect(finished.at(-1)?.late).toBeGreaterThan(0)
+      expect(planning?.exclusions).toMatchObject([{ reason: 'TooSlow', most: 1 }])
+    }
   })
 
   it('waits for charge and for the allowance beyond the start deadline', async () => {

@@ -1,7 +1,7 @@
 // Plans each campaign of a folder. A campaign whose model is missing or unusable does not hide the others.
 import type { ModelSize } from '#crds/estimate/bytes.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { getZoneDeadline, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { getTaskType } from '#crds/federated-round/spec-access.ts'
 import type { TaskType } from '#crds/federated-round/task.ts'
 import { FileError } from '#lib/files/bounded.ts'
@@ -13,7 +13,6 @@ import {
 } from '#local/folder/campaign-folder.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
-import { getZoneDeadline } from '#operator/federated-round/edge-controllers/plan.ts'
 import { loadSourceBytes } from '#simulation/model-bytes.ts'
 import { ModelError } from '#training/errors.ts'
 import { planProfile, type ProfilePlan } from './estimates.ts'

@@ -112,3 +112,7 @@ export const hierarchyRules: Rule[] = [
     { fieldPath: '.hierarchy.zones.deadlineSeconds' },
   ),
 ]
+
+export function getZoneDeadline({ deadlineSeconds }: Zones, roundSeconds: number): number {
+  return deadlineSeconds ?? Math.max(1, Math.floor(roundSeconds * 0.8))
+}

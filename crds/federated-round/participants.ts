@@ -15,7 +15,7 @@ const Selection = z
       ),
   })
   .describe(
-    'How nodes are drawn. Nodes that cannot make the deadline are left out, and probed now and then. If unset, the draw is random and includes them.',
+    'How nodes are drawn. Nodes that cannot make the deadline are left out; those whose link would suffice are probed now and then. If unset, the draw is random and includes them.',
   )
 
 export const Participants = z

@@ -365,8 +365,8 @@ spec:
                           enum:
                             - Random
                             - Utility
-                      description: How nodes are drawn. Nodes that cannot make the deadline are left out, and probed now and then.
-                        If unset, the draw is random and includes them.
+                      description: How nodes are drawn. Nodes that cannot make the deadline are left out; those whose link would
+                        suffice are probed now and then. If unset, the draw is random and includes them.
                     minCharge:
                       description: A node on battery is asked only with at least this charge, such as 40%.
                       type: string

@@ -27,7 +27,7 @@ export function planNextRound(observed: Observation): RoundPlan {
     ...new Set([...listCarriedNodes(observed), ...(isRepeated ? [] : listStillTraining(observed))]),
   ]
   const selected = selectParticipants(observed, { round, attempt, keep })
-  const probing = planProbes(observed, round, selected)
+  const probing = planProbes(observed, { round, attempt }, selected)
   const participants = [...selected, ...(probing?.nodes ?? [])].sort(compareNames)
   const { overProvision, perRound } = spec.participants
   return {

@@ -4,7 +4,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { CountedUpdate } from '#federation/coordinator/campaign/counted-updates.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { isMeasuredLoss } from '#federation/coordinator/planned-trainer.ts'
-import { addAbsence, addDelivery, NO_HISTORY, type Absence, type NodeHistory } from './history.ts'
+import { addAbsence, addDelivery, addFailure, NO_HISTORY, type Absence, type NodeHistory } from './history.ts'
 
 /** Replaces the entries that change. */
 export function addAttempt(histories: Map<string, NodeHistory>, campaign: Campaign, round: Round): void {
@@ -17,9 +17,11 @@ export function addAttempt(histories: Map<string, NodeHistory>, campaign: Campai
   const findAbsence = createAbsenceFinder(campaign, round)
   for (const node of round.attempt.participants) {
     const history = { ...get(node), askedRound: round.number }
-    const hasAnswered = counted.has(node) || round.updates.has(node) || round.getFailure(node)
-    const absence = hasAnswered ? undefined : findAbsence(node)
-    histories.set(node, absence ? addAbsence(history, absence) : history)
+    const hasDelivered = counted.has(node) || round.updates.has(node)
+    const hasFailed = !hasDelivered && round.getFailure(node) !== undefined
+    const absence = hasDelivered || hasFailed ? undefined : findAbsence(node)
+    if (hasFailed) histories.set(node, addFailure(history))
+    else histories.set(node, absence ? addAbsence(history, absence) : history)
   }
 }
 

@@ -47,6 +47,11 @@ export function addDelivery(history: NodeHistory, update: Delivery): NodeHistory
   return { ...updated, seconds: addTime(times, seconds), cutOffSeconds: 0 }
 }
 
+/** A node that fails has nothing to offer until it delivers again. Its old loss would soon top all the others'. */
+export function addFailure(history: NodeHistory): NodeHistory {
+  return { ...history, loss: undefined, samples: 0, cutOffSeconds: 0 }
+}
+
 export interface Absence {
   readonly round: number
   readonly openedMs: number

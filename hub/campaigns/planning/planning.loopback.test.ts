@@ -10,6 +10,9 @@ import {
   type NodeFacts,
   type RoundPlan,
 } from '#federation/wire/generated/tributary.ts'
+import { planNextRound } from '#operator/federated-round/next-round.ts'
+import type { Observation } from '#operator/federated-round/types.ts'
+import { aFleet, nameNodes } from '#operator/testing/planning.ts'
 import { floats, patch, type TestParticipant } from '../../testing/clients.ts'
 import { podToken } from '../../testing/fakes.ts'
 import { readPlanning } from '../../testing/planning.ts'
@@ -179,6 +182,47 @@ describe("a node's history", () => {
     await deliver('a', 75)
     await finish('a')
     expect((await readFacts('history'))['a']?.seconds).toEqual([75])
+  })
+
+  it('loses loss and samples when the node fails', async () => {
+    await plan({ participants: ['a'] })
+    await deliver('a', 1)
+    await finish('a')
+    await plan({ participants: ['a'], round: 2 })
+    const { round } = await getPod('a').waitFor('train')
+    getPod('a').send({
+      kind: { $case: 'failure', value: { round, reason: 'DatasetUnreadable', message: '' } },
+    })
+    await scenario.waitForPhase(Phase.SHORT)
+    const history = { seconds: [1], samples: 0, askedRound: 2, updateRound: 1, cutOffSeconds: 0 }
+    expect((await readFacts('history'))['a']).toEqual(history)
+  })
+
+  it('gives the same Utility draw after each restart in the middle of a campaign', async () => {
+    const participants = { perRound: 1, selection: { type: 'Utility' } }
+    const fleet = aFleet({ participants, spec: { completion: { minUpdates: 1 } } })
+    const draw = async (done: number, planning: Observation['planning']) => {
+      const hub = { kind: 'known', state: await scenario.campaign() } as const
+      // One draw could be the same by chance.
+      return nameNodes(30).map((uid) => {
+        const next = planNextRound({ ...fleet, campaign: { ...fleet.campaign, uid }, hub, planning })
+        expect(next.round).toBe(done + 1)
+        return next.participants[0] ?? ''
+      })
+    }
+    const read = async () => (await readPlanning(scenario.clients.control, CAMPAIGN)).planning
+    let [node = ''] = await draw(0, { nodes: [] })
+    for (const round of [1, 2, 3]) {
+      await plan({ round, participants: [node] })
+      await deliver(node, seconds + round ** 2)
+      await finish(node)
+      const before = await draw(round, await read())
+      seconds += 1
+      await restart()
+      expect(await draw(round, await read())).toEqual(before)
+      expect(await draw(round, { nodes: [] })).not.toEqual(before)
+      node = before[0] ?? ''
+    }
   })
 
   it('has no times from an attempt during which the hub was down', async () => {

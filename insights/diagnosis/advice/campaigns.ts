@@ -91,7 +91,7 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
   ),
   DataAllowanceUsed: info(
     'The campaign is waiting for the data allowance of its nodes.',
-    "Wait until status.nextStart, or raise the DeviceProfile's spec.link.bytesPerDay.",
+    "Wait until status.nextStart, or raise the DeviceProfile's spec.link.bytesPerDay. If nextStart keeps moving, another campaign uses the allowance first: suspend it.",
   ),
   DataAllowanceTooSmall: critical(
     'One round needs more data than the nodes may use in a day.',

@@ -14,6 +14,7 @@ import { explainUnschedulable } from '#operator/pods/taints.ts'
 import type { Observation } from '../types.ts'
 import { compareNames } from '../participants/participants.ts'
 import { findNode, getPool } from '../participants/pool.ts'
+import { assessNodes } from '../planner/exclusions.ts'
 import { describePodProblem, getControllerPodName, isFinished } from './pod-state.ts'
 
 /** Bounds of the grace period before a pod that cannot run is moved to another node. */
@@ -171,7 +172,7 @@ function startEpoch(
   { nodes, replaceReason }: { nodes: NodeView[]; replaceReason: string | undefined },
 ): Placement {
   const { observed, zone } = facts
-  const node = pickNextNode(nodes, `${observed.campaign.uid}/${zone}`, before.node)
+  const node = pickNextNode(preferAsked(observed, nodes), `${observed.campaign.uid}/${zone}`, before.node)
   if (node === undefined) return before
   const epoch = before.epoch + 1
   const pod = getControllerPodName(observed.campaign, zone, epoch)
@@ -196,6 +197,12 @@ function listEligibleNodes({ observed, zones, nodes }: ZoneFacts): NodeView[] {
       matchesSelector(nodeSelector, node.labels) &&
       explainUnschedulable(node, tolerations) === undefined,
   )
+}
+
+/** The zone's traffic crosses the controller's link, so avoids nodes that lack speed, allowance or charge. */
+function preferAsked(observed: Observation, nodes: NodeView[]): NodeView[] {
+  const preferred = nodes.filter(({ name }) => !assessNodes(observed).excluded.has(name))
+  return preferred.length > 0 ? preferred : nodes
 }
 
 /** Picks the node that follows `last` in a fixed order of salted hashes. `last` is '' for the first placement. */

@@ -1,5 +1,5 @@
 // Builds the hub's plan for each edge controller: its member nodes, quorum and deadline. Pure.
-import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { getZoneDeadline, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import type { Zones } from '#crds/federated-round/hierarchy.ts'
 import type { TierNode } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#lib/memoize.ts'
@@ -42,8 +42,4 @@ function getZoneQuorum({ minUpdates }: Zones, participants: number): number {
       ? minUpdates
       : Math.ceil((Number.parseInt(minUpdates, 10) * participants) / 100)
   return Math.max(1, Math.min(wanted, participants))
-}
-
-export function getZoneDeadline({ deadlineSeconds }: Zones, roundSeconds: number): number {
-  return deadlineSeconds ?? Math.max(1, Math.floor(roundSeconds * 0.8))
 }

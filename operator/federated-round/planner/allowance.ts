@@ -6,10 +6,9 @@ import { estimateRound } from '#crds/estimate/round.ts'
 import type { UsedBytes } from '#federation/wire/generated/tributary.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import type { Candidate } from '../participants/participants.ts'
-import { findLastDoneRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
 import { findFacts } from './facts.ts'
-import { perLink } from './round-cost.ts'
+import { countSkipped, perLink } from './round-cost.ts'
 
 interface UsedAllowance {
   reason: 'DataAllowanceUsed'
@@ -55,8 +54,4 @@ function findExpiry(usage: readonly UsedBytes[], now: number, bytes: number): nu
     if (expired >= bytes) return entry.expiresUnixMs
   }
   return now
-}
-
-function countSkipped(observed: Observation, updateRound = 0): SkippedRounds {
-  return updateRound === 0 ? 'First' : Math.max(0, (findLastDoneRound(observed)?.round ?? 0) - updateRound)
 }

@@ -22,7 +22,7 @@ export interface Assessment {
   eligible: readonly Candidate[]
   /** Nodes that were too slow in the past. They are asked because the quorum needs them. */
   recalled: readonly Candidate[]
-  /** Nodes that are excluded for their speed alone, and so may be probed. */
+  /** Nodes that are excluded for their measured times alone, and so may be probed. */
   slow: readonly Candidate[]
   excluded: ReadonlyMap<string, Exclusion>
 }
@@ -45,15 +45,18 @@ export const assessNodes = memoize((observed: Observation): Assessment => {
   const groups = { eligible: [] as Candidate[], recalled: [] as Candidate[], slow: [] as Candidate[] }
   const excluded = new Map<string, Exclusion>()
   for (const { node, slowness, hold } of verdicts) {
-    const tooSlow = slowness && !(recalls && slowness.linkSuffices) ? toTooSlow(slowness) : undefined
+    const tooSlow = toTooSlow(slowness, recalls)
     const exclusion = isPermanent(hold) ? hold : (tooSlow ?? hold)
     if (exclusion) excluded.set(node.node.name, exclusion)
-    if (!hold) groups[chooseGroup(tooSlow, slowness)].push(node)
+    if (!hold && slowness?.linkSuffices !== false) groups[chooseGroup(tooSlow, slowness)].push(node)
   }
   return { ...groups, excluded }
 })
 
-const toTooSlow = ({ message }: Slowness): Exclusion => ({ reason: 'TooSlow', message, untilMs: Infinity })
+function toTooSlow(slowness: Slowness | undefined, recalls: boolean): Exclusion | undefined {
+  if (!slowness || (recalls && slowness.linkSuffices)) return undefined
+  return { reason: 'TooSlow', message: slowness.message, untilMs: Infinity }
+}
 
 function chooseGroup(tooSlow: Exclusion | undefined, slowness: Slowness | undefined) {
   if (tooSlow) return 'slow'

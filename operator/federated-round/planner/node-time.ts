@@ -1,18 +1,18 @@
 // The time that a node needs for a round: estimated from its link, then the median of its last measured times. Pure.
+import { estimateBytes } from '#crds/estimate/bytes.ts'
 import { explainTooSlow } from '#crds/estimate/explain.ts'
 import { formatDeadline, formatSeconds } from '#crds/estimate/format.ts'
 import { estimateRound } from '#crds/estimate/round.ts'
-import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { getZoneDeadline, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { memoize } from '#lib/memoize.ts'
-import { getZoneDeadline } from '../edge-controllers/plan.ts'
 import type { Candidate } from '../participants/participants.ts'
 import type { Observation } from '../types.ts'
 import { findFacts } from './facts.ts'
-import { perLink } from './round-cost.ts'
+import { countSkipped, getPayload, perLink } from './round-cost.ts'
 
 export interface Slowness {
   message: string
-  /** The declared link could make the deadline, so the delay may have been temporary. */
+  /** The link could make the deadline, as declared or in a recent round, so the delay may have been temporary. */
   linkSuffices: boolean
 }
 
@@ -20,6 +20,7 @@ export interface Slowness {
 const estimate = perLink((input) => {
   const explanations = new Map<number, string | undefined>()
   return {
+    input,
     seconds: estimateRound(input, 'First').seconds,
     explain: (deadline: number): string | undefined => {
       if (!explanations.has(deadline)) explanations.set(deadline, explainTooSlow(input, deadline))
@@ -44,6 +45,26 @@ export function getExpectedSeconds(observed: Observation, { node, link }: Candid
   return cutOffSeconds > (typical ?? 0) ? cutOffSeconds : typical
 }
 
+/**
+ * The time that a slow node needs if it has recovered: that of the others, or its own last good one. It must first
+ * catch up on the rounds that it sat out, which takes longer in proportion to the bytes.
+ */
+export function getReturnSeconds(observed: Observation, candidate: Candidate, usualSeconds: number): number {
+  const { seconds = [], updateRound } = findFacts(observed, candidate.node.name)?.history ?? {}
+  const deadline = getDeadlineSeconds(observed, candidate)
+  const warmSeconds = Math.max(usualSeconds, seconds.findLast((time) => time < deadline) ?? 0)
+  const skipped = countSkipped(observed, updateRound)
+  // The estimate has no training time, so the usual round stands in for that.
+  if (candidate.link) {
+    const { input } = estimate(observed, candidate.link)
+    const [cold, warm] = [estimateRound(input, skipped).seconds, estimateRound(input, 0).seconds]
+    return Math.max(cold + usualSeconds, warmSeconds + cold - warm)
+  }
+  const { model, encoding } = getPayload(observed)
+  const [cold, warm] = [estimateBytes(model, encoding, skipped), estimateBytes(model, encoding, 0)]
+  return warmSeconds * Math.max(1, (cold.downBytes + cold.upBytes) / (warm.downBytes + warm.upBytes || 1))
+}
+
 /** Undefined if the node can make the deadline, or if the campaign asks slow nodes too. */
 export function checkSpeed(observed: Observation, candidate: Candidate): Slowness | undefined {
   if (!observed.campaign.spec.participants.selection) return undefined
@@ -52,7 +73,8 @@ export function checkSpeed(observed: Observation, candidate: Candidate): Slownes
   const { seconds = [] } = findFacts(observed, candidate.node.name)?.history ?? {}
   const median = getMedian(seconds)
   if (median !== undefined && median < deadline) return undefined
-  if (declared !== undefined) return { message: declared, linkSuffices: false }
+  if (declared !== undefined && seconds.every((time) => time >= deadline))
+    return { message: declared, linkSuffices: false }
   if (median === undefined) return undefined
   const rounds = seconds.length === 1 ? 'its last round' : `the median of its last ${seconds.length} rounds`
   const message = `${rounds} took at least ${formatSeconds(median)}, the deadline is ${formatDeadline(deadline)}`

@@ -177,8 +177,8 @@ describe('a slow node', () => {
     [[600, 20, 600], false],
     [[600, 20, 20], true],
   ])('with the times %j is asked: %s', (seconds, isAsked) => {
-    const { asked } = plan({ facts: [measured('a', seconds)], participants: RANDOM, done: 5 })
-    expect(asked?.includes('a')).toBe(isAsked)
+    const { status } = plan({ facts: [measured('a', seconds)], participants: RANDOM, done: 5 })
+    expect(status.excluded).toEqual(isAsked ? undefined : { TooSlow: 1 })
   })
 
   it('is asked once a measured time has replaced the estimate', () => {
@@ -193,26 +193,91 @@ describe('a slow node', () => {
     expect(available?.message).toContain('2 that missed the deadline are asked again')
   })
 
-  it('is probed after ten rounds, and the round waits no longer than for the others', () => {
-    const facts = [measured('a', [600]), measured('b', [7]), measured('c', [11.5])]
-    const rounds = [14, 15].map((done) => plan({ facts, participants: RANDOM, done }).plan?.round)
-    expect(rounds[0]?.participants).toEqual(['b', 'c'])
-    expect(rounds[1]).toMatchObject({
-      participants: ['a', 'b', 'c'],
-      probing: { nodes: ['a'], waitSeconds: 12 },
-    })
+  it.each([
+    ['one that waited longer', 'd', { seconds: [600, 600] }],
+    ['one that passed its probe', 'a', { seconds: [600, 600, 9], updateRound: 5 }],
+  ])('is probed after %s', (_, first, history) => {
+    const facts = [someFacts('a', { ...history, askedRound: 5 }), measured('d', [600], 3)]
+    const options = { nodes: ['a', 'b', 'd'], participants: { ...RANDOM, perRound: 1 }, done: 30 }
+    const spec = { completion: { minUpdates: 1 } }
+    expect(plan({ ...options, facts, spec }).plan?.round?.probing?.nodes).toEqual([first])
   })
 
-  it('is probed again at once after it has passed a probe', () => {
-    const facts = [someFacts('a', { seconds: [600, 600, 9], askedRound: 16, updateRound: 16 })]
-    expect(plan({ facts, participants: RANDOM, done: 16 }).plan?.round?.probing?.nodes).toEqual(['a'])
+  it('is never probed if its link is hopeless, and loses its pod', () => {
+    const current = aRoundState({ round: 39, phase: Phase.DONE })
+    const participants = [aParticipant('a', { connected: true, idleRounds: 9 })]
+    const options = { links: { a: SLOW_UPLOAD }, participants: RANDOM }
+    const { asked, actions } = plan(options, { hub: aHubState({ current, participants }), pods: [aPod('a')] })
+    expect(asked).toEqual(['b', 'c'])
+    expect(actions).toContainEqual(expect.objectContaining({ kind: 'deletePod', name: aPod('a').name }))
   })
 
-  it('waits its turn behind those that were asked longer ago', () => {
-    const facts = [measured('a', [600], 5), measured('d', [600], 3)]
-    const { asked } = plan({ nodes: ['a', 'b', 'c', 'd'], facts, participants: RANDOM, done: 30 })
-    expect(asked).toEqual(['b', 'c', 'd'])
+  it('is probed despite its link if it has recently made the deadline', () => {
+    const options = {
+      links: { a: SLOW_UPLOAD },
+      facts: [measured('a', [30, 600, 600])],
+      participants: RANDOM,
+    }
+    expect(plan({ ...options, done: 39 }).plan?.round?.probing?.nodes).toEqual(['a'])
   })
+
+  it('gets the whole deadline in the next round if it missed only one and its place is empty', () => {
+    const nodes = nameNodes(20)
+    const facts = nodes.map((node, index) => measured(node, [index < 2 ? 30 : 600], 1))
+    const getProbing = (fields: object) =>
+      plan({ nodes, facts, participants: { ...RANDOM, ...fields }, done: 1 }).plan?.round?.probing
+    expect(getProbing({})).toEqual({ nodes: nodes.slice(2), waitSeconds: 600 })
+    expect(getProbing({ perRound: 2 })).toEqual({ nodes: nodes.slice(2, 4), waitSeconds: 30 })
+  })
+
+  it('is probed at doubling intervals, then in every tenth round', () => {
+    const probed = [2]
+    for (let done = 2; done < 40; done++) {
+      const facts = [measured('a', [600, 600], probed.at(-1))]
+      if (plan({ facts, participants: RANDOM, done }).plan?.round?.probing) probed.push(done + 1)
+    }
+    expect(probed).toEqual([2, 4, 8, 16, 20, 30, 40])
+  })
+
+  it.each([
+    ['as long as the others', [600, 600], 'Full', {}, 12],
+    ['its last good time', [40, 600, 600], 'Full', {}, 40],
+    ['time for the deltas that it lacks', [600, 600], 'Int4', {}, 75],
+    ['time for them on its link', [600, 600], 'Int4', { a: { bandwidth: '100k' } }, 55],
+  ])('that is probed gets %s', (_, seconds, type, links, waitSeconds) => {
+    const slow = someFacts('a', { seconds, askedRound: 30, updateRound: 27 })
+    const facts = [slow, measured('b', [7]), measured('c', [11.5])]
+    const spec = { transfer: { upload: { codec: { type: 'Int4' } }, download: { type } } }
+    const { round } = plan({ facts, links, spec, participants: RANDOM, done: 39 }).plan ?? {}
+    expect(round).toMatchObject({ participants: ['a', 'b', 'c'], probing: { nodes: ['a'], waitSeconds } })
+  })
+
+  it('is probed in a retry, because the others may be failing', () => {
+    const facts = [measured('a', [600, 600], 1)]
+    const current = aRoundState({ round: 1, phase: Phase.SHORT, received: 0, closedUnixMs: T0 - HOUR })
+    const { asked } = plan({ facts, participants: RANDOM }, { hub: aHubState({ current }) })
+    expect(asked).toEqual(['a', 'b', 'c'])
+  })
+})
+
+it.each<FleetOptions>([
+  { links: { a: SLOW_UPLOAD, b: SLOW_UPLOAD }, participants: RANDOM },
+  { links: { a: { bandwidth: '1M', bytesPerDay: '1M' }, b: { bandwidth: '1M', bytesPerDay: '1M' } } },
+  {
+    participants: { minCharge: '40%' },
+    facts: ['a', 'b'].map((node) =>
+      someFacts(node, undefined, { power: { onMains: false, chargePercent: 3 } }),
+    ),
+  },
+])('places an edge controller on a node that is asked, if one may run it: %j', (options) => {
+  const getHosts = (controller: object) => {
+    const spec = { hierarchy: { type: 'Zones', zones: { nodeLabel: 'site', controller } } }
+    const fleet = aFleet({ ...options, nodes: ['a', 'b', 'c', 'd'], spec })
+    const campaigns = nameNodes(10).map((uid) => ({ ...fleet.campaign, uid }))
+    return new Set(campaigns.map((campaign) => run({ ...fleet, campaign }).status.tiers?.[0]?.node))
+  }
+  expect(getHosts({})).toEqual(new Set(['c', 'd']))
+  expect(getHosts({ nodeSelector: { matchLabels: { node: 'a' } } })).toEqual(new Set(['a']))
 })
 
 describe('Utility', () => {
@@ -388,6 +453,20 @@ describe('windows', () => {
   ])('decide the next start %s', (_, windows, time, nextStart) => {
     const { status, asked } = plan({ participants: { windows } }, { now: Date.parse(time) })
     expect([status.nextStart, asked === undefined]).toEqual([nextStart, nextStart !== undefined])
+  })
+
+  it.each([
+    [utc('0 0-5 * * *', 3600), 3600, '04:58'],
+    [utc('* 0-5 * * *', 60), 600, '05:48'],
+    [utc('* 0-5 * * *', 60), 3600, '04:58'],
+    [utc('* 0-1 * * *', 14_400), 7200, '03:57'],
+    [utc('0 0-5 * * *', 3600), 28_800, '03:00'],
+  ])('that join, such as %j, start the last round of %d s at %s', (window, deadlineSeconds, time) => {
+    const options = { participants: { windows: [window] }, spec: { completion: { deadlineSeconds } } }
+    const [last, late] = [0, 1000].map((ms) => plan(options, { now: Date.parse(`2026-01-01T${time}Z`) + ms }))
+    expect([last?.asked?.length, late?.status.nextStart]).toEqual([3, '2026-01-02T00:00:00Z'])
+    const warning = /outlast a window of (\d+) s/.exec(last?.available?.message ?? '')
+    expect(warning?.[1]).toBe(deadlineSeconds > 21_600 ? '21600' : undefined)
   })
 
   it('leave time for a survey', () => {

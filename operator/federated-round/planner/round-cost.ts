@@ -1,13 +1,23 @@
 // The input of the estimator for a campaign's nodes. Pure.
 import type { Link } from '#crds/device-profile/link.ts'
 import { resolveLink } from '#crds/device-profile/link.ts'
-import { getEncoding, type ModelSize } from '#crds/estimate/bytes.ts'
+import { getEncoding, type ModelSize, type SkippedRounds } from '#crds/estimate/bytes.ts'
 import type { RoundInput } from '#crds/estimate/round.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#lib/memoize.ts'
+import { findLastDoneRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
 
 const FLOAT_BYTES = 4
+
+export const getPayload = memoize((observed: Observation) => ({
+  model: getModelSize(observed),
+  encoding: getEncoding(observed.campaign.spec),
+}))
+
+export function countSkipped(observed: Observation, updateRound = 0): SkippedRounds {
+  return updateRound === 0 ? 'First' : Math.max(0, (findLastDoneRound(observed)?.round ?? 0) - updateRound)
+}
 
 /** Returns a function that computes once for all nodes of a profile. */
 export function perLink<Result>(
@@ -15,9 +25,8 @@ export function perLink<Result>(
 ): (observed: Observation, link: Link) => Result {
   const bind = memoize((observed: Observation) => {
     const { spec } = observed.campaign
-    const shared = { model: getModelSize(observed), encoding: getEncoding(spec) }
     return memoize((link: Link) =>
-      compute({ ...shared, link: resolveLink(link, spec.transfer.linkFraction) }),
+      compute({ ...getPayload(observed), link: resolveLink(link, spec.transfer.linkFraction) }),
     )
   })
   return (observed, link) => bind(observed)(link)

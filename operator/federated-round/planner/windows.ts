@@ -1,15 +1,14 @@
 // When spec.participants.windows allows a round to start. Pure. Windows that touch or overlap count as one.
 import { nextRunAfter, validateCronRule } from '#lib/cron/cron.ts'
-import { findWindow, type WindowRule } from '#lib/cron/windows.ts'
+import type { WindowRule } from '#lib/cron/windows.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { memoize } from '#lib/memoize.ts'
 import { hasSurvey } from '../plan.ts'
 import type { Observation } from '../types.ts'
+import { findJoinedClosing, findOpeningAfter, measureWindow } from './joined-windows.ts'
 
 /** A window must leave at least this long for starting a round. */
 const MIN_START_MS = 60_000
-/** After this many windows without a gap, the schedule counts as always open. */
-const MAX_JOINED = 32
 
 const findProblem = memoize((rules: readonly WindowRule[]): string | undefined => {
   for (const [index, rule] of rules.entries()) {
@@ -43,32 +42,30 @@ function getAttemptMs(observed: Observation): number {
 /** Returns when the windows that are open at `fromMs` close, but at most `limitMs`. */
 export function findClosing(observed: Observation, fromMs: number, limitMs: number): number {
   const rules = getRules(observed)
-  let closesMs = fromMs
-  for (let joined = 0; rules && joined < MAX_JOINED && closesMs < limitMs; joined++) {
-    const window = findWindow(rules, closesMs)
-    if (!window || window.opensMs > closesMs) return closesMs
-    closesMs = window.closesMs
-  }
-  return limitMs
+  return rules ? findJoinedClosing(rules, fromMs, limitMs) : limitMs
 }
-
-const isTooShort = ({ durationSeconds }: WindowRule, attemptMs: number): boolean =>
-  durationSeconds * 1000 < attemptMs + MIN_START_MS
 
 /** Returns the first time from `fromMs` on at which an attempt may start. */
 export function findStart(observed: Observation, fromMs: number): number {
   const rules = getRules(observed)
   if (!rules) return fromMs
   const attemptMs = getAttemptMs(observed)
-  const leftMs = findClosing(observed, fromMs, fromMs + attemptMs) - fromMs
+  const closesMs = findJoinedClosing(rules, fromMs, fromMs + attemptMs)
+  const leftMs = closesMs - fromMs
   if (leftMs >= attemptMs) return fromMs
-  const starts = rules.map((rule) => {
-    const isOpen = (findWindow([rule], fromMs)?.opensMs ?? Infinity) <= fromMs
-    // Most rounds end long before their deadlines, so a short window is still of use.
-    const fits = isOpen && isTooShort(rule, attemptMs) && leftMs >= rule.durationSeconds * 500
-    return fits ? fromMs : (nextRunAfter(rule, fromMs) ?? Infinity)
-  })
-  return Math.min(...starts)
+  const shortMs = leftMs > 0 ? measureIfShort(rules, closesMs, attemptMs) : undefined
+  // Most rounds end long before their deadlines, so a short window is still of use.
+  return shortMs !== undefined && 2 * leftMs >= shortMs ? fromMs : findOpeningAfter(rules, closesMs)
+}
+
+/** The length of the window that closes at `closesMs`; undefined if it can hold an attempt. */
+function measureIfShort(
+  rules: readonly WindowRule[],
+  closesMs: number,
+  attemptMs: number,
+): number | undefined {
+  const lengthMs = measureWindow(rules, closesMs, attemptMs + MIN_START_MS)
+  return lengthMs < attemptMs + MIN_START_MS ? lengthMs : undefined
 }
 
 /** Undefined if an attempt may start now. */
@@ -77,12 +74,17 @@ export const findNextOpening = memoize((observed: Observation): number | undefin
   return startMs > observed.now ? startMs : undefined
 })
 
-/** Warns of a window that cannot hold a round's deadlines. */
-export function describeShortWindow(observed: Observation): string | undefined {
+/** Warns if the next window of a rule cannot hold a round's deadlines. */
+export const describeShortWindow = memoize((observed: Observation): string | undefined => {
+  const rules = getRules(observed) ?? []
   const attemptMs = getAttemptMs(observed)
-  const short = getRules(observed)?.find((rule) => isTooShort(rule, attemptMs))
-  return (
-    short &&
-    `a round may outlast a window of ${short.durationSeconds} s: its deadlines add up to ${attemptMs / 1000} s`
-  )
-}
+  const neededMs = attemptMs + MIN_START_MS
+  for (const rule of rules.filter(({ durationSeconds }) => durationSeconds * 1000 < neededMs)) {
+    const opensMs = findOpeningAfter([rule], observed.now)
+    const closesMs = findJoinedClosing(rules, opensMs, opensMs + neededMs)
+    const shortMs = closesMs < opensMs + neededMs ? measureIfShort(rules, closesMs, attemptMs) : undefined
+    if (shortMs !== undefined)
+      return `a round may outlast a window of ${shortMs / 1000} s: its deadlines add up to ${attemptMs / 1000} s`
+  }
+  return undefined
+})
