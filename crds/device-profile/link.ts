@@ -16,13 +16,22 @@ const SENSOR_LINKS = ['ZigBee', 'BLE', 'LoRaWAN']
 /** The lowest rate of a transfer, as in federation/wire/transfer/pacer.ts. */
 const MIN_BYTES_PER_SECOND = 1024
 
-function atLeast1Ki(field: string, unit: string) {
+/** The first rule explains what the pattern of a quantity only refuses. */
+function byteRules(field: string, unit: string, example: string) {
   const text = `string(self.${field})`
-  return rule(
-    `!has(self.${field}) || !isQuantity(${text}) || quantity(${text}).compareTo(quantity('1Ki')) >= 0`,
-    `must be at least 1Ki ${unit}`,
-    { fieldPath: `.${field}`, value: text },
-  )
+  const options = { fieldPath: `.${field}`, value: text }
+  return [
+    rule(
+      `!has(self.${field}) || isQuantity(${text})`,
+      `must be ${unit} without a unit, such as ${example}`,
+      options,
+    ),
+    rule(
+      `!has(self.${field}) || !isQuantity(${text}) || quantity(${text}).compareTo(quantity('1Ki')) >= 0`,
+      `must be at least 1Ki ${unit}`,
+      options,
+    ),
+  ]
 }
 
 // Not an enum: the API server evaluates no rule after an unknown enum value, so it would omit the advice.
@@ -67,9 +76,9 @@ export const Link = z
         `(has(self.technology) && self.technology in ${celList([...Object.keys(DEFAULTS), ...SENSOR_LINKS])})`,
         'set it in bytes per second, such as 1250k for 10 Mbit/s; only technology WiFi and NBIoT have a default',
       ),
-      atLeast1Ki('bandwidth', 'bytes per second'),
-      atLeast1Ki('uploadBandwidth', 'bytes per second'),
-      atLeast1Ki('bytesPerDay', 'bytes'),
+      ...byteRules('bandwidth', 'bytes per second', '1250k for 10 Mbit/s'),
+      ...byteRules('uploadBandwidth', 'bytes per second', '250k for 2 Mbit/s'),
+      ...byteRules('bytesPerDay', 'bytes', '50M for 50 MB'),
     ),
   )
   .describe('Network link from each node to the hub.')

@@ -24,4 +24,9 @@ export const links: InvalidManifest[] = [
     manifest: minimalProfile({ link: { technology: 'WiFi', [field]: '50m' } }),
     says: [`spec.link.${field}`, '"50m"', 'must be at least 1Ki bytes'],
   })),
+  ...Object.entries({ bandwidth: '10Mbps', bytesPerDay: '50MB' }).map(([field, value]) => ({
+    name: `a link with ${field} ${value}`,
+    manifest: minimalProfile({ link: { technology: 'WiFi', [field]: value } }),
+    says: [`spec.link.${field}`, `"${value}"`, 'without a unit, such as'],
+  })),
 ]

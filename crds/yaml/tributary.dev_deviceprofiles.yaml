@@ -1488,16 +1488,31 @@ spec:
                         default
                       fieldPath: .bandwidth
                       reason: FieldValueRequired
+                    - rule: "!has(self.bandwidth) || isQuantity(string(self.bandwidth))"
+                      message: must be bytes per second without a unit, such as 1250k for 10 Mbit/s
+                      messageExpression: "'\"' + string(self.bandwidth) + '\": must be bytes per second without a unit, such as
+                        1250k for 10 Mbit/s'"
+                      fieldPath: .bandwidth
                     - rule: "!has(self.bandwidth) || !isQuantity(string(self.bandwidth)) ||
                         quantity(string(self.bandwidth)).compareTo(quantity('1Ki')) >= 0"
                       message: must be at least 1Ki bytes per second
                       messageExpression: "'\"' + string(self.bandwidth) + '\": must be at least 1Ki bytes per second'"
                       fieldPath: .bandwidth
+                    - rule: "!has(self.uploadBandwidth) || isQuantity(string(self.uploadBandwidth))"
+                      message: must be bytes per second without a unit, such as 250k for 2 Mbit/s
+                      messageExpression: "'\"' + string(self.uploadBandwidth) + '\": must be bytes per second without a unit, such
+                        as 250k for 2 Mbit/s'"
+                      fieldPath: .uploadBandwidth
                     - rule: "!has(self.uploadBandwidth) || !isQuantity(string(self.uploadBandwidth)) ||
                         quantity(string(self.uploadBandwidth)).compareTo(quantity('1Ki')) >= 0"
                       message: must be at least 1Ki bytes per second
                       messageExpression: "'\"' + string(self.uploadBandwidth) + '\": must be at least 1Ki bytes per second'"
                       fieldPath: .uploadBandwidth
+                    - rule: "!has(self.bytesPerDay) || isQuantity(string(self.bytesPerDay))"
+                      message: must be bytes without a unit, such as 50M for 50 MB
+                      messageExpression: "'\"' + string(self.bytesPerDay) + '\": must be bytes without a unit, such as 50M for 50
+                        MB'"
+                      fieldPath: .bytesPerDay
                     - rule: "!has(self.bytesPerDay) || !isQuantity(string(self.bytesPerDay)) ||
                         quantity(string(self.bytesPerDay)).compareTo(quantity('1Ki')) >= 0"
                       message: must be at least 1Ki bytes
