@@ -61,7 +61,7 @@ function formatLink(link: NonNullable<ProfilePlan['link']>): string {
     technology,
     `${formatRate(downBytesPerSecond)} down`,
     `${formatRate(upBytesPerSecond)} up`,
-    latencySeconds > 0 && `${latencySeconds} s of latency`,
+    latencySeconds > 0 && `${latencySeconds} s per round trip`,
     bytesPerDay !== undefined && `${formatSize(bytesPerDay)} a day`,
   ]
     .filter((part) => typeof part === 'string')

@@ -55,3 +55,15 @@ it('names the next start and the nodes that are not asked, although neither need
     '\nfederatedround-0: the next round starts at 2030-01-01T22:00:00Z; not asked: 9 OutsideWindow, 1 TooSlow\n',
   )
 })
+
+it('shows the message that the next step refers to', () => {
+  const invalid = {
+    ...condition('ParticipantsAvailable', 'False', 'WindowInvalid'),
+    message: 'windows[1]: no',
+  }
+  const campaigns = times(1, 'FederatedRound', () => campaign({ phase: 'Waiting', conditions: [invalid] }))
+  const summary = summarizeFleet({ now: NOW, campaigns, models: [], profiles: [] }, 'city')
+  expect(formatStatus(summary, { now: NOW, namespace: 'city', width: 120 }, false)).toMatch(
+    /Message.*windows\[1\]: no/,
+  )
+})

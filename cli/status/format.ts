@@ -81,6 +81,8 @@ function formatFinding([first, ...alike]: readonly Finding[], view: View): strin
   return [
     formatHeading(first, view),
     ...formatField('Cause', first.cause, view),
+    // The next step may refer to the message.
+    ...formatField('Message', /\bmessage names\b/.test(first.next) ? (first.detail ?? '') : '', view),
     ...formatField('Affects', names(first.affected), view),
     ...formatNextStep(first, view),
     ...formatField('Also in', names(alike), view),

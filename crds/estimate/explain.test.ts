@@ -26,7 +26,7 @@ describe('explainTooSlow', () => {
     {
       link: { technology: 'NBIoT' },
       deadline: 600,
-      want: 'uploading 6.7 MB at 2.5 kB/s takes 44 min, the deadline is 10 min; Int4 would take 2 min, but downloading 6.7 MB for the first round with 100 s of latency adds 46 min, so also raise the deadline',
+      want: 'uploading 6.7 MB at 2.5 kB/s takes 44 min, the deadline is 10 min; Int4 would take 2 min, but downloading 6.7 MB for the first round with 10 round trips of 10 s adds 46 min, so also raise the deadline to 2907 s plus the time for training',
     },
     {
       link: { bandwidth: '1M', uploadBandwidth: '2500' },
@@ -45,7 +45,7 @@ describe('explainTooSlow', () => {
       model: SMALL,
       encoding: { download: 'Full' },
       deadline: 15,
-      want: 'downloading 38 kB at 2 kB/s takes 19 s, the deadline is 15 s; no codec is enough, so raise the deadline',
+      want: 'downloading 38 kB at 2 kB/s takes 19 s, the deadline is 15 s; no codec is enough, so raise the deadline to 19 s plus the time for training',
     },
   ])('says for $link and $deadline s: $want', ({ link, model = CNN, encoding = FLOAT32, deadline, want }) => {
     expect(explainTooSlow({ link: resolveLink(link), model, encoding }, deadline)).toBe(want)

@@ -1,7 +1,7 @@
 // Explains why a link is too slow for a deadline, and which upload codec would help.
 import type { SkippedRounds } from './bytes.ts'
 import { formatDeadline, formatRate, formatSeconds, formatSize } from './format.ts'
-import { estimateRound, type RoundEstimate, type RoundInput } from './round.ts'
+import { estimateRound, ROUND_TRIPS, type RoundEstimate, type RoundInput } from './round.ts'
 
 /** Int4 comes before the milder Int8, because the estimate leaves no time for training. */
 const REMEDIES = ['Int4', 'SparseTernary'] as const
@@ -27,9 +27,13 @@ export function explainTooSlow(
   const fitting = smaller.find(({ seconds }) => seconds <= deadlineSeconds)
   if (fitting) return `${problem}; ${fitting.type} would take ${formatSeconds(fitting[measure])}`
   const [best] = smaller
-  if (!best || measure === 'seconds') return `${problem}; no codec is enough, so raise the deadline`
+  if (!best || measure === 'seconds') return `${problem}; no codec is enough, so ${describeRaise(estimate)}`
   const rest = `downloading ${formatSize(best.downBytes)}${skipped === 'First' ? ' for the first round' : ''}${describeLatency(best)}`
-  return `${problem}; ${best.type} would take ${formatSeconds(best.upSeconds)}, but ${rest} adds ${formatSeconds(best.seconds - best.upSeconds)}, so also raise the deadline`
+  return `${problem}; ${best.type} would take ${formatSeconds(best.upSeconds)}, but ${rest} adds ${formatSeconds(best.seconds - best.upSeconds)}, so also ${describeRaise(best)}`
+}
+
+function describeRaise({ seconds }: RoundEstimate): string {
+  return `raise the deadline to ${Math.ceil(seconds)} s plus the time for training`
 }
 
 function describeUpload({ link }: RoundInput, { upBytes }: RoundEstimate): string {
@@ -43,7 +47,9 @@ function describeRound(input: RoundInput, estimate: RoundEstimate): string {
 }
 
 function describeLatency({ latencySeconds }: RoundEstimate): string {
-  return latencySeconds < 1 ? '' : ` with ${formatSeconds(latencySeconds)} of latency`
+  return latencySeconds < 1
+    ? ''
+    : ` with ${ROUND_TRIPS} round trips of ${formatSeconds(latencySeconds / ROUND_TRIPS)}`
 }
 
 /** Rounding must not make a time that is too long look as if it fitted. */

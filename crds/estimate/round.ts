@@ -4,7 +4,7 @@ import type { ResolvedLink } from '../device-profile/link.ts'
 import { type Encoding, estimateBytes, type ModelSize, type RoundBytes, type SkippedRounds } from './bytes.ts'
 
 /** Handshakes, the assignment, and the requests of download and upload. */
-const ROUND_TRIPS = 10
+export const ROUND_TRIPS = 10
 
 export interface RoundInput {
   /** With the campaign's `linkFraction` applied. */

@@ -125,6 +125,20 @@ describe('a campaign without enough nodes', () => {
     ])
   })
 
+  it.each([
+    [1, ['NodesNotReady']],
+    [2, ['NodesNotReady', 'NodesSilent']],
+  ])('reports one offline node and %d that send no twins as %j', (silentNodes, reasons) => {
+    const conditions = [condition('Reporting', 'False', 'NodesSilent')]
+    const twins = { total: 3, predicted: 3, stale: 1, silentNodes }
+    const profiles = [profile({ matchedNodes: 3, readyNodes: 2, conditions, twins })]
+    expect(
+      diagnose(fleet({ profiles }))
+        .map(({ reason }) => reason)
+        .sort(),
+    ).toEqual(reasons)
+  })
+
   it('treats a few offline nodes of a large fleet as normal', () => {
     expect(summarize({ profiles: [profile({ matchedNodes: 1000, readyNodes: 990 })] })).toEqual([
       'Info NodesNotReady DeviceProfile',

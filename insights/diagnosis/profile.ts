@@ -33,9 +33,13 @@ export function diagnoseProfile(profile: Profile, context: Context): Symptom[] {
     ...problem,
     nodes: listNodes(profile, [problem.reason]),
   }))
-  const symptoms = problems.map((problem) => followToModel(scope, problem, models, context))
-  const collecting = symptoms[problems.findIndex(explainsFailSafe)]
   const offline = checkOfflineNodes(profile)
+  const symptoms = problems.map((problem) =>
+    offline && isSilentOffline(profile, problem)
+      ? toSymptom(scope, problem, escalate(toFinding(scope, offline), problem.advice.severity))
+      : followToModel(scope, problem, models, context),
+  )
+  const collecting = symptoms[problems.findIndex(explainsFailSafe)]
   const failSafe = checkFailSafe(profile, scope, collecting?.root)
   if (offline) symptoms.push(toSymptom(scope, offline))
   if (!failSafe) return symptoms
@@ -81,6 +85,12 @@ function followToModel(scope: Scope, problem: ConditionProblem, models: string[]
     .map((name) => findRoot(context, toNeighborKey(scope, 'EdgeModel', name), reasons))
     .find((found) => found?.object.kind === 'EdgeModel')
   return toSymptom(scope, problem, root && escalate(root, problem.advice.severity))
+}
+
+/** Whether the offline nodes account for all that send no twins. */
+function isSilentOffline({ status = {} }: Profile, { reason }: Problem): boolean {
+  const { matchedNodes = 0, readyNodes = matchedNodes, twins } = status
+  return reason === 'NodesSilent' && (twins?.silentNodes ?? Infinity) <= matchedNodes - readyNodes
 }
 
 function checkOfflineNodes(profile: Profile): Problem | undefined {

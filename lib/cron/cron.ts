@@ -46,6 +46,18 @@ export function validateCronRule(rule: CronRule): string | undefined {
     nextRunAfter(rule, 0)
     return undefined
   } catch (error) {
-    return `schedule "${rule.schedule}" in time zone "${rule.timeZone}": ${getErrorMessage(error)}`
+    const problem = isTimeZone(rule.timeZone)
+      ? getErrorMessage(error)
+      : 'unknown time zone; expected an IANA name such as Europe/Vienna'
+    return `schedule "${rule.schedule}" in time zone "${rule.timeZone}": ${problem}`
+  }
+}
+
+function isTimeZone(timeZone: string): boolean {
+  try {
+    new Intl.DateTimeFormat('en', { timeZone })
+    return true
+  } catch {
+    return false
   }
 }

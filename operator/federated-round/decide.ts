@@ -31,9 +31,8 @@ import { createEdgeControllers, findSupersededPods } from './edge-controllers/po
 import { placeControllers } from './edge-controllers/placement.ts'
 import type { Placement } from './edge-controllers/placement.ts'
 
-/** Training pods are deleted if the next window is further off. */
+/** Training pods are deleted if the next window or allowance is further off. */
 const LONG_PAUSE_MS = 600_000
-const SIZE_REASONS = ['ModelCompiling', 'TooSlow', 'DataAllowanceTooSmall']
 
 const REJECTED_POD_RETRY_MS = 60_000
 
@@ -113,9 +112,9 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
 function planWaiting(observation: Observation, placed: Placement[], waiting: Waiting): Action[] {
   const { reason, nextStart = 0 } = waiting
   // A plan without a round makes the hub compile the model, and only then are its sizes exact.
-  const compiles = awaitsSizes(observation) && SIZE_REASONS.includes(reason)
+  const compiles = awaitsSizes(observation) && (reason === 'ModelCompiling' || isPauseReason(reason))
   const withdrawal = isPauseReason(reason) ? withdrawFirstRound(observation, placed) : []
-  const freesPods = reason === 'OutsideWindow' && nextStart - observation.now > LONG_PAUSE_MS
+  const freesPods = isPauseReason(reason) && nextStart - observation.now > LONG_PAUSE_MS
   const stopping = new Set(findTrainersToStop(observation))
   // A node that is not Ready can train only with the pod that it has.
   const isFreed = (pod: PodView): boolean => freesPods && findNode(observation, pod.node)?.ready === 'True'

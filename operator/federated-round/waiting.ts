@@ -33,7 +33,11 @@ export function waitOrTimeOut(observed: Observation, shortage: Shortage): Waitin
   const { startDeadlineSeconds } = observed.campaign.spec
   const until = clock.since + (startDeadlineSeconds - clock.waitedSeconds) * 1000
   if (observed.now < until)
-    return { ...waiting, message: `${shortage.message}; waiting until ${formatTimestamp(until)}`, until }
+    return {
+      ...waiting,
+      message: `${shortage.message}; waiting until ${formatTimestamp(until)}, then failing (startDeadlineSeconds)`,
+      until,
+    }
   const message = `timed out after ${startDeadlineSeconds} s (startDeadlineSeconds): ${shortage.message}`
   return { kind: 'ended', outcome: 'Failed', reason: 'StartDeadlineExceeded', message }
 }

@@ -20,6 +20,14 @@ it("formats a table with one column per campaign, including each campaign's tota
   ])
 })
 
+it('keeps short times apart beside a very long one', () => {
+  const stretch = (seconds: number) => {
+    const run = createRunResult('a', [0.5])
+    return { ...run, rounds: run.rounds.map((round) => ({ ...round, seconds })) }
+  }
+  expect(formatResultsTable([45, 90, 136_800].map(stretch))).toMatch(/hours +0\.0125 +0\.0250 +38\.0\n/)
+})
+
 it('prints a message instead of a table if no round completed', () => {
   expect(formatResultsTable([createRunResult('average', [])])).toBe('no rounds completed')
 })

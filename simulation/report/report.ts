@@ -25,7 +25,7 @@ export function formatResultsTable(runs: readonly RunResult[]): string {
   ): string[] => {
     const ends = runs.flatMap((run) => run.rounds.slice(-1))
     const unit = chooseUnit(Math.max(...ends.map(figure)))
-    return last(`${title}, ${unit.name}`, (round) => (figure(round) / unit.size).toFixed(1))
+    return last(`${title}, ${unit.name}`, (round) => formatTotal(figure(round) / unit.size))
   }
   return alignColumns([
     row(metrics.size === 1 ? `${only} after round` : 'after round', ({ name }) => name),
@@ -58,6 +58,10 @@ export function formatResultsTable(runs: readonly RunResult[]): string {
     ),
   ])
 }
+
+/** The largest total of a row decides its unit, so the others may be small fractions of it. */
+const formatTotal = (value: number): string =>
+  value > 0 && value < 1 ? value.toPrecision(3) : value.toFixed(1)
 
 const hasCutOff = ({ rounds }: RunResult): boolean => rounds.at(-1)?.cutOff !== undefined
 

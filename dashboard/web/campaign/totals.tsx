@@ -44,6 +44,8 @@ export function Totals({ page }: { page: CampaignPage }): ReactNode {
   )
 }
 
+const LOCAL_TIME = { weekday: 'short', hour: 'numeric', minute: '2-digit', timeZoneName: 'short' } as const
+
 function Participation({ page }: { page: CampaignPage }): ReactNode {
   const { excluded, nextStart } = page.campaign?.status ?? {}
   return (
@@ -55,7 +57,13 @@ function Participation({ page }: { page: CampaignPage }): ReactNode {
           note={describeCounts(excluded)}
         />
       )}
-      {nextStart && <Stat label="Next round" value={<Age time={nextStart} />} note={nextStart} />}
+      {nextStart && (
+        <Stat
+          label="Next round"
+          value={<Age time={nextStart} />}
+          note={new Date(nextStart).toLocaleString(undefined, LOCAL_TIME)}
+        />
+      )}
     </>
   )
 }

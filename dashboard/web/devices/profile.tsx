@@ -102,7 +102,12 @@ function Datasets({ profile }: { profile: DeviceProfile }): ReactNode {
         rowKey={({ name }) => name}
         empty="No data sets."
         columns={[
-          { title: 'Name', cell: ({ name }) => <Lines>{name}</Lines> },
+          {
+            title: 'Name',
+            cell: ({ name, report }) => (
+              <Lines note={report && `Reports predictions of ${report.model}`}>{name}</Lines>
+            ),
+          },
           {
             title: 'Source',
             cell: ({ sensor, hostPath, files }) => (

@@ -21,9 +21,10 @@ function Twins({ profiles }: Props): ReactNode {
   const all = profiles.flatMap(({ status }) => status?.twins ?? [])
   if (all.length === 0) return null
   const total = (read: (twins: (typeof all)[number]) => number): number => sum(all.map(read))
+  const silent = total(({ silentNodes }) => silentNodes)
   const problems = Object.entries({
     stale: total(({ stale }) => stale),
-    'nodes not reporting': total(({ silentNodes }) => silentNodes),
+    [silent === 1 ? 'node not reporting' : 'nodes not reporting']: silent,
     'updates dropped': total(({ dropped = {} }) => sum(Object.values(dropped))),
   }).filter(([, count]) => count > 0)
   const counts = [['with a prediction', total(({ predicted }) => predicted)] as const, ...problems]

@@ -18,7 +18,7 @@ export const PROFILE_ADVICE: AdviceTable<keyof typeof REASONS.DeviceProfile> = {
     LIST_NODES,
   ),
   SpecWarnings: warning(
-    'A sensor or actuator cannot work as written.',
+    'A sensor, actuator or report cannot work as written.',
     'Correct the fields that the message names.',
     EDIT,
   ),

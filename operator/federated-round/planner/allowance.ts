@@ -42,7 +42,7 @@ export function checkAllowance(observed: Observation, { node, link }: Candidate)
   const used = usage.reduce((sum, entry) => sum + (entry.expiresUnixMs > now ? entry.bytes : 0), 0)
   if (used + bytes <= allowance) return undefined
   const untilMs = findExpiry(usage, now, used + bytes - allowance)
-  const message = `used ${formatSize(used)} of ${formatSize(allowance)} in the last day, and a round needs ${formatSize(bytes)}; available again at ${formatTimestamp(untilMs)}`
+  const message = `used ${formatSize(used)} of ${formatSize(allowance)} in the last day for rounds and rollouts, and a round needs ${formatSize(bytes)}; available again at ${formatTimestamp(untilMs)}`
   return { reason, message, untilMs }
 }
 

@@ -9,6 +9,7 @@ import type { Observation } from '../types.ts'
 import { checkAllowance } from './allowance.ts'
 import { findFacts, listPlannedFields } from './facts.ts'
 import { checkSpeed, type Slowness } from './node-time.ts'
+import { lacksSizes } from './round-cost.ts'
 import { findNextOpening } from './windows.ts'
 
 export interface Exclusion extends Cause {
@@ -64,6 +65,7 @@ function chooseGroup(tooSlow: Exclusion | undefined, slowness: Slowness | undefi
 }
 
 function judge(observed: Observation, node: Candidate): Verdict {
+  if (lacksSizes(observed)) return { node, slowness: undefined, hold: checkCharge(observed, node) }
   const allowance = checkAllowance(observed, node)
   const hold = isPermanent(allowance) ? allowance : (checkCharge(observed, node) ?? allowance)
   return { node, slowness: checkSpeed(observed, node), hold }

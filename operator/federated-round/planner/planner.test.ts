@@ -120,6 +120,13 @@ describe('a slow node', () => {
     expect(result.status.waitingSince).toBeUndefined()
   })
 
+  it.each([{}, NIGHT])('is not judged by guessed sizes, with %j', (fields) => {
+    const options = { links: { a: SLOW_UPLOAD }, participants: { ...RANDOM, ...fields } }
+    const result = plan(options, { planning: { nodes: [] } })
+    expect(result.plan).toMatchObject({ round: undefined, tracksNodes: true })
+    expect(JSON.stringify(result.status)).not.toContain('TooSlow')
+  })
+
   it("is no part of its zone's quorum while it is probed", () => {
     const nodes = ['a', 'b', 'c'].map((name) => aNode(name, { labels: { site: 'north', zone: 'east' } }))
     const spec = { hierarchy: { type: 'Zones', zones: { nodeLabel: 'zone', minUpdates: '100%' } } }
@@ -152,18 +159,15 @@ describe('a slow node', () => {
     expect(plan({ ...options, spec }, { nodes }).asked).toEqual(['b', 'c'])
   })
 
-  it('that the quorum needs blocks the campaign before any pod exists, until exact sizes fit', () => {
-    const fleet = aFleet(
-      { links: { a: SLOW_UPLOAD, b: SLOW_UPLOAD }, participants: RANDOM },
-      { planning: { nodes: [] } },
-    )
+  it('that the quorum needs blocks the campaign before any pod exists, unless the sizes fit', () => {
+    const fleet = aFleet({ links: { a: SLOW_UPLOAD, b: SLOW_UPLOAD }, participants: RANDOM })
     const [first, last] = replay([
       ['2026-01-01T00:00Z', fleet],
       ['2026-01-01T01:00Z', fleet],
     ])
     expect(first).toMatchObject({
       pods: [],
-      plan: { round: undefined },
+      asked: undefined,
       available: { status: 'False', reason: 'TooSlow' },
     })
     expect(last?.failure).toBe('StartDeadlineExceeded')
@@ -337,7 +341,7 @@ describe('a data allowance', () => {
     const { asked, status } = plan({ links: { a: link, b: link }, facts })
     expect(asked).toEqual(['b', 'c'])
     const message =
-      'used 45 MB of 50 MB in the last day, and a round needs 20 MB; available again at 2026-01-01T03:00:00Z'
+      'used 45 MB of 50 MB in the last day for rounds and rollouts, and a round needs 20 MB; available again at 2026-01-01T03:00:00Z'
     expect(status.participants).toEqual([{ node: 'a', reason: 'DataAllowanceUsed', message }])
   })
 
@@ -357,6 +361,11 @@ describe('a data allowance', () => {
       available: { reason: 'DataAllowanceUsed' },
     })
     expect([started?.asked, started?.status.nextStart]).toEqual([['b', 'c'], undefined])
+  })
+
+  it('frees the pods while the campaign waits for it', () => {
+    const options = { links: { a: link, b: link }, facts: [used('a', [50, 9]), used('b', [50, 9])], done: 1 }
+    expect(plan(options, { pods: [aPod('a')] }).actions.map(({ kind }) => kind)).toEqual(['deletePod'])
   })
 
   it('that never holds a round lets the start deadline run', () => {
@@ -510,7 +519,7 @@ describe('windows', () => {
   it.each([
     [
       { ...utc('0 1 * * *', 60), timeZone: 'Asia/Soul' },
-      'windows[0]: schedule "0 1 * * *" in time zone "Asia/Soul"',
+      'windows[0]: schedule "0 1 * * *" in time zone "Asia/Soul": unknown time zone; expected an IANA name such as Europe/Vienna; waiting until 2026-01-01T01:00:10Z, then failing (startDeadlineSeconds)',
     ],
     [utc('0 1 30 2 *', 60), 'windows[0]: schedule "0 1 30 2 *" never fires'],
   ])('that cannot open, such as %j, are reported', (window, message) => {

@@ -32,9 +32,16 @@ export function perLink<Result>(
   return (observed, link) => bind(observed)(link)
 }
 
+/** Whether the sizes of the first round are still a guess, which must not be held against a node. */
+export function lacksSizes({ campaign, planning, hub }: Observation): boolean {
+  return isTrainingSpec(campaign.spec) && !planning?.sizes && !(hub.kind === 'known' && hub.state.current)
+}
+
 /** Whether the first round must wait for the hub to compile the model, because its size decides who is asked. */
-export function awaitsSizes({ campaign: { spec }, profiles, planning, hub }: Observation): boolean {
-  if (planning?.sizes || hub.kind !== 'known' || hub.state.current || !isTrainingSpec(spec)) return false
+export function awaitsSizes(observed: Observation): boolean {
+  if (observed.hub.kind !== 'known' || !lacksSizes(observed)) return false
+  const { profiles, campaign } = observed
+  const { spec } = campaign
   return profiles.some(({ spec: { link } }) => link && (spec.participants.selection ?? link.bytesPerDay))
 }
 

@@ -21,7 +21,7 @@ describe('FederatedRound conditions', () => {
       reason: 'NotEnoughNodes',
     })
     expect(conditionIn(status, 'Progressing')?.message).toBe(
-      '1 of 1 matching nodes can train, a round needs 2; waiting until 2026-01-01T01:00:10Z',
+      '1 of 1 matching nodes can train, a round needs 2; waiting until 2026-01-01T01:00:10Z, then failing (startDeadlineSeconds)',
     )
   })
 
