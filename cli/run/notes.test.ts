@@ -10,7 +10,7 @@ it.each([
 
 it('quotes a folder with spaces in the commands for a cluster', () => {
   const text = formatClusterCommands({
-    ...{ path: 'my job', manifests: 'my job/manifests', downloads: new Map() },
+    ...{ path: 'my job', manifests: 'my job/manifests', downloads: new Map(), profiles: [] },
     models: [
       { metadata: { namespace: 'default' }, spec: { source: { storageUri: 'configmap://m/m.onnx' } } },
     ],
@@ -33,9 +33,21 @@ it('creates a shared ConfigMap once, and applies no Node', () => {
     downloads: new Map(),
     models,
     rounds: [],
+    profiles: [],
     hasNodeManifests: true,
   }
   expect(formatClusterCommands(folder as never)).toContain(
     '; kubectl create configmap m --from-file=a=j/a --from-file=b=j/b; remove the Node manifests; kubectl apply',
   )
+})
+
+it('does not advise to apply campaigns before their sensors have readings', () => {
+  const folder = {
+    path: 'j',
+    manifests: 'j',
+    models: [],
+    rounds: [],
+    profiles: [{ spec: { sensors: [{}] } }],
+  }
+  expect(formatClusterCommands(folder as never)).toContain('the campaigns only once the nodes have readings')
 })

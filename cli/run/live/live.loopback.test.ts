@@ -117,6 +117,7 @@ it('collects, trains, drives actuators, serves twins, loses a node, and ends its
     '\nforecast waits for 32 samples on each node (--min-samples); a: 30 samples\n',
   )
   expect(run.output).not.toContain('Training')
+  expect(run.output).toMatch(/tributary node stop a --pid \d+;/)
   expect(await requestTwins(url, caFile, 'wrong')).toMatchObject({ reason: 'Unauthenticated' })
 
   const client = await connectAsync(broker, { reconnectPeriod: 0 })

@@ -127,6 +127,8 @@ function describeEndpoints(
   { folder, plan, broker, twins, root }: Context,
 ): string[] {
   const node = formatCommand([plan.collectors[0]?.node ?? folder.nodes[0]?.metadata.name ?? ''])
+  // Another run may have a node of this name.
+  const target = `${node} --pid ${process.pid}`
   const role = plan.connect === 'none' ? ', in place of every broker in the manifests' : ''
   return [
     `MQTT 3.1.1 broker: ${broker.url}${role}`,
@@ -134,7 +136,7 @@ function describeEndpoints(
     `  CA file: ${twins.caFile}`,
     `  token file: ${twins.tokenFile}`,
     `Logs of the nodes, until the run ends: ${join(root, 'devices', '*', 'pods', '*', 'log')}`,
-    `To lose a node and bring it back: tributary node stop ${node}; tributary node start ${node}`,
+    `To lose a node and bring it back: tributary node stop ${target}; tributary node start ${target}`,
   ]
 }
 

@@ -6,19 +6,44 @@ import type { Caches } from '#operator/runtime/caches.ts'
 const TYPES = new Set(['Collecting', 'Reporting'])
 /** Every run starts with these, and a campaign that waits for readings says so. */
 const EXPECTED = new Set(['NoReadings', 'NoPredictions'])
+/** These are normal while collectors connect and agents load a model, so they are printed only if they last. */
+const TRANSIENT = new Set(['NodesSilent', 'AgentUnreachable'])
+const TRANSIENT_MS = 30_000
 
 /** Returns a function that unsubscribes. */
 export function showProfileProblems(profiles: Caches['profiles'], print: (line: string) => void): () => void {
   // Messages contain counts, so only a new reason is printed.
   const shown = new Map<string, string>()
-  return profiles.subscribe(({ object: { metadata, status } }) => {
+  const pending = new Map<string, { reason: string; line: string; timer: NodeJS.Timeout }>()
+  const release = (key: string): void => {
+    const problem = pending.get(key)
+    if (!problem) return
+    shown.set(key, problem.reason)
+    print(problem.line)
+  }
+  const hold = (key: string, reason: string, line: string): void => {
+    const timer =
+      pending.get(key)?.timer ?? setTimeout(release, TRANSIENT.has(reason) ? TRANSIENT_MS : 0, key)
+    pending.set(key, { reason, line, timer })
+  }
+  const unsubscribe = profiles.subscribe(({ object: { metadata, status } }) => {
     for (const { type, status: holds, reason, message } of status?.conditions ?? []) {
       const key = `${toKey(metadata)} ${type}`
       const subject = `DeviceProfile "${metadata.name}": ${type}`
+      if (pending.get(key)?.reason !== reason) {
+        clearTimeout(pending.get(key)?.timer)
+        pending.delete(key)
+      }
       if (holds === 'True' && shown.delete(key)) print(`${subject} again`)
-      if (!TYPES.has(type) || holds !== 'False' || EXPECTED.has(reason) || shown.get(key) === reason) continue
-      shown.set(key, reason)
-      print(sanitize(`warning: ${subject}: ${reason}: ${message}`))
+      if (isProblem(type, holds, reason) && shown.get(key) !== reason)
+        hold(key, reason, sanitize(`warning: ${subject}: ${reason}: ${message}`))
     }
   })
+  return () => {
+    unsubscribe()
+    for (const { timer } of pending.values()) clearTimeout(timer)
+  }
 }
+
+const isProblem = (type: string, holds: string, reason: string): boolean =>
+  TYPES.has(type) && holds === 'False' && !EXPECTED.has(reason)
