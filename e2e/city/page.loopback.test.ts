@@ -149,6 +149,9 @@ it('marks everything as stale while the hub or the application is away, and reco
   await api.close()
   await expect.poll(readNotice).toContain('cannot read the twins API')
   expect(await countRoads('stale')).toBe(80)
+  expect(await readCard(page, 'Signals')).toMatch(/^Signals Signals whose plan is unknown.*: \d+\.$/)
+  expect(await page.locator('#map-markers .relief').count()).toBe(0)
+  expect(await readCard(page, 'Leave in ten minutes')).not.toContain('the usual route')
   await startApi()
   await expect.poll(() => readCard(page, 'Incidents')).toBe('Incidents No blocked lane is detected.')
 

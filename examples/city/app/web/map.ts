@@ -57,7 +57,7 @@ export class MapDrawing {
     const emergencies = incidents.map((incident) => this.#drawRoute('route emergency', incident.route))
     show('map-routes', this.#drawRoute('route', route), ...emergencies)
     const station = this.#at(this.#map.station)
-    const relieved = roads.filter(({ plan }) => plan === 'relief')
+    const relieved = roads.filter(({ plan, state }) => plan === 'relief' && state !== 'stale')
     show(
       'map-markers',
       drawMarker('station', { x: station.x, y: station.y + CURB }),

@@ -53,12 +53,14 @@ function describeTrip({ route, usualRoute }: View): Child[] {
   if (route.segments.length === 0) return ['Choose two different junctions.']
   const saved = Math.round(usualRoute.seconds - route.seconds)
   const comparison = saved > 0 ? `${formatDuration(saved)} faster than` : 'as fast as'
+  // A road without a forecast looks free, so it would be credited with a saving that nobody has predicted.
+  const text = route.withoutForecast.length > 0 ? ' at best' : ` expected, ${comparison} the usual route`
   return [
     html(
       'p',
       {},
       html('span', { class: 'duration' }, formatDuration(route.seconds)),
-      html('span', { class: 'muted' }, ` expected, ${comparison} the usual route`),
+      html('span', { class: 'muted' }, text),
     ),
     html('p', {}, formatRoute(route)),
     ...listCaveats(route),
@@ -100,12 +102,20 @@ function showIncidents({ incidents, districts }: View): void {
 }
 
 function describeSignals(roads: readonly RoadView[]): Child[] {
-  const relieved = roads.filter(({ plan, desiredPlan }) => [plan, desiredPlan].includes('relief'))
-  if (relieved.length === 0) return ['No signal is on the relief plan.']
+  const stale = roads.filter(({ state, plan }) => state === 'stale' && plan !== undefined).length
+  const unknown =
+    stale > 0
+      ? [paragraph('caveat', `Signals whose plan is unknown, because their roads are stale: ${stale}.`)]
+      : []
+  const relieved = roads.filter(
+    ({ state, plan, desiredPlan }) => state !== 'stale' && [plan, desiredPlan].includes('relief'),
+  )
+  if (relieved.length === 0) return stale > 0 ? unknown : ['No signal is on the relief plan.']
   const badges = relieved.map((road) => badge('', `${road.name}${qualifyPlan(road)}`))
   return [
     paragraph('muted', 'On the relief plan, because a jam is forecast:'),
     paragraph('badges', ...badges),
+    ...unknown,
   ]
 }
 
