@@ -106,7 +106,9 @@ interface Known {
 
 function addProgress(summary: Summary, progress: Progress, known: Known): CampaignRecordSpec {
   const { previous, status } = known
-  const all = mergeRounds(status.history ?? [], previous?.rounds ?? [], progress.rounds)
+  // A record's rounds have no such field, so the API server would prune it.
+  const history = (status.history ?? []).map(({ cutOff: _cutOff, ...round }) => round)
+  const all = mergeRounds(history, previous?.rounds ?? [], progress.rounds)
   const best = chooseBest(all, summary, progress, status)
   const baseline = all.findLast((round) => round.baseline)?.baseline ?? status.evaluation?.baseline
   const updated = {

@@ -35,6 +35,13 @@ const RoundSummary = z.object({
     .optional()
     .describe("Mean of the nodes' loss while training, weighted by samples."),
   late: Late,
+  cutOff: z
+    .int()
+    .min(1)
+    .optional()
+    .describe(
+      'Nodes that were asked, but still working when the round had enough updates. Omitted if there are none.',
+    ),
   completedAt: z.iso.datetime().describe('Time the round completed.'),
 })
 

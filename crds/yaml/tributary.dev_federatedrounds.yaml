@@ -2897,6 +2897,11 @@ spec:
                         required:
                           - counted
                           - dropped
+                      cutOff:
+                        description: Nodes that were asked, but still working when the round had enough updates. Omitted if there are
+                          none.
+                        type: integer
+                        minimum: 1
                       completedAt:
                         type: string
                         format: date-time

@@ -76,6 +76,17 @@ describe('a random draw', () => {
     expect([round?.participants.length, round?.enoughUpdates]).toEqual([count, perRound])
   })
 
+  it('counts the nodes that were cut off in the history and the event', () => {
+    const current = aRoundState({ phase: Phase.DONE, received: 2, wanted: 2, cutOff: 1 })
+    const { status } = plan(
+      { participants: { perRound: 2, overProvision: 1.5 } },
+      { hub: aHubState({ current }) },
+    )
+    expect(status.history?.[0]?.cutOff).toBe(1)
+    const event = deriveEvents(undefined, status).find(({ reason }) => reason === 'RoundDone')
+    expect(event?.note).toContain('merged 2 of 2 updates, and cut off 1 more')
+  })
+
   it('does not call a node late that was cut off', () => {
     const current = aRoundState({ phase: Phase.EVALUATING, participants: ['a', 'b'], enoughUpdates: 2 })
     const hub = aHubState({ current, participants: [aParticipant('a', { cutOff: true }), aParticipant('b')] })
@@ -244,16 +255,24 @@ describe('a slow node', () => {
   })
 
   it.each([
-    ['as long as the others', [600, 600], 'Full', {}, 12],
-    ['its last good time', [40, 600, 600], 'Full', {}, 40],
-    ['time for the deltas that it lacks', [600, 600], 'Int4', {}, 75],
-    ['time for them on its link', [600, 600], 'Int4', { a: { bandwidth: '100k' } }, 55],
-  ])('that is probed gets %s', (_, seconds, type, links, waitSeconds) => {
+    { what: 'as long as the others', waitSeconds: 12 },
+    { what: 'its last good time', seconds: [40, 600, 600], waitSeconds: 40 },
+    { what: 'time for the deltas that it lacks', type: 'Int4', waitSeconds: 75 },
+    { what: 'time for them on its link', type: 'Int4', links: { a: { bandwidth: '100k' } }, waitSeconds: 55 },
+  ])('that is probed gets $what', ({ seconds = [600, 600], type = 'Full', links = {}, waitSeconds }) => {
     const slow = someFacts('a', { seconds, askedRound: 30, updateRound: 27 })
     const facts = [slow, measured('b', [7]), measured('c', [11.5])]
     const spec = { transfer: { upload: { codec: { type: 'Int4' } }, download: { type } } }
     const { round } = plan({ facts, links, spec, participants: RANDOM, done: 39 }).plan ?? {}
     expect(round).toMatchObject({ participants: ['a', 'b', 'c'], probing: { nodes: ['a'], waitSeconds } })
+  })
+
+  it('whose late update is accepted counts while the retry backs off', () => {
+    const facts = ['a', 'b', 'c'].map((node) => measured(node, [600], 1))
+    const current = aRoundState({ round: 1, phase: Phase.SHORT, closedUnixMs: T0 + HOUR })
+    const participants = ['a', 'b'].map((node) => aParticipant(node, { round: 1, updateAccepted: true }))
+    const { available } = plan({ facts, participants: RANDOM }, { hub: aHubState({ current, participants }) })
+    expect(available?.status).toBe('True')
   })
 
   it('is probed in a retry, because the others may be failing', () => {
@@ -476,6 +495,13 @@ describe('windows', () => {
     expect([last?.asked?.length, late?.status.nextStart]).toEqual([3, '2026-01-02T00:00:00Z'])
     const warning = /outlast a window of (\d+) s/.exec(last?.available?.message ?? '')
     expect(warning?.[1]).toBe(deadlineSeconds > 21_600 ? '21600' : undefined)
+  })
+
+  it('hide nodes that are switched off, but not that too few nodes match', () => {
+    const getReason = (nodes: Observation['nodes']) =>
+      plan({ participants: NIGHT }, { nodes }).available?.reason
+    expect(getReason([aNode('a'), aNode('b', { ready: 'Unknown' })])).toBe('OutsideWindow')
+    expect(getReason([aNode('a')])).toBe('NotEnoughNodes')
   })
 
   it('leave time for a survey', () => {

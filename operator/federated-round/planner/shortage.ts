@@ -46,12 +46,16 @@ export function countNodes(observed: Observation, kept: readonly string[] = []):
 export function findShortage(observed: Observation, kept: readonly string[]): Shortage | undefined {
   const { shortage, message } = countNodes(observed, kept)
   const opening = findNextOpening(observed)
-  // Nodes may be switched off until the window opens, but their links will be no better.
-  if (opening === undefined || shortage?.reason === 'TooSlow' || shortage?.reason === 'DataAllowanceTooSmall')
-    return shortage
+  if (opening === undefined || (shortage && outlastsWait(observed, shortage))) return shortage
   const nextStart = shortage?.nextStart ?? opening
   const wait = `outside spec.participants.windows; the next round starts at ${formatTimestamp(nextStart)}`
   return { reason: 'OutsideWindow', message: `${wait}; ${message}`, nextStart }
+}
+
+/** Nodes may be switched off until the window opens, but they will be no more, and their links no better. */
+function outlastsWait(observed: Observation, { reason }: Shortage): boolean {
+  if (reason === 'TooSlow' || reason === 'DataAllowanceTooSmall') return true
+  return getPool(observed).length < observed.campaign.spec.completion.minUpdates
 }
 
 function explain(observed: Observation, excluded: Excluded[], missing: number, message: string): Shortage {

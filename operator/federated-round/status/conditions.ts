@@ -14,6 +14,7 @@ import { buildControllerConditions } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
 import { findProfileError } from '../participants/profile-errors.ts'
 import { countNodes } from '../planner/shortage.ts'
+import { listCarriedNodes } from '../progress.ts'
 import { assessNodes } from '../planner/exclusions.ts'
 import { listPlannedFields } from '../planner/facts.ts'
 
@@ -199,8 +200,9 @@ function evaluateParticipants(observed: Observation, situation: Situation): Cond
 /** A round uses up charge and allowance, and finds nodes slow. That is no shortage until another round is due. */
 function listWorkingNodes(observed: Observation, situation: Situation): string[] {
   const { hub } = observed
-  if (hub.kind !== 'known' || situation.kind === 'suspended' || situation.kind === 'backingOff') return []
+  if (hub.kind !== 'known' || situation.kind === 'suspended') return []
   const { excluded } = assessNodes(observed)
+  if (situation.kind === 'backingOff') return listCarriedNodes(observed).filter((node) => excluded.has(node))
   const { participants = [], probing } = hub.state.current ?? {}
   const probes = new Set(probing?.nodes)
   return participants.filter((node) => excluded.has(node) && !probes.has(node))

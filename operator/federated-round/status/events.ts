@@ -101,11 +101,11 @@ function roundDoneEvents(
 }
 
 function describeRound(
-  { round, updates, wanted }: Record<'round' | 'updates' | 'wanted', number>,
+  { round, updates, wanted, cutOff }: NonNullable<FederatedRoundStatus['history']>[number],
   task: string | undefined,
 ): string {
   return task === undefined
-    ? `round ${round}: merged ${updates} of ${wanted} updates`
+    ? `round ${round}: merged ${updates} of ${wanted} updates${cutOff ? `, and cut off ${cutOff} more` : ''}`
     : `received the results of ${updates} of ${wanted} nodes`
 }
 

@@ -253,6 +253,7 @@ function buildHistory(
         Number.isFinite(round.trainingLoss) &&
         toStatusMetrics({ trainingLoss: round.trainingLoss })),
       ...buildLateStatus(round),
+      ...(round.cutOff ? { cutOff: round.cutOff } : {}),
       completedAt: formatTimestamp(round.closedUnixMs),
     }))
 }

@@ -2595,6 +2595,10 @@ spec:
                         required:
                           - counted
                           - dropped
+                      cutOff:
+                        description: Nodes that were asked, but still working when the round had enough updates. Omitted if there are none.
+                        type: integer
+                        minimum: 1
                       completedAt:
                         type: string
                         format: date-time
