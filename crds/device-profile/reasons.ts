@@ -42,7 +42,8 @@ export const PROFILE_REASONS = {
   },
   MessagesRefused: {
     conditions: ['Collecting', 'Reporting'],
-    meaning: 'Messages cannot be parsed as readings. The message names the sensor and the cause.',
+    meaning:
+      'Messages cannot be parsed as readings, or readings are too old or too large for a prediction. The message names the sensor and the cause.',
   },
   ReadingsDropped: {
     conditions: ['Collecting'],

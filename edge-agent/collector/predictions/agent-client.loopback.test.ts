@@ -83,6 +83,14 @@ it.each([
     },
   },
   {
+    what: "a value is a sensor's error code",
+    asked: makeRequest('plain', [1, -3.5e38, 3]),
+    want: {
+      reason: 'MessagesRefused',
+      message: expect.stringMatching(/^a reading of b is beyond .* minimum and maximum/) as string,
+    },
+  },
+  {
     what: 'the model has different columns',
     asked: { ...makeRequest('plain'), columns: ['a', 'b', 'd'] },
     want: {

@@ -9,6 +9,7 @@ import type { RequestTensor } from '../../server/http/inference-request.ts'
 import type { ProblemReason, Problem } from '../problems.ts'
 import { AgentAccessError, AgentConnection, type AgentProtection } from './agent-connection.ts'
 import type { Prediction } from './prediction.ts'
+import { explainRejection } from './rejection.ts'
 import type { ModelUse } from './settings.ts'
 import type { SampleRow } from './sample-buffer.ts'
 import { summarize } from './summary.ts'
@@ -162,7 +163,8 @@ export class AgentClient {
     if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${request.model}`)
     if (!REJECTIONS.has(response.statusCode))
       throw this.#unreachable(`responded with status ${response.statusCode}`)
-    throw new PredictionError('ModelMismatch', describeRejection(request))
+    const { reason, message } = explainRejection(request)
+    throw new PredictionError(reason, message)
   }
 
   #toPredictionError(error: unknown): PredictionError {
@@ -210,15 +212,6 @@ export function toInputTensors(columns: readonly string[], sample: readonly Samp
     const data = sample.map(({ values }) => values[column])
     return { name, shape: [data.length], datatype: 'FP64', data }
   })
-}
-
-function describeRejection({ model, columns, sample }: PredictionRequest): string {
-  if (sample[0]?.jpeg) return `${model} rejects a frame: it is not a valid JPEG, or has too many pixels`
-  const missing = columns.find((_, column) => sample.some(({ values }) => values[column] === null))
-  if (missing === undefined)
-    return `${model} does not accept the sensor's data: compare the sensor's properties with the inputs of the EdgeModel`
-  const remedies = 'give the property a default, or configure missing values in the EdgeModel'
-  return `${model} requires ${missing}, which is missing from a row: ${remedies}`
 }
 
 function assertClassifies(model: string, { version, parameters }: Classes): void {
