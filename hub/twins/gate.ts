@@ -80,7 +80,8 @@ export class Gate {
     const review = (): Promise<boolean> => this.#review(() => this.#options.access.authorize(user, scope))
     if (await this.#permissions.get(`${key} ${namespace} ${profile ?? ''}`, review)) return
     const what = `deviceprofiles/twins of ${profile ?? 'all profiles'} in namespace ${namespace}`
-    const remedy = `bind the ClusterRole ${TWINS_SERVICE}-reader there`
+    const narrower = profile ? '' : ', or use the route of one profile, .../deviceprofiles/NAME/twins'
+    const remedy = `bind the ClusterRole ${TWINS_SERVICE}-reader there${narrower}`
     throw new TwinsError('Forbidden', `${user.username} may not get ${what}; ${remedy}`)
   }
 

@@ -34,6 +34,7 @@ describe('a request', () => {
     { path: EVENTS, token: 'other', status: 401, says: 'audience tributary-twins' },
     { path: '/v1/namespaces/farm/deviceprofiles/a/twins', status: 403, says: 'tributary-twins-reader' },
     { path: '/v1/namespaces/city/deviceprofiles/a/twins', status: 404, says: 'spec.datasets[].report' },
+    { path: '/v1/namespaces/farm/twins', status: 403, says: 'deviceprofiles/NAME/twins' },
     { path: '/metrics', status: 404, says: '/openapi.json' },
     { path: TWINS, method: 'DELETE', status: 405, says: 'use GET' },
   ])('gets $status for $path', async ({ path, status, says, ...options }) => {
