@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import type { Observation } from '#operator/federated-round/types.ts'
 import { aCampaign, aNode, aProfile, T0 } from '#operator/testing/builders.ts'
+import { aFleet } from '#operator/testing/planning.ts'
 import { summarize } from '../testing/diagnosis.ts'
 import { at, campaign, condition, fleet, reconciled } from '../testing/objects.ts'
 import { diagnose } from './diagnose.ts'
@@ -20,7 +21,7 @@ function behind(link: object, participants: object = {}): Partial<Observation> {
     campaign: aCampaign({ participants: { profiles: ['gateway'], ...participants } }),
     profiles: [{ ...profile, spec: { ...profile.spec, link } }],
     model: { ...MODEL, agents: [] },
-    planning: { nodes: [] },
+    planning: aFleet().planning,
   }
 }
 
