@@ -46,8 +46,7 @@ export async function measureModel(
 function getCompileSettings(model: EdgeModelSpec, spec: FederatedRoundSpec): CompileSettings {
   const evaluationOnly = !isTrainingSpec(spec)
   const trainer = getContainerTrainer(spec)
-  if (trainer)
-    return { configuration: '', evaluationOnly, trainer: { runningState: trainer.runningState ?? [] } }
+  if (trainer) return { configuration: '', evaluationOnly, trainer: { runningState: trainer.runningState } }
   // Class weights come from a survey, and add a few bytes.
   const { classWeights: _surveyed, ...configuration } = buildTrainingConfig(
     spec,

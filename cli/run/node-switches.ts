@@ -17,11 +17,13 @@ export function followNodeSwitches(
   announceRun(root, { folder: resolve(folder.path), nodes })
   const stopping = new AbortController()
   const follow = async (): Promise<void> => {
-    for (const { signal } = stopping; !signal.aborted; await sleepUnlessAborted(POLL_MS, signal))
+    while (!stopping.signal.aborted) {
       for (const node of nodes.filter((each) => isSwitchedOff(root, each) !== power.isOff(each))) {
         await (power.isOff(node) ? power.switchOn(node) : power.switchOff(node))
         print(sanitize(`node ${node} is ${power.isOff(node) ? 'stopped' : 'running again'}`))
       }
+      await sleepUnlessAborted(POLL_MS, stopping.signal)
+    }
   }
   const done = follow()
   return {

@@ -30,7 +30,7 @@ it.each(['congestion', 'incidents'])('%s.onnx is trainable and fits its EdgeMode
     digest: toDigest(bytes),
   })
   const model = readModel(bytes)
-  expect(model.inputs[0]?.shape?.slice(1)).toEqual([input?.columns?.length, input?.window?.rows])
+  expect(model.inputs[0]?.shape.slice(1)).toEqual([input?.columns?.length, input?.window?.rows])
   await assertTrainable(model)
 })
 

@@ -71,7 +71,7 @@ it("shows a publish error in the campaign's state until publishing succeeds", as
     ...{ identities: new Authenticator(reviewTestToken, clock), operatorUsername: OPERATOR, instance: 'a' },
     ...{ collectors: new Collectors(), changes: new ChangeNotifier(), logger: pino({ level: 'silent' }) },
     metrics: hubMetrics(new Registry(), () => new Map()),
-    twins: {} as Twins,
+    twins: {} as Partial<Twins> as Twins,
     ledger: { nodes: new Map() },
   })
   const message = async (): Promise<string | undefined> =>

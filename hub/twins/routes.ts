@@ -40,7 +40,7 @@ export function findTarget(url: string): Target {
   return { kind: 'unknown', parameters: {}, query }
 }
 
-/** A target may be absolute (RFC 9112, section 3.2.2), and may encode unreserved characters (RFC 9110, section 4.2.3). */
+/** A target may be absolute (RFC 9112), and may encode unreserved characters (RFC 9110, section 4.2.3). */
 function normalizePath(path: string): string {
   return path.replace(/^https?:\/\/[^/]*/i, '').replaceAll(/%[0-7][\da-f]/gi, (encoded) => {
     const character = decodeURIComponent(encoded)

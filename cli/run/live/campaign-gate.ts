@@ -93,7 +93,7 @@ export async function waitForReadings(
   const deadlineMs = clock.monotonic() + startDeadlineSeconds * 1000
   let quorumMs = Infinity
   let printed = { text: '', atMs: -Infinity }
-  for (; !signal.aborted; await sleepUnlessAborted(POLL_MS, signal, clock)) {
+  while (!signal.aborted) {
     for (const each of readings.values()) await each.update()
     const lacking = [...readings].filter(([, { isEnough }]) => !isEnough)
     if (lacking.length === 0) return
@@ -106,9 +106,11 @@ export async function waitForReadings(
       print(`starts, because ${cause}; ${text}`)
       return
     }
-    if (text === printed.text || nowMs - printed.atMs < PRINT_MS) continue
-    printed = { text, atMs: nowMs }
-    print(`waits for ${minSamples} samples on each node (--min-samples); ${text}`)
+    if (text !== printed.text && nowMs - printed.atMs >= PRINT_MS) {
+      printed = { text, atMs: nowMs }
+      print(`waits for ${minSamples} samples on each node (--min-samples); ${text}`)
+    }
+    await sleepUnlessAborted(POLL_MS, signal, clock)
   }
 }
 

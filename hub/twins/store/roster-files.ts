@@ -55,18 +55,23 @@ export class RosterFiles {
   saveSoon(uid: string): void {
     if (this.#isStopped) return
     this.#unsaved.add(uid)
-    this.#timer ??= setTimeout(() => void this.flush(), SAVE_DELAY_MS)
+    this.#timer ??= setTimeout(() => this.#queueSaves(), SAVE_DELAY_MS)
   }
 
   /** Never rejects: twins are served even if the disk is full. */
   flush(): Promise<void> {
+    this.#queueSaves()
+    return this.#saving
+  }
+
+  #queueSaves(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
     const uids = [...this.#unsaved]
     this.#unsaved.clear()
-    return (this.#saving = this.#saving.then(async () => {
+    this.#saving = this.#saving.then(async () => {
       for (const uid of uids) await this.#save(uid)
-    }))
+    })
   }
 
   async stop(): Promise<void> {

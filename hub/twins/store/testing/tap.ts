@@ -25,8 +25,14 @@ export async function startTap(
   let isSilent = false
   const forward = (from: TLSSocket, to: TLSSocket): void => {
     sockets.push(from)
-    from.on('data', (chunk: Buffer) => void (isSilent || to.write(chunk)))
-    from.on('error', () => undefined).on('close', () => void (isSilent || to.destroy()))
+    from.on('data', (chunk: Buffer) => {
+      if (!isSilent) to.write(chunk)
+    })
+    from
+      .on('error', () => undefined)
+      .on('close', () => {
+        if (!isSilent) to.destroy()
+      })
   }
   const ALPNProtocols = ['h2']
   const server = createServer({ key, cert: certificate, ALPNProtocols }, (client) => {
