@@ -103,6 +103,16 @@ export const PERFORMANCE: Page = {
         'The traffic example’s model predicts from each device’s last ten messages. Broker, collector and ' +
         'agent are separate processes and need idle cores.',
     },
+    twins: {
+      text:
+        'The twin store and the API in one process, with readers over TLS on loopback. Token and access reviews are ' +
+        'answered in the process. Each reader gets every change, so beyond one core readers fall behind and skip states.',
+    },
+    'city-page': {
+      text:
+        'Four nodes run on one machine, with Chromium and the embedded broker. One road alternates between free and jammed ' +
+        'while the others report as usual.',
+    },
     city: {
       text:
         'The [city example](../../examples/city/README.md), with its own routing and alert code. `tributary run` trains on ' +
