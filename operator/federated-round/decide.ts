@@ -13,6 +13,7 @@ import { findRetainedPods } from './training-pod/retained-logs.ts'
 import { findHungPods, findTrainersToStop, getHungAttempt } from './training-pod/stopped-trainers.ts'
 import { isHubTooOld } from './trainer-plan.ts'
 import { buildCampaignPlan, rebuildRoundPlan } from './plan.ts'
+import { listStillTraining } from './next-round.ts'
 import { needsNewRanking } from './progress.ts'
 import { awaitsSizes } from './planner/round-cost.ts'
 import { findNode, getPoolByName, getPool, isOutdated } from './participants/pool.ts'
@@ -116,8 +117,13 @@ function planWaiting(observation: Observation, placed: Placement[], waiting: Wai
   const withdrawal = isPauseReason(reason) ? withdrawFirstRound(observation, placed) : []
   const freesPods = isPauseReason(reason) && nextStart - observation.now > LONG_PAUSE_MS
   const stopping = new Set(findTrainersToStop(observation))
+  // A straggler has already spent the bytes, and its update counts in the next round.
+  const stragglers = new Set(
+    freesPods && reason === 'DataAllowanceUsed' ? listStillTraining(observation) : [],
+  )
   // A node that is not Ready can train only with the pod that it has.
-  const isFreed = (pod: PodView): boolean => freesPods && findNode(observation, pod.node)?.ready === 'True'
+  const isFreed = (pod: PodView): boolean =>
+    freesPods && !stragglers.has(pod.node) && findNode(observation, pod.node)?.ready === 'True'
   return [
     ...(compiles ? [applyPlanWithoutRound(observation, placed)] : withdrawal),
     ...deletePods(observation.pods, (pod) => stopping.has(pod) || isFreed(pod)),

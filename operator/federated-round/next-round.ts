@@ -44,7 +44,7 @@ export function planNextRound(observed: Observation): RoundPlan {
 }
 
 /** A node that has begun may finish although its own download has used up its allowance. */
-function listStillTraining(observed: Observation): string[] {
+export function listStillTraining(observed: Observation): string[] {
   const { excluded } = assessNodes(observed)
   return listTrainingNodes(getUsableNodes(observed), getParticipantStates(observed)).filter((node) =>
     [undefined, 'DataAllowanceUsed'].includes(excluded.get(node)?.reason),

@@ -21,15 +21,19 @@ export function getRequeueDelay(
   const deadlines = [
     ...(retainUntil === undefined ? [] : [retainUntil - observation.now]),
     ...(active === undefined ? [] : [observation.campaign.createdAt + active * 1000 - observation.now]),
-    ...listDelays(situation, observation.now),
+    ...listDelays(situation, observation),
   ]
   return deadlines.length === 0 ? undefined : Math.max(100, Math.min(...deadlines))
 }
 
-function listDelays(situation: Situation, now: number): number[] {
+function listDelays(situation: Situation, { now, campaign }: Observation): number[] {
   if (situation.kind === 'suspended') return []
   if (situation.kind === 'backingOff') return [situation.until - now, REQUEUE_MS]
   if (situation.kind !== 'waiting') return [REQUEUE_MS]
   if (situation.reason === 'ModelCompiling') return [COMPILING_REQUEUE_MS]
-  return [situation.until - now, situation.nextStart === undefined ? REQUEUE_MS : SCHEDULED_REQUEUE_MS]
+  // A change of charge raises no event, and may give a quorum before the allowance does.
+  const watchesCharge =
+    campaign.spec.participants.minCharge !== undefined && situation.reason !== 'OutsideWindow'
+  const isScheduled = situation.nextStart !== undefined && !watchesCharge
+  return [situation.until - now, isScheduled ? SCHEDULED_REQUEUE_MS : REQUEUE_MS]
 }

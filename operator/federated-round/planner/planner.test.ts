@@ -387,6 +387,24 @@ describe('a data allowance', () => {
     expect(plan(options, { pods: [aPod('a')] }).actions.map(({ kind }) => kind)).toEqual(['deletePod'])
   })
 
+  it('keeps the pod of a straggler while the campaign waits for it', () => {
+    const options = { links: { a: link, b: link }, facts: [used('a', [50, 9]), used('b', [50, 9])], done: 1 }
+    const hub = aHubState({
+      current: aRoundState({ phase: Phase.DONE }),
+      participants: [aParticipant('a', { trainsFrom: 1 })],
+    })
+    const { actions, available } = plan(options, { hub, pods: [aPod('a')] })
+    expect([available?.reason, actions]).toEqual(['DataAllowanceUsed', []])
+  })
+
+  it.each([
+    [{}, 600_000],
+    [{ minCharge: '40%' }, 15_000],
+  ])('is awaited with %j in steps of %d ms', (participants, delay) => {
+    const facts = [used('a', [50, 9]), used('b', [50, 9])]
+    expect(plan({ links: { a: link, b: link }, facts, participants }).requeueAfterMs).toBe(delay)
+  })
+
   it('that never holds a round lets the start deadline run', () => {
     const small = { ...link, bytesPerDay: '10M' }
     const fleet = aFleet({ links: { a: small, b: small } })
