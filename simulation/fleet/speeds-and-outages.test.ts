@@ -7,11 +7,22 @@ import {
   type OutageSchedule,
 } from './speeds-and-outages.ts'
 import { readFleet, type Fleet } from './fleet.ts'
+import { resolveDeviceLink } from './links.ts'
 
 const draw = (source: string, devices: number) =>
   drawSpeeds(1, new Array<Fleet>(devices).fill(readFleet(source)))
 
 describe('drawSpeeds', () => {
+  it('gives a device 0.05 s a step and 1 MB/s by default', () => {
+    const speed = draw('{}', 1)[0]!
+    expect(speed.secondsPerStep).toBe(0.05)
+    expect(resolveDeviceLink(speed, {}, false)).toEqual({
+      downBytesPerSecond: 1e6,
+      upBytesPerSecond: 1e6,
+      latencySeconds: 0,
+    })
+  })
+
   it('spreads a range evenly on a logarithmic scale', () => {
     const rates = draw('bytesPerSecond: { min: 1k, max: 100k }', 4001).map((speed) => speed.bytesPerSecond!)
     expect(rates.filter((rate) => rate < 1000 || rate > 100_000)).toEqual([])
