@@ -66,7 +66,7 @@ export const Link = z
       'Bandwidth from the node to the hub, in bytes per second. Defaults to bandwidth.',
     ),
     bytesPerDay: Quantity.optional().describe(
-      "Each node's data allowance for the rounds of all campaigns, downloads and uploads together, such as 50M. A node is asked again only when its allowance permits. Unlimited if unset.",
+      "Each node's data allowance for the rounds of all campaigns and for rollouts, downloads and uploads together, such as 50M. A node is asked again only when its allowance permits. Unlimited if unset.",
     ),
   })
   .meta(

@@ -1477,8 +1477,9 @@ spec:
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     bytesPerDay:
-                      description: Each node's data allowance for the rounds of all campaigns, downloads and uploads together, such
-                        as 50M. A node is asked again only when its allowance permits. Unlimited if unset.
+                      description: Each node's data allowance for the rounds of all campaigns and for rollouts, downloads and
+                        uploads together, such as 50M. A node is asked again only when its allowance permits.
+                        Unlimited if unset.
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                   x-kubernetes-validations:
