@@ -16,13 +16,13 @@ const SENSOR_LINKS = ['ZigBee', 'BLE', 'LoRaWAN']
 /** The lowest rate of a transfer, as in federation/wire/transfer/pacer.ts. */
 const MIN_BYTES_PER_SECOND = 1024
 
-/** The first rule explains what the pattern of a quantity only refuses. */
+/** The first rule explains units such as MB, Mbit and Mbps, which the pattern of a quantity only refuses. */
 function byteRules(field: string, unit: string, example: string) {
   const text = `string(self.${field})`
   const options = { fieldPath: `.${field}`, value: text }
   return [
     rule(
-      `!has(self.${field}) || isQuantity(${text})`,
+      `!has(self.${field}) || !${text}.matches('[bBst]$')`,
       `must be ${unit} without a unit, such as ${example}`,
       options,
     ),

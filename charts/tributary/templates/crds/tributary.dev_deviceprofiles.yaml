@@ -1351,7 +1351,7 @@ spec:
                       message: set it in bytes per second, such as 1250k for 10 Mbit/s; only technology WiFi and NBIoT have a default
                       fieldPath: .bandwidth
                       reason: FieldValueRequired
-                    - rule: "!has(self.bandwidth) || isQuantity(string(self.bandwidth))"
+                    - rule: "!has(self.bandwidth) || !string(self.bandwidth).matches('[bBst]$')"
                       message: must be bytes per second without a unit, such as 1250k for 10 Mbit/s
                       messageExpression: "'\"' + string(self.bandwidth) + '\": must be bytes per second without a unit, such as 1250k for 10 Mbit/s'"
                       fieldPath: .bandwidth
@@ -1359,7 +1359,7 @@ spec:
                       message: must be at least 1Ki bytes per second
                       messageExpression: "'\"' + string(self.bandwidth) + '\": must be at least 1Ki bytes per second'"
                       fieldPath: .bandwidth
-                    - rule: "!has(self.uploadBandwidth) || isQuantity(string(self.uploadBandwidth))"
+                    - rule: "!has(self.uploadBandwidth) || !string(self.uploadBandwidth).matches('[bBst]$')"
                       message: must be bytes per second without a unit, such as 250k for 2 Mbit/s
                       messageExpression: "'\"' + string(self.uploadBandwidth) + '\": must be bytes per second without a unit, such as 250k for 2 Mbit/s'"
                       fieldPath: .uploadBandwidth
@@ -1367,7 +1367,7 @@ spec:
                       message: must be at least 1Ki bytes per second
                       messageExpression: "'\"' + string(self.uploadBandwidth) + '\": must be at least 1Ki bytes per second'"
                       fieldPath: .uploadBandwidth
-                    - rule: "!has(self.bytesPerDay) || isQuantity(string(self.bytesPerDay))"
+                    - rule: "!has(self.bytesPerDay) || !string(self.bytesPerDay).matches('[bBst]$')"
                       message: must be bytes without a unit, such as 50M for 50 MB
                       messageExpression: "'\"' + string(self.bytesPerDay) + '\": must be bytes without a unit, such as 50M for 50 MB'"
                       fieldPath: .bytesPerDay
