@@ -241,10 +241,15 @@ it.each<[string, Partial<ValidPlan>, string[]]>([
 })
 
 it('lets other work run while it removes a large profile, and only then admits its successor', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] })
+  onTestFinished(() => void vi.useRealTimers())
   for (const node of ['a', 'b']) {
     const { send } = connect(node)
-    for (const batch of [0, 1, 2, 3])
+    for (const batch of [0, 1, 2, 3]) {
       send(Array.from({ length: 500 }, (_, index) => value(`${batch}-${index}`)))
+      // Otherwise the hub would delay the next credit on a fast machine.
+      vi.advanceTimersByTime(100)
+    }
   }
   const successor = connect('b', { profile: { ...KEY, uid: 'uid-2' } })
   const applied = twins.apply({ ...PLAN, uid: 'uid-2' })
