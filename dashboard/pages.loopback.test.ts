@@ -150,18 +150,21 @@ describe('the campaign page', () => {
     await using tab = await open(LIVE)
     const { page } = tab
     const curve = card(page, 'Learning curve')
-    expect(await readChart(curve)).toContain('accuracy by round. Model: 25 values, from 0.31 to')
+    await expect.poll(() => readChart(curve)).toContain('accuracy by round. Model: 25 values, from 0.31 to')
     await curve.getByText('Show values').click()
-    await page.getByRole('searchbox', { name: 'Search nodes' }).fill('gateway-0004')
+    const search = page.getByRole('searchbox', { name: 'Search nodes' })
+    await search.fill('gateway-0004')
     await expect.poll(() => rows(page, 'Nodes').count()).toBe(10)
     const scrolled = await page.evaluate<number>('scrollY')
+    // If a tile above grows, the browser changes scrollY so that the visible content stays in place.
+    const { y } = (await search.boundingBox())!
     const { manifest, status } = createLiveCampaign(25)
     await fleet.kube.applyStatus(federatedRounds, { ...place(manifest), status })
     await expect.poll(() => readChart(curve)).toContain('Model: 26 values')
     expect(await readText(curve)).toContain('1–10 of 26')
     expect(await readFocus(page)).toBe('Search nodes')
 
-    expect(await page.evaluate<number>('scrollY')).toBe(scrolled)
+    expect((await search.boundingBox())?.y).toBeCloseTo(y, 0)
     expect(scrolled).toBeGreaterThan(0)
   })
 
