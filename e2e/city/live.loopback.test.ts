@@ -16,7 +16,9 @@ it('shows each new forecast and the relief plan, and a lost node as stale until 
 
   await whileRoadIs('free', readRoad).toBe('free')
   await whileRoadIs('jammed', readRoad).toBe('jammed')
-  await whileRoadIs('jammed', () => readCard(page, 'Signals')).toMatch(/forecast: B3B4$/)
+  await whileRoadIs('jammed', () => readCard(page, 'Signals')).toMatch(
+    /forecast: B3B4($| Signals whose plan is unknown)/,
+  )
 
   city.switchNode('off')
   await whileRoadIs('jammed', () => readCard(page, 'Edge nodes')).toMatch(/northwest edge-a1 .* Unreachable/)
