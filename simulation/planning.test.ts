@@ -43,7 +43,7 @@ const twoProfiles = (remote = '') =>
   `${SHARED}groups: [{ profile: gateway, devices: 5 }, { profile: remote, devices: 1, ${remote} }]\n`
 
 describe('a simulated campaign', () => {
-  it('leaves out a slow link, cuts it off, or waits for a window, as it is told', async () => {
+  it('leaves out a slow link, cuts it off, or waits for a window, as configured', async () => {
     const windows = [{ schedule: '0 22 * * *', durationSeconds: 8 * HOUR, timeZone: 'Asia/Seoul' }]
     const rounds = {
       a: select({}),

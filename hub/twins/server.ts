@@ -111,7 +111,7 @@ class TwinsApi {
     const replies = [...this.#replies]
     for (const reply of replies) reply.fail(new TwinsError('Unavailable', 'the hub is stopping; reconnect'))
     const closed = Promise.all(replies.map((reply) => reply.closed))
-    // The listener cuts off whoever has not taken the last bytes by then.
+    // After this timeout, the listener closes connections that still have unsent data.
     await raceAbort(closed, AbortSignal.timeout(LINGER_MS)).catch(() => undefined)
   }
 

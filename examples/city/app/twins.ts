@@ -1,4 +1,4 @@
-// A client for the event stream of the twins API. It reconnects forever, and reads the token anew for each connection,
+// A client for the event stream of the twins API. It reconnects forever, and rereads the token for each connection,
 // because Kubernetes replaces the file before the token expires.
 import { readFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'

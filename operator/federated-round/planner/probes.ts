@@ -15,7 +15,7 @@ const PROBE_ROUNDS = 10
 interface Probe {
   candidate: Candidate
   history: NodeHistory
-  /** One good time does not move the median of three, so the node is tried again at once. */
+  /** One good time does not move the median of three, so the node is probed again immediately. */
   hasPassed: boolean
   /** It was slow only once, perhaps while it pulled the image, and its place is empty: it gets the whole deadline. */
   isSecondChance: boolean
