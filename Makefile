@@ -8,7 +8,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 # T limits a target to a directory or a file: make test T=operator/kube, make lint T=federation/wire.
 T ?=
 FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent local simulation insights dashboard cli charts build e2e examples bench)
-GENERATED := crds wire chart cli openapi
+GENERATED := version crds wire chart cli openapi
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
@@ -100,6 +100,9 @@ fmt: deps ## Format the code and apply automatic lint fixes [T=path]
 generate: $(GENERATED:%=generate-%) ## Regenerate all generated files
 
 verify: $(GENERATED:%=verify-%) ## Fail if a generated file is out of date
+
+generate-version: deps
+	node build/release/version.ts
 
 generate-crds: deps
 	node crds/generate.ts

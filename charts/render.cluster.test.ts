@@ -4,6 +4,7 @@ import { parseOperatorEnvironment } from '#operator/settings.ts'
 import { FetchSettings, ServingSettings } from '#edge-agent/environment.ts'
 import { captureRejection } from '#crds/testing/cluster.ts'
 import { parseHubEnvironment } from '#hub/settings.ts'
+import packageDescription from '../package.json' with { type: 'json' }
 import {
   ADDRESS,
   CHART,
@@ -114,7 +115,9 @@ describe('helm template', () => {
     const agent = getPodSpec(objects, 'agent')
     expect(agent.containers[0]?.image).toBe(`tributary/edge-agent@${digest}`)
     expect(agent['imagePullSecrets']).toEqual([{ name: 'registry' }])
-    expect(getPodSpec(await renderChart(), 'hub').containers[0]?.image).toBe('tributary/operator:0.2.0')
+    expect(getPodSpec(await renderChart(), 'hub').containers[0]?.image).toBe(
+      `tributary/operator:${packageDescription.version}`,
+    )
   })
 
   it("applies each component's pod values", async () => {
