@@ -14,6 +14,8 @@ CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
 # The types of the whole repository do not fit into the default heap of 4 GB.
 ESLINT := NODE_OPTIONS=--max-old-space-size=8192 eslint
+# Each further checker repeats a part of the work, which costs processor time and memory.
+TSC := node node_modules/typescript-native/bin/tsc --checkers 1
 
 DEMO := .tributary/demo
 
@@ -74,9 +76,9 @@ presubmit: verify lint test-unit ## Run the checks and tests that must pass befo
 lint: $(LINTS:%=lint-%) ## Check types, lint rules, import boundaries, dead code and formatting [T=path limits lint rules and formatting]
 
 lint-types: deps
-	tsc --noEmit
-	tsc --noEmit --project dashboard/web
-	tsc --noEmit --project examples/city/app/web
+	$(TSC)
+	$(TSC) --project dashboard/web
+	$(TSC) --project examples/city/app/web
 
 lint-rules: deps
 	$(ESLINT) --max-warnings 0 $(or $(T),.)
