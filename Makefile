@@ -12,10 +12,11 @@ GENERATED := version crds wire chart cli openapi
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
-# The types of the whole repository do not fit into the default heap of 4 GB.
-ESLINT := NODE_OPTIONS=--max-old-space-size=8192 eslint
 # Each further checker repeats a part of the work, which costs processor time and memory.
-TSC := node node_modules/typescript-native/bin/tsc --checkers 1
+TSC := tsc --checkers 1
+# T may list files that these tools ignore or cannot parse.
+OXLINT := oxlint --no-error-on-unmatched-pattern
+PRETTIER := prettier --ignore-unknown --log-level warn
 
 DEMO := .tributary/demo
 
@@ -81,7 +82,7 @@ lint-types: deps
 	$(TSC) --project examples/city/app/web
 
 lint-rules: deps
-	$(ESLINT) --max-warnings 0 $(or $(T),.)
+	$(OXLINT) $(or $(T),.)
 
 lint-imports: deps
 	depcruise --config .dependency-cruiser.mjs $(FOLDERS)
@@ -93,11 +94,11 @@ lint-python: deps
 	node e2e/python-lint/main.ts
 
 lint-format: deps
-	prettier --check --log-level warn $(or $(T),.)
+	$(PRETTIER) --check $(or $(T),.)
 
 fmt: deps ## Format the code and apply automatic lint fixes [T=path]
-	prettier --write --log-level warn $(or $(T),.)
-	$(ESLINT) --fix $(or $(T),.)
+	$(PRETTIER) --write $(or $(T),.)
+	$(OXLINT) --fix $(or $(T),.)
 
 generate: $(GENERATED:%=generate-%) ## Regenerate all generated files
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Starts `tributary` from the package's bundle if there is one, otherwise from the sources. Uses only syntax that old
 // Node.js versions can parse, so that they print the version error.
-/* global process, URL -- static imports would load before the version check */
+// It uses the globals process and URL, because static imports would load before the version check.
 const major = Number(process.versions.node.split('.')[0])
 const bundle = new URL('../program/main.mjs', import.meta.url)
 

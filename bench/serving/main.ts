@@ -127,7 +127,7 @@ async function runBare(
   const run = async () => await session.run({ x: new Tensor(await getInput(), shape) })
   return {
     run,
-    getScores: async () => [...(Object.values(await run())[0]?.data as Float32Array)],
+    getScores: async () => Array.from(Object.values(await run())[0]?.data as Float32Array),
     cpuSeconds: () => {
       const { user, system } = process.cpuUsage()
       return (user + system) / 1e6

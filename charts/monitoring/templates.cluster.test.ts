@@ -92,7 +92,7 @@ describe('monitoring', () => {
       annotations: { folder: 'ML' },
     })
     const { metadata, spec } = find(objects, 'PrometheusRule', 'tributary')
-    const [{ rules }] = spec?.['groups'] as [{ rules: Rule[] }]
+    const [{ rules }] = spec!['groups'] as [{ rules: Rule[] }]
     expect(metadata.labels['release']).toBe('stack')
     expect(rules.map(({ alert }) => alert)).not.toContain('TributaryHubDown')
     expect(rules.find(({ alert }) => alert === 'TributaryCampaignFailed')).toMatchObject({

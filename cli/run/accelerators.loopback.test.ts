@@ -44,7 +44,7 @@ async function waitForFinalStatus({ run, folder }: ReturnType<typeof start>): Pr
   expect(run.output).toContain('  a: version 2, ')
   const objects = parseAllDocuments(readFileSync(join(folder, 'kept/objects.yaml'), 'utf8'))
   const found = objects.find((object) => object.get('kind') === 'FederatedRound')
-  return (found?.toJS() as { status: FederatedRoundStatus }).status
+  return (found!.toJS() as { status: FederatedRoundStatus }).status
 }
 
 it.skipIf(LACKS_GPU_PROVIDER)(

@@ -40,7 +40,7 @@ async function predict(model: Uint8Array | undefined, row: number[]): Promise<nu
   const session = await InferenceSession.create(model ?? new Uint8Array())
   const outputs = await session.run({ x: new Tensor('float32', Float32Array.from(row), [1, row.length]) })
   await session.release()
-  return [...(outputs['y']?.data as Float32Array)]
+  return [...(outputs['y']!.data as Float32Array)]
 }
 
 describe('simulated jobs', () => {

@@ -1,6 +1,6 @@
 // Lints sample files in a temporary checkout. Mistakes must be reported, and similar correct code must pass.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Sandbox, type Violations } from './sandbox.ts'
+import { NO_RULE, Sandbox, type Violations } from './sandbox.ts'
 
 interface Case {
   readonly name: string
@@ -14,64 +14,77 @@ const lines = (count: number, line: (index: number) => string): string =>
 const longFunction = `export function long(): void {\n${lines(60, (n) => `  use(${n})`)}\n}\n`
 const branches = lines(11, (n) => `  if (x === ${n}) return ${n + 1}`)
 
+const DEBUGGER = 'debugger\n'
+const DISABLE = '/* eslint-disable no-debugger -- a reason */\n'
+const ENABLE = '/* eslint-enable no-debugger -- a reason */\n'
+const BAD_COMMENTS = {
+  "oxlint's own comment without a reason": `// oxlint-disable-next-line no-debugger\n${DEBUGGER}`,
+  'a comment that disables all rules': `/* eslint-disable -- a reason */\n${DEBUGGER}`,
+  'a comment that disables all rules in its line': 'debugger // eslint-disable-line -- a reason\n',
+  'a disabled range without an end': DISABLE + DEBUGGER,
+  'a rule that is disabled twice': `${DISABLE}${DEBUGGER}// eslint-disable-next-line no-debugger -- a reason\n${DEBUGGER}${ENABLE}`,
+  'a rule that is enabled but was not disabled': `export const a = 1\n${ENABLE}`,
+  'one end for two disabled ranges': `${DISABLE}/* eslint-disable no-var -- a reason */\n${DEBUGGER}export var a = 1\n/* eslint-enable no-debugger, no-var -- a reason */\n`,
+}
+
 const REJECTED: readonly (Case & { rule: string })[] = [
   {
     name: 'a floating promise',
     file: 'operator/floating.ts',
     source: 'export function a(work: () => Promise<void>): void {\n  work()\n}\n',
-    rule: '@typescript-eslint/no-floating-promises',
+    rule: 'typescript/no-floating-promises',
   },
   {
     name: 'a promise discarded with void',
     file: 'operator/voided.ts',
     source: 'export function a(work: () => Promise<void>): void {\n  void work()\n}\n',
-    rule: '@typescript-eslint/no-floating-promises',
+    rule: 'typescript/no-floating-promises',
   },
   {
     name: 'an unawaited promise in a test',
     file: 'operator/floating.test.ts',
     source: 'export function a(work: () => Promise<void>): void {\n  work()\n}\n',
-    rule: '@typescript-eslint/no-floating-promises',
+    rule: 'typescript/no-floating-promises',
   },
   {
     name: 'a promise used as a condition',
     file: 'operator/condition.ts',
     source:
       'export function a(ready: () => Promise<boolean>): number {\n  if (ready()) return 1\n  return 0\n}\n',
-    rule: '@typescript-eslint/no-misused-promises',
+    rule: 'typescript/no-misused-promises',
   },
   {
     name: 'an async callback that is never awaited',
     file: 'operator/callback.ts',
     source:
       'export const a = (names: string[], work: (name: string) => Promise<void>): void => names.forEach(async (n) => work(n))\n',
-    rule: '@typescript-eslint/no-misused-promises',
+    rule: 'typescript/no-misused-promises',
   },
   {
     name: 'a switch that misses a union member',
     file: 'operator/union.ts',
     source:
       "export function a(kind: 'x' | 'y'): number {\n  switch (kind) {\n    case 'x':\n      return 1\n  }\n  return 2\n}\n",
-    rule: '@typescript-eslint/switch-exhaustiveness-check',
+    rule: 'typescript/switch-exhaustiveness-check',
   },
   {
     name: 'a default case that hides a missing union member',
     file: 'operator/act.ts',
     source:
       "export function a(kind: 'x' | 'y'): number {\n  switch (kind) {\n    case 'x':\n      return 1\n    default:\n      return 2\n  }\n}\n",
-    rule: '@typescript-eslint/switch-exhaustiveness-check',
+    rule: 'typescript/switch-exhaustiveness-check',
   },
   {
     name: 'an exported function without a return type',
     file: 'operator/boundary.ts',
     source: 'export function a(x: number) {\n  return x\n}\n',
-    rule: '@typescript-eslint/explicit-module-boundary-types',
+    rule: 'typescript/explicit-module-boundary-types',
   },
   {
     name: 'any',
     file: 'operator/any.ts',
     source: 'export const a = (x: string): number => (JSON.parse(x) as any).length as number\n',
-    rule: '@typescript-eslint/no-explicit-any',
+    rule: 'typescript/no-explicit-any',
   },
   {
     name: 'a function with too many branches',
@@ -122,56 +135,101 @@ const REJECTED: readonly (Case & { rule: string })[] = [
     file: 'operator/disable.ts',
     source:
       '// eslint-disable-next-line @typescript-eslint/no-explicit-any\nexport const a = (x: any): unknown => x\n',
-    rule: '@eslint-community/eslint-comments/require-description',
+    rule: 'tributary/disable-comments',
+  },
+  ...Object.entries(BAD_COMMENTS).map(([name, source], index) => ({
+    name,
+    file: `operator/comment-${index}.ts`,
+    source,
+    rule: 'tributary/disable-comments',
+  })),
+  {
+    name: 'a disable comment that suppresses nothing',
+    file: 'operator/unused.ts',
+    source: '// eslint-disable-next-line no-debugger -- a reason\nexport const a = 1\n',
+    rule: NO_RULE,
+  },
+  {
+    name: 'a disable comment for a rule with types that suppresses nothing',
+    file: 'operator/unused-typed.ts',
+    source: '// eslint-disable-next-line typescript/no-deprecated -- a reason\nexport const a = 1\n',
+    rule: NO_RULE,
+  },
+  {
+    name: 'an undefined name in JavaScript',
+    file: 'bin/undefined.mjs',
+    source: 'export const a = b\n',
+    rule: 'no-undef',
+  },
+  {
+    name: 'a duplicate parameter',
+    file: 'bin/duplicate.mjs',
+    source: 'export function a(b, b) {\n  return b\n}\n',
+    rule: NO_RULE,
+  },
+  { name: 'an octal literal', file: 'bin/octal.mjs', source: 'export const a = 010\n', rule: NO_RULE },
+  {
+    name: 'a hook that is called conditionally',
+    file: 'dashboard/web/conditional.ts',
+    source:
+      'declare function useId(): string\nexport const useName = (named: boolean): string => (named ? useId() : "")\n',
+    rule: 'react-hooks/rules-of-hooks',
+  },
+  {
+    name: 'an effect that omits a dependency',
+    file: 'dashboard/web/effect.ts',
+    source:
+      'declare function useEffect(effect: () => void, dependencies: unknown[]): void\nexport function useCall(call: () => void): void {\n  useEffect(() => call(), [])\n}\n',
+    rule: 'react-hooks/exhaustive-deps',
   },
   {
     name: 'process.env outside main.ts',
     file: 'edge-agent/environment.ts',
     source: "export const a = process.env['HOME']\n",
-    rule: 'no-restricted-syntax',
+    rule: 'tributary/no-restricted-syntax',
   },
   {
     name: 'vi.mock, which would leak into other test files',
     file: 'operator/mocked.test.ts',
     source: "import { vi } from 'vitest'\n\nvi.mock('./clock.ts', () => ({}))\n",
-    rule: 'no-restricted-syntax',
+    rule: 'tributary/no-restricted-syntax',
   },
   {
     name: 'markup from a string in a page',
     file: 'dashboard/web/markup.ts',
     source:
       'export const show = (node: { innerHTML: string }, text: string): string => (node.innerHTML = text)\n',
-    rule: 'no-restricted-syntax',
+    rule: 'tributary/no-restricted-syntax',
   },
   {
     name: 'Date.now() outside main.ts',
     file: 'operator/clock.ts',
     source: 'export const a = (): number => Date.now()\n',
-    rule: 'no-restricted-syntax',
+    rule: 'tributary/no-restricted-syntax',
   },
   {
     name: 'new Date() outside main.ts',
     file: 'federation/date.ts',
     source: 'export const a = (): Date => new Date()\n',
-    rule: 'no-restricted-syntax',
+    rule: 'tributary/no-restricted-syntax',
   },
   {
     name: 'Math.random() outside main.ts',
     file: 'federation/random.ts',
     source: 'export const a = (): number => Math.random()\n',
-    rule: 'no-restricted-syntax',
+    rule: 'tributary/no-restricted-syntax',
   },
   {
     name: 'a decide function that reads the clock',
     file: 'operator/federated-round/decide.ts',
     source: 'export const decide = (): number => Date.now()\n',
-    rule: 'no-restricted-syntax',
+    rule: 'tributary/no-restricted-syntax',
   },
   {
     name: 'an async decide function',
     file: 'operator/edge-model/decide.ts',
     source: 'export const decide = async (x: Promise<number>): Promise<number> => await x\n',
-    rule: 'no-restricted-syntax',
+    rule: 'tributary/no-restricted-syntax',
   },
   {
     name: 'a decide function that calls performance.now()',
@@ -203,6 +261,7 @@ const ALLOWED: readonly Case[] = [
     source:
       '// eslint-disable-next-line @typescript-eslint/no-explicit-any -- this format has no types\nexport const a: any = 1\n',
   },
+  { name: 'a disabled range with reasons', file: 'operator/range.ts', source: DISABLE + DEBUGGER + ENABLE },
   {
     name: 'a long function in a test',
     file: 'operator/long.test.ts',

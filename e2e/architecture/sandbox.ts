@@ -9,9 +9,9 @@ import { z } from 'zod'
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url))
 const LIMITS = { timeout: 120_000, maxBuffer: 64 * 1024 * 1024 }
 
-const LintReport = z.array(
-  z.object({ filePath: z.string(), messages: z.array(z.object({ ruleId: z.string().nullable() })) }),
-)
+const LintReport = z.object({
+  diagnostics: z.array(z.object({ filename: z.string(), code: z.string().optional() })),
+})
 const ImportReport = z.object({
   summary: z.object({
     violations: z.array(
@@ -23,6 +23,9 @@ const ImportReport = z.object({
     ),
   }),
 })
+
+/** Stands for the rule in a syntax error, and in the report of a disable comment that suppresses nothing. */
+export const NO_RULE = 'no rule'
 
 /** Names of the violated rules, keyed by file path. */
 export type Violations = ReadonlyMap<string, readonly string[]>
@@ -45,15 +48,12 @@ export class Sandbox {
   }
 
   async lint(): Promise<Violations> {
-    const options = ['--config', join(CHECKOUT, 'eslint.config.mjs'), '--format', 'json', '.']
-    const report = LintReport.parse(await this.#run('.bin/eslint', options))
+    // The patterns in a configuration are relative to its file. Git ignores the whole sandbox.
+    this.write('oxlint.config.ts', `export { default } from '${join(CHECKOUT, 'oxlint.config.ts')}'\n`)
+    const options = ['--no-ignore=vcs', '--format', 'json', '.']
+    const report = LintReport.parse(await this.#run('.bin/oxlint', options))
     return groupByFile(
-      report.flatMap(({ filePath, messages }) =>
-        messages.map(({ ruleId }) => ({
-          file: filePath.slice(this.#folder.length + 1),
-          rule: ruleId ?? 'not parsed',
-        })),
-      ),
+      report.diagnostics.map(({ filename, code }) => ({ file: filename, rule: toRuleName(code) })),
     )
   }
 
@@ -91,6 +91,11 @@ export class Sandbox {
       })
     })
   }
+}
+
+/** Converts `plugin(rule)` to the name in the configuration. */
+function toRuleName(code: string | undefined): string {
+  return code?.replace(/^(.*)\((.*)\)$/, '$1/$2').replace('eslint/', '') ?? NO_RULE
 }
 
 function groupByFile(found: readonly { file: string; rule: string }[]): Violations {

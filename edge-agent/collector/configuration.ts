@@ -74,7 +74,7 @@ export const CollectionConfiguration = z
   })
   .refine(({ sensors, offers }) => sensors.length > 0 || offers !== undefined, {
     path: ['sensors'],
-    message: 'expected a sensor, or offers',
+    error: 'expected a sensor, or offers',
   })
 export type CollectionConfiguration = z.infer<typeof CollectionConfiguration>
 

@@ -122,6 +122,7 @@ export class ScriptedCampaign {
     return this.messages.flatMap((message) => (message.kind?.$case === kind ? [message.kind.value] : []))
   }
 
+  // eslint-disable-next-line no-unused-private-class-members -- the server that is started above calls it
   private accept(stream: Stream): void {
     this.streams += 1
     if (this.streamError) {

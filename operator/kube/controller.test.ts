@@ -83,7 +83,7 @@ describe('runController', () => {
     const { queue, lines } = run(async () => ({ requeueAfterMs: NaN }))
     queue.add('n/a')
     await settle()
-    expect((lines[0]?.fields as { err: Error }).err.message).toContain('requeueAfterMs: NaN')
+    expect((lines[0]!.fields as { err: Error }).err.message).toContain('requeueAfterMs: NaN')
     expect(queue.size).toBe(1)
   })
 

@@ -23,7 +23,7 @@ async function run(model: Uint8Array, rows: readonly (readonly number[])[]): Pro
   const session = await ort.InferenceSession.create(model)
   const input = new ort.Tensor('float32', rows.flat(), [rows.length, rows[0]?.length ?? 0])
   const { y } = await session.run({ x: input })
-  return [...(y?.data as Float32Array)]
+  return [...(y!.data as Float32Array)]
 }
 
 const applyColumns = (model: Uint8Array, columns: readonly object[]) =>

@@ -13,7 +13,7 @@ async function run(model: Uint8Array, row: readonly number[]): Promise<number[]>
   const session = await ort.InferenceSession.create(model)
   const input = new ort.Tensor('float32', Float32Array.from(row), [1, row.length])
   const outputs = await session.run({ [session.inputNames[0] ?? '']: input })
-  return [...(outputs[session.outputNames[0] ?? '']?.data as Float32Array)]
+  return [...(outputs[session.outputNames[0] ?? '']!.data as Float32Array)]
 }
 
 describe('withScaledInput', () => {

@@ -7,7 +7,7 @@ import { isMainThread } from 'node:worker_threads'
 
 const VARIABLE = 'ORT_DISABLE_TELEMETRY'
 
-// eslint-disable-next-line no-restricted-syntax -- no other switch takes effect before the library starts
+// eslint-disable-next-line tributary/no-restricted-syntax -- no other switch takes effect before the library starts
 const environment = process.env
 if (isMainThread) environment[VARIABLE] = '1'
 else if (environment[VARIABLE] !== '1')

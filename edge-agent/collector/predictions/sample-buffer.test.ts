@@ -114,7 +114,7 @@ describe('inference input', () => {
     const described = columns.map((name) => ({ name, optional: true }))
     const input = { name: 'x', type: 'float32', shape: [-1, 2, 4], columns: described, window } as const
     const [served] = fromTable(tensors, [input])
-    return Buffer.from((served?.data as Float32Array).buffer).toString('hex')
+    return Buffer.from((served!.data as Float32Array).buffer).toString('hex')
   }
 
   function collectInputs(samples: SampleBuffer, rows: readonly Row[]): string[] {

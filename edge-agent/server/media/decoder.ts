@@ -135,6 +135,7 @@ export class MediaDecoder {
   }
 
   async #send(kind: DecoderRequest['kind'], bytes: Uint8Array, { media, type }: MediaInput) {
+    // eslint-disable-next-line typescript/prefer-optional-chain -- with ?. the condition would be false without a worker
     if (!this.#worker || this.#worker.exitError) {
       this.#worker = new RequestWorker(this.#entry, {
         workerData: { role: 'decoder' },

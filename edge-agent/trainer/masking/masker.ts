@@ -66,6 +66,7 @@ export class Masker {
   /** Call once the update for the current assignment is durable in the outbox. */
   offer(update: FinishedUpdate): void {
     this.#finished = update
+    // eslint-disable-next-line typescript/prefer-optional-chain -- with ?. the condition would be false without a task
     if (!this.#current || this.#current.task.group) return
     const { task, key } = this.#current
     this.#cancel()

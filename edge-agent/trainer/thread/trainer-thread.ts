@@ -84,6 +84,7 @@ export class TrainerThread implements Trainer {
     onProgress?: (progress: TrainerProgress) => void,
   ): Promise<ThreadReply | Failure> {
     signal.throwIfAborted()
+    // eslint-disable-next-line typescript/prefer-optional-chain -- with ?. the condition would be false without a worker
     if (!this.#worker || this.#worker.exitError) this.#worker = this.#startWorker()
     const reply = await this.#worker.request(job, { signal, onProgress })
     signal.throwIfAborted()

@@ -33,18 +33,18 @@ const RoundPlan = z
   })
   .refine(({ enoughUpdates = Infinity, minimumUpdates }) => enoughUpdates >= minimumUpdates, {
     path: ['enoughUpdates'],
-    message: 'must be at least minimumUpdates',
+    error: 'must be at least minimumUpdates',
   })
   .refine(
     ({ probing, participants }) => !probing || new Set(probing.nodes).isSubsetOf(new Set(participants)),
     {
       path: ['probing', 'nodes'],
-      message: 'contains a node that is not a participant',
+      error: 'contains a node that is not a participant',
     },
   )
   .refine((plan) => new Set(plan.participants).size === plan.participants.length, {
     path: ['participants'],
-    message: 'contains a duplicate node',
+    error: 'contains a duplicate node',
   })
 
 const CampaignFields = z.object({
@@ -95,11 +95,11 @@ const TaskPlanSchema = CampaignFields.extend({
 })
   .refine(({ task, modelUid }) => (task?.kind.$case === 'statistics') === (modelUid === ''), {
     path: ['modelUid'],
-    message: 'must be set for an Evaluation task and empty for a Statistics task',
+    error: 'must be set for an Evaluation task and empty for a Statistics task',
   })
   .refine(({ task, training }) => task?.kind.$case !== 'statistics' || training.local.trainer === undefined, {
     path: ['training', 'local', 'trainer'],
-    message: 'must be absent: a Statistics task runs no trainer',
+    error: 'must be absent: a Statistics task runs no trainer',
   })
 
 const TrainingPlanSchema = CampaignFields.superRefine(({ training, round }, context) => {
@@ -114,7 +114,7 @@ const TrainingPlanSchema = CampaignFields.superRefine(({ training, round }, cont
   })
   .refine(({ training, round }) => !round?.enoughUpdates || parseStrategy(training).type !== 'FedBuff', {
     path: ['round', 'enoughUpdates'],
-    message: 'must be absent: with FedBuff, bufferSize closes a round',
+    error: 'must be absent: with FedBuff, bufferSize closes a round',
   })
   .superRefine(({ training, round, tiers }, context) => {
     const constraints = {

@@ -118,6 +118,7 @@ export class Pushes {
     const known = this.#imports.get(path)
     if (!known) return undefined
     await sleepUnlessAborted(POLL_MS, known.running.signal)
+    // eslint-disable-next-line typescript/prefer-optional-chain -- with ?. the condition would be false without an end
     if (!known.ended || known.ended.result) return known.ended?.result
     // The file is still in the spool, so the next request retries.
     if (this.#imports.get(path) === known) this.#imports.delete(path)

@@ -96,7 +96,9 @@ export function scanModel(bytes: Uint8Array, limits: ScanLimits): void {
 
 class Scanner {
   private position = 0
+  // eslint-disable-next-line no-unused-private-class-members -- count() selects it by name
   private floats = 0
+  // eslint-disable-next-line no-unused-private-class-members -- count() selects it by name
   private tokens = 0
   private readonly bytes: Uint8Array
   private readonly limits: ScanLimits

@@ -1,5 +1,6 @@
-// ESLint rule that limits the branches per function. Unlike ESLint's `complexity`, it ignores `?.`, `??` and default
-// values and counts a switch once, because they add no path that a reader must follow.
+// Limits the branches per function. Unlike the rule `complexity`, it ignores `?.`, `??` and default values and counts
+// a switch once, because they add no path that a reader must follow.
+import type { Rule } from './rule.ts'
 
 const BRANCHES = [
   'IfStatement',
@@ -14,7 +15,7 @@ const BRANCHES = [
   'CatchClause',
 ].join(', ')
 
-export const branchesRule = {
+export const branches: Rule = {
   meta: {
     type: 'suggestion',
     docs: { description: 'limit the branches of a function' },
@@ -24,16 +25,20 @@ export const branchesRule = {
     },
   },
   create(context) {
-    const [max] = context.options
-    const counts = []
+    const [max] = context.options as readonly [number]
+    const outer: number[] = []
+    let count = 0
     return {
-      ':function': () => counts.push(0),
+      ':function': () => {
+        outer.push(count)
+        count = 0
+      },
       [BRANCHES]: () => {
-        if (counts.length > 0) counts[counts.length - 1] += 1
+        count += 1
       },
       ':function:exit': (node) => {
-        const count = counts.pop()
         if (count > max) context.report({ node, messageId: 'tooMany', data: { count, max } })
+        count = outer.pop() ?? 0
       },
     }
   },
