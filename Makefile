@@ -16,7 +16,7 @@ SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
 TSC := tsc --checkers 1
 # T may list files that these tools ignore or cannot parse.
 OXLINT := oxlint --no-error-on-unmatched-pattern
-PRETTIER := prettier --ignore-unknown --log-level warn
+OXFMT := oxfmt --no-error-on-unmatched-pattern
 
 DEMO := .tributary/demo
 
@@ -94,10 +94,10 @@ lint-python: deps
 	node e2e/python-lint/main.ts
 
 lint-format: deps
-	$(PRETTIER) --check $(or $(T),.)
+	$(OXFMT) --check $(or $(T),.)
 
 fmt: deps ## Format the code and apply automatic lint fixes [T=path]
-	$(PRETTIER) --write $(or $(T),.)
+	$(OXFMT) --write $(or $(T),.)
 	$(OXLINT) --fix $(or $(T),.)
 
 generate: $(GENERATED:%=generate-%) ## Regenerate all generated files
@@ -121,7 +121,7 @@ generate-cli: deps
 
 generate-openapi: deps
 	node build/openapi/main.ts
-	prettier --write --log-level warn docs/reference/twins.openapi.json
+	oxfmt docs/reference/twins.openapi.json
 
 verify-%: deps
 	node build/test-runner/verify.ts $*

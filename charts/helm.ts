@@ -3,7 +3,10 @@ import { stringify } from 'yaml'
 import type { ValuePath } from './values.ts'
 
 type Placeholder =
-  { action: string } | { itemsOf: string } | { blockOf: string } | { onlyIf: string; then: unknown }
+  | { action: string }
+  | { itemsOf: string }
+  | { blockOf: string }
+  | { onlyIf: string; then: unknown }
 
 const encode = (placeholder: Placeholder): string => `⟦${JSON.stringify(placeholder)}⟧`
 

@@ -22,7 +22,8 @@ const CAUSES = new Map([
 
 /** Returns undefined if the guarantees cover all training. */
 export function describeUnprotected({ unprotected = [] }: Pick<PrivacyStatus, 'unprotected'> = {}):
-  string | undefined {
+  | string
+  | undefined {
   const [newest, ...older] = unprotected
   if (!newest) return undefined
   const name = ({ model, version }: typeof newest): string => `${model} v${version}`

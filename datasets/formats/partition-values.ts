@@ -33,11 +33,7 @@ export async function readWithPartitionValues(
     featureColumns: featureColumns ? expandArrays(featureColumns, table.arrays) : table.featureColumns,
   }
   if (skipReason) return skipAllRows(named, skipReason)
-  const fill = (
-    fileValues: Float32Array,
-    names: readonly string[],
-    constants: ReadonlyMap<string, number>,
-  ) =>
+  const fill = (fileValues: Float32Array, names: readonly string[], constants: ReadonlyMap<string, number>) =>
     constants.size === 0
       ? fileValues
       : interleave(

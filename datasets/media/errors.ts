@@ -1,5 +1,11 @@
 export type MediaRejection =
-  'NotMedia' | 'UnsupportedFormat' | 'Corrupt' | 'TooLarge' | 'BitDepth' | 'MultipleFrames' | 'InvalidMask'
+  | 'NotMedia'
+  | 'UnsupportedFormat'
+  | 'Corrupt'
+  | 'TooLarge'
+  | 'BitDepth'
+  | 'MultipleFrames'
+  | 'InvalidMask'
 
 /**
  * The file is at fault. The message comes from a small fixed set, with nothing of the file but the name of its format,

@@ -24,7 +24,11 @@ export interface Source {
 }
 
 type SourceReason =
-  'PointerMissing' | 'PointerUntrusted' | 'PointerMismatch' | 'PointerReplayed' | 'FileRejected'
+  | 'PointerMissing'
+  | 'PointerUntrusted'
+  | 'PointerMismatch'
+  | 'PointerReplayed'
+  | 'FileRejected'
 
 /** The source was reached, but offers nothing acceptable. */
 export class OfferRejectedError extends Error {

@@ -10,7 +10,8 @@ export interface ExpectedUpdate {
 }
 
 export type UpdateVerdict =
-  { readonly ok: true; readonly squaredNorm: number } | { readonly ok: false; readonly detail: string }
+  | { readonly ok: true; readonly squaredNorm: number }
+  | { readonly ok: false; readonly detail: string }
 
 /** Validates an update's values as they stream in. Each codec has an implementation. */
 export interface ValueScan {

@@ -26,7 +26,8 @@ export interface ProtectedSpec {
       }
     | undefined
   readonly training?:
-    { readonly batchSize: number; readonly epochs: number; readonly seed: number } | undefined
+    | { readonly batchSize: number; readonly epochs: number; readonly seed: number }
+    | undefined
   readonly evaluation: { readonly holdoutFraction: number; readonly split: string }
   readonly until?: { readonly metric: string } | undefined
 }

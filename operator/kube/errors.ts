@@ -2,7 +2,12 @@
 
 /** Reasons for client-side failures, which have `status` 0. */
 export type LocalReason =
-  'ConnectionFailed' | 'Timeout' | 'ResponseTooLarge' | 'MalformedResponse' | 'NotLeader' | 'Aborted'
+  | 'ConnectionFailed'
+  | 'Timeout'
+  | 'ResponseTooLarge'
+  | 'MalformedResponse'
+  | 'NotLeader'
+  | 'Aborted'
 
 export interface ApiErrorInit {
   status: number

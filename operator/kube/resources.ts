@@ -72,7 +72,8 @@ export interface Container {
   args?: string[] | undefined
   env?: EnvironmentVariable[] | undefined
   resources?:
-    { requests?: Record<string, string> | undefined; limits?: Record<string, string> | undefined } | undefined
+    | { requests?: Record<string, string> | undefined; limits?: Record<string, string> | undefined }
+    | undefined
   securityContext?: SecurityContext | undefined
   terminationMessagePolicy?: 'File' | 'FallbackToLogsOnError' | undefined
   ports?: { name: string; containerPort: number; hostPort?: number | undefined }[] | undefined
@@ -83,7 +84,8 @@ export interface Container {
 
 export interface ProjectedSource {
   serviceAccountToken?:
-    { audience?: string | undefined; expirationSeconds?: number | undefined; path: string } | undefined
+    | { audience?: string | undefined; expirationSeconds?: number | undefined; path: string }
+    | undefined
   configMap?: { name: string; items?: { key: string; path: string }[] | undefined } | undefined
   secret?: { name: string; items?: { key: string; path: string }[] | undefined } | undefined
 }

@@ -15,7 +15,14 @@ export const TENSOR_ARRAYS = {
 export type ElementType = keyof typeof TENSOR_ARRAYS
 
 export type TensorData =
-  Float32Array | Float64Array | Int8Array | Uint8Array | Int16Array | Uint16Array | Int32Array | BigInt64Array
+  | Float32Array
+  | Float64Array
+  | Int8Array
+  | Uint8Array
+  | Int16Array
+  | Uint16Array
+  | Int32Array
+  | BigInt64Array
 
 /** The value ranges of the types that are narrower than float32's exact integers. */
 export const NARROW_RANGES: Partial<Record<ElementType, readonly [number, number]>> = {

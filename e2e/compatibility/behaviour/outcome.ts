@@ -8,7 +8,8 @@ import { RECORDED } from '../release.ts'
 
 /** `why` only appears in test failure reports. It is neither recorded nor compared. */
 export type Outcome =
-  { readonly accepted: true; readonly result: unknown } | { readonly accepted: false; readonly why?: string }
+  | { readonly accepted: true; readonly result: unknown }
+  | { readonly accepted: false; readonly why?: string }
 
 /** Keyed by case name. */
 export type Outcomes = Record<string, Outcome>

@@ -125,7 +125,7 @@ async function writeRecording(parts: Record<string, unknown>): Promise<void> {
   for (const [name, part] of Object.entries(parts)) {
     const path = join(folder, `${name}.json`)
     await writeFile(path, JSON.stringify(part))
-    await run('prettier', ['--write', path])
+    await run('oxfmt', ['--write', path])
   }
   log(`written to ${folder}`)
 }

@@ -21,4 +21,4 @@ for (const [name, { write, read }] of Object.entries(FORMATS)) {
 }
 const path = join(RECORDED, release, 'stored.json')
 await writeFile(path, JSON.stringify(recording))
-await run('prettier', ['--write', path])
+await run('oxfmt', ['--write', path])

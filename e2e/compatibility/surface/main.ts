@@ -12,7 +12,7 @@ const folder = join(RECORDED, commit)
 await mkdir(join(folder, 'wire'), { recursive: true })
 const path = join(folder, 'surface.json')
 await writeFile(path, JSON.stringify(await readSurface(await ensureSources(commit))))
-await run('prettier', ['--write', path])
+await run('oxfmt', ['--write', path])
 await writeFile(
   join(folder, 'wire', 'tributary.proto'),
   await readFileAt(commit, 'federation/wire/tributary.proto'),

@@ -15,7 +15,9 @@ export class Rng {
 
   /** Uniform in [0, 1). */
   readonly uniform = (): number => {
-    const hash = createHash('sha256').update(`${this.#seed}#${this.#draws++}`).digest()
+    const hash = createHash('sha256')
+      .update(`${this.#seed}#${this.#draws++}`)
+      .digest()
     return hash.readUInt32LE() / 2 ** 32
   }
 

@@ -28,7 +28,11 @@ import { HOOK_FILES, mergeHookUrl } from './testing/merge-hook.ts'
 export interface NoisePoint extends CrashPoint {
   /** What the kill left on the disk. */
   readonly stage:
-    'before the key' | 'while merging' | 'with result and key' | 'after the deletion' | 'not killed'
+    | 'before the key'
+    | 'while merging'
+    | 'with result and key'
+    | 'after the deletion'
+    | 'not killed'
   readonly findings: readonly string[]
 }
 

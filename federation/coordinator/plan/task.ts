@@ -22,7 +22,8 @@ export type Task = z.infer<typeof Task>
 interface TaskSettings {
   readonly training: string
   readonly local?:
-    Partial<Pick<LocalTraining, 'epochs' | 'learningRate' | 'seed' | 'evaluation' | 'trainer'>> | undefined
+    | Partial<Pick<LocalTraining, 'epochs' | 'learningRate' | 'seed' | 'evaluation' | 'trainer'>>
+    | undefined
 }
 
 const jsonOrEmpty = z.string().transform((text) => text || '{}')

@@ -1,6 +1,6 @@
 """Recomputes the figures of dp-accounting.json for the settings that it lists.
 
-    pip install dp-accounting==0.6.0 && python make_dp_accounting.py && prettier --write dp-accounting.json
+    pip install dp-accounting==0.6.0 && python make_dp_accounting.py && oxfmt dp-accounting.json
 
 A case composes its parts: [noise multiplier, sampling rate, steps]. `epsilon` is the Renyi bound at the file's orders.
 `pld` is the tighter bound from the privacy loss distribution; it is slow, so only cases that have the key get it.

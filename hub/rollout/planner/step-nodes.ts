@@ -20,7 +20,8 @@ export interface FleetNode {
   readonly failedVersion: number
   /** Any failure that the agent reports, including those not caused by the version. */
   readonly problem?:
-    { readonly version: number; readonly reason: string; readonly message: string } | undefined
+    | { readonly version: number; readonly reason: string; readonly message: string }
+    | undefined
   /** The node has reconnected but not reported yet. */
   readonly isReportStale?: boolean
   /** The node has not connected since the hub started, so `lastReportMs` may be stale. */

@@ -10,7 +10,8 @@ export type InputGradients = readonly ((() => string) | undefined)[]
  * those gradients is defined.
  */
 export type Backward =
-  ((dy: string) => InputGradients) | { ofOutputs: (dys: readonly (string | undefined)[]) => InputGradients }
+  | ((dy: string) => InputGradients)
+  | { ofOutputs: (dys: readonly (string | undefined)[]) => InputGradients }
 
 export interface Emitter {
   builder: GraphBuilder
