@@ -81,6 +81,15 @@ describe('RequestWorker', () => {
     expect(onExit.mock.calls).toEqual([[new Error(message)]])
   })
 
+  it('reports a crash only after the thread has exited', async () => {
+    start('')
+    const events: string[] = []
+    worker.on('error', () => events.push(worker.exitError ? 'reported' : 'crashed'))
+    worker.on('exit', () => events.push('exited'))
+    await worker.request({ kind: 'throw' }).catch(() => events.push('rejected'))
+    expect(events).toEqual(['crashed', 'exited', 'rejected'])
+  })
+
   it('sends the reply before the `wrap` callback returns', async () => {
     start('wrap: async (respond) => { await respond(); process.exit(1) }')
     expect(await worker.request({ kind: 'echo', value: 1 })).toMatchObject({ value: 1 })

@@ -1,4 +1,4 @@
-// Request/reply between a thread and its worker. Each request gets one reply, or is rejected when the worker dies.
+// Request/reply between a thread and its worker. Each request gets one reply, or is rejected once the worker is gone.
 // The caller chooses all error texts, because only the caller knows whether an error may quote a data set.
 import { type MessagePort, type Transferable, Worker, type WorkerOptions } from 'node:worker_threads'
 
@@ -32,22 +32,23 @@ interface RequestOptions<Progress> {
 }
 
 export class RequestWorker<Request extends Message, Reply extends Message, Progress = never> extends Worker {
-  /** Set once the worker has crashed or exited. */
+  /** Set once the worker has exited, with or without a crash. */
   exitError: Error | undefined
   readonly #pending = new Map<number, PromiseWithResolvers<Reply | Failure> & RequestOptions<Progress>>()
   #lastId = 0
 
   constructor(entry: URL, { toCrashError, toExitError, onExit, ...options }: RequestWorkerOptions) {
     super(entry, options)
-    const fail = (error: Error): void => {
-      if (this.exitError) return
+    let crash: Error | undefined
+    this.on('error', (error) => (crash ??= toCrashError(error)))
+    // A crashed worker still frees its native resources after 'error'. A successor must not share the GPU with it.
+    this.on('exit', (code) => {
+      const error = crash ?? toExitError(code)
       this.exitError = error
       for (const { reject } of this.#pending.values()) reject(error)
       this.#pending.clear()
       onExit?.(error)
-    }
-    this.on('error', (error) => fail(toCrashError(error)))
-    this.on('exit', (code) => fail(toExitError(code)))
+    })
     this.on('message', (message: Reply & Envelope<Progress>) => {
       const { id = 0, kind, progress } = message
       if (kind === 'progress') return this.#pending.get(id)?.onProgress?.(progress)
@@ -93,7 +94,7 @@ interface Service<Request, Reply, Progress> {
   readonly ignoresSignal?: boolean
   /** If absent, an error in `handle` crashes the worker. */
   readonly toFailure?: (error: unknown) => Omit<Failure, 'kind'>
-  /** Wraps the handling of each request, including sending the reply. Use it to hold a lock, for example. */
+  /** Wraps the handling of each request, including sending the reply. Use it to clean up afterwards. */
   readonly wrap?: (respond: () => Promise<void>) => Promise<void>
 }
 
