@@ -5,7 +5,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
 import '#training/onnx/no-telemetry.ts'
 import { toExclusiveBuffer } from './exclusive-buffer.ts'
-import { withGpuLock } from './gpu-lock.ts'
+import { type ModelWorker, requestOnGpu, stopOnGpu } from './gpu-queue.ts'
 import { InlineModel } from './inline-model.ts'
 import { isOrdinarySize } from './input-checks.ts'
 import type {
@@ -80,7 +80,7 @@ const OUT_OF_MEMORY = /alloc|out of memory/i
 
 export class ModelThread {
   readonly threads: number
-  readonly #worker: RequestWorker<ModelRequest, ModelReply>
+  readonly #worker: ModelWorker
   readonly #limits: ModelThreadLimits
   readonly #gpu: boolean
   readonly #waiting = new Set<Job>()
@@ -188,9 +188,7 @@ export class ModelThread {
   }
 
   async #stopWorker(): Promise<void> {
-    const stop = async (): Promise<number> => await this.#worker.terminate()
-    // Take the GPU lock, because stopping frees GPU resources. The wait times out in case another thread hangs.
-    await (this.#gpu ? withGpuLock(stop, AbortSignal.timeout(this.#limits.loadMs)).catch(stop) : stop())
+    await (this.#gpu ? stopOnGpu(this.#worker, this.#limits.loadMs) : this.#worker.terminate())
   }
 
   async #enqueue(
@@ -249,8 +247,7 @@ export class ModelThread {
   #start(job: Job): void {
     const { body, isOrdinary } = job
     const onSurvived = isOrdinary ? this.#observer?.() : undefined
-    const transfer = body.kind === 'load' ? [body.bytes.buffer] : []
-    const replying = this.#inline?.tryRun(body) ?? this.#worker.request(body, { transfer })
+    const replying = this.#inline?.tryRun(body) ?? this.#send(body)
     replying.then(
       (reply) => this.#receive(reply),
       (error: unknown) => {
@@ -261,6 +258,13 @@ export class ModelThread {
     this.#waiting.delete(job)
     this.#running = { job, isOrdinary, onSurvived }
     job.timer.refresh()
+  }
+
+  #send(body: ModelRequest): Promise<Reply> {
+    const transfer = body.kind === 'load' ? [body.bytes.buffer] : []
+    return this.#gpu && this.#description.whyNoGpu === undefined
+      ? requestOnGpu(this.#worker, body, transfer)
+      : this.#worker.request(body, { transfer })
   }
 
   #receive(reply: Reply): void {

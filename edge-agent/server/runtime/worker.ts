@@ -6,7 +6,6 @@ import { collectGarbage } from '#lib/process/memory.ts'
 import { ownRole } from '#lib/process/role.ts'
 import { serveRequests } from '#lib/worker-requests.ts'
 
-import { withGpuLock } from './gpu-lock.ts'
 import { estimateTensorBytes } from './input-checks.ts'
 import type { ModelReply, ModelRequest, ModelThreadSettings, SessionSettings } from './messages.ts'
 import { Session } from './session.ts'
@@ -15,7 +14,6 @@ import { Session } from './session.ts'
 const COLLECT_AFTER_BYTES = 16 * 1024 * 1024
 
 function serveModel(port: MessagePort, settings: SessionSettings): void {
-  const { gpu } = settings
   let session: Session | undefined
   let garbageBytes = 0
   serveRequests(port, {
@@ -33,7 +31,7 @@ function serveModel(port: MessagePort, settings: SessionSettings): void {
     ignoresSignal: true,
     toFailure: (error) => ({ message: getErrorMessage(error) }),
     async wrap(respond) {
-      await (gpu && session?.description.whyNoGpu === undefined ? withGpuLock(respond) : respond())
+      await respond()
       if (garbageBytes < COLLECT_AFTER_BYTES) return
       garbageBytes = 0
       setImmediate(collectGarbage)
