@@ -9,25 +9,32 @@ const enable = (names: string, prefix = ''): DummyRuleMap =>
       .map((name) => [prefix + name, 'error']),
   )
 
-/** ESLint's `recommended`. The parser rejects what `no-dupe-args` and `no-octal` would report. */
-export const RECOMMENDED = enable(`
+const CORE_RECOMMENDED = `
   constructor-super for-direction getter-return no-async-promise-executor no-case-declarations no-class-assign
   no-compare-neg-zero no-cond-assign no-const-assign no-constant-binary-expression no-constant-condition
   no-control-regex no-debugger no-delete-var no-dupe-class-members no-dupe-else-if no-dupe-keys no-duplicate-case
   no-empty no-empty-character-class no-empty-pattern no-empty-static-block no-ex-assign no-extra-boolean-cast
-  no-fallthrough no-func-assign no-global-assign no-import-assign no-invalid-regexp no-irregular-whitespace
-  no-loss-of-precision no-misleading-character-class no-new-native-nonconstructor no-nonoctal-decimal-escape
-  no-obj-calls no-prototype-builtins no-regex-spaces no-self-assign no-setter-return no-shadow-restricted-names
+  no-fallthrough no-func-assign no-global-assign no-import-assign no-invalid-regexp no-loss-of-precision
+  no-misleading-character-class no-new-native-nonconstructor no-nonoctal-decimal-escape no-obj-calls
+  no-prototype-builtins no-regex-spaces no-self-assign no-setter-return no-shadow-restricted-names
   no-sparse-arrays no-this-before-super no-unassigned-vars no-unexpected-multiline no-unreachable
   no-unsafe-finally no-unsafe-negation no-unsafe-optional-chaining no-unused-labels
-  no-unused-private-class-members no-unused-vars no-useless-assignment no-useless-backreference no-useless-catch
+  no-unused-private-class-members no-useless-assignment no-useless-backreference no-useless-catch
   no-useless-escape no-with preserve-caught-error require-yield use-isnan valid-typeof
-`)
+`
+
+/** ESLint's `recommended`. The parser rejects what `no-dupe-args` and `no-octal` would report. */
+export const RECOMMENDED: DummyRuleMap = {
+  ...enable(CORE_RECOMMENDED),
+  // oxlint's defaults for these two rules allow more than ESLint's.
+  'no-irregular-whitespace': ['error', { skipJSXText: false, skipRegExps: false, skipTemplates: false }],
+  'no-unused-vars': ['error', { args: 'after-used' }],
+}
 
 /** The recommended rules that do not understand TypeScript, where the compiler reports the same mistakes. */
 export const JAVASCRIPT_ONLY = enable('no-redeclare no-undef')
 
-const CORE = `
+const CORE_STRICT = `
   no-array-constructor no-unused-expressions no-useless-constructor no-var prefer-const prefer-rest-params
   prefer-spread
 `
@@ -54,7 +61,7 @@ const TYPESCRIPT = `
 
 /** typescript-eslint's `strictTypeChecked` and `stylisticTypeChecked`, except the rules that oxlint.config.ts sets. */
 export const STRICT: DummyRuleMap = {
-  ...enable(CORE),
+  ...enable(CORE_STRICT),
   ...enable(TYPESCRIPT, 'typescript/'),
   'typescript/ban-ts-comment': ['error', { minimumDescriptionLength: 10 }],
   'typescript/restrict-plus-operands': [
