@@ -1,8 +1,8 @@
 // `verify.ts <name>` runs `make generate-<name>` in a copy of the checkout and fails if any generated file changes.
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 
 const TIMEOUT_MS = 5 * 60_000
 
@@ -11,6 +11,9 @@ export function diffGeneratedFiles(name: string, checkout: string): string {
   try {
     copyCheckout(checkout, copy)
     git(copy, 'init', '--quiet')
+    // With the checkout's objects, git compresses and stores only the files that are not committed.
+    const objects = git(checkout, 'rev-parse', '--path-format=absolute', '--git-path', 'objects')
+    writeFileSync(join(copy, '.git/objects/info/alternates'), objects)
     git(copy, 'add', '--all')
     execFileSync('make', ['-C', copy, '--assume-old=deps', `generate-${name}`], {
       stdio: ['ignore', 2, 2],
@@ -25,10 +28,10 @@ export function diffGeneratedFiles(name: string, checkout: string): string {
 
 function copyCheckout(checkout: string, copy: string): void {
   const files = git(checkout, 'ls-files', '-z', '--cached', '--others', '--exclude-standard', '--deduplicate')
-  for (const file of files.split('\0').filter((name) => name !== '')) {
-    const from = join(checkout, file)
-    if (statSync(from, { throwIfNoEntry: false })?.isFile() === true) cpSync(from, join(copy, file))
-  }
+    .split('\0')
+    .filter((file) => statSync(join(checkout, file), { throwIfNoEntry: false })?.isFile())
+  for (const directory of new Set(files.map(dirname))) mkdirSync(join(copy, directory), { recursive: true })
+  for (const file of files) copyFileSync(join(checkout, file), join(copy, file))
   symlinkSync(join(checkout, 'node_modules'), join(copy, 'node_modules'))
 }
 
