@@ -259,7 +259,9 @@ export default {
     enhancedResolveOptions: {
       exportsFields: ['exports'],
       conditionNames: ['import', 'node', 'default', 'types'],
+      // No file changes during a run, and the default of four seconds would read each directory many times.
+      cachedInputFileSystem: { cacheDuration: 30 * 60_000 },
     },
-    tsConfig: { fileName: 'tsconfig.json' },
+    skipAnalysisNotInRules: true,
   },
 }
