@@ -1,4 +1,4 @@
-# Pod sandbox image for netns clusters: one static binary, built from build/tools/modules/pause.
+# Pod sandbox image for netns clusters: one static binary, built from pause.c.
 FROM scratch
 COPY pause /pause
 USER 65535:65535

@@ -1,8 +1,8 @@
 // Builds the pod sandbox image for netns clusters as an OCI archive.
-import { copyFile, mkdir, rm } from 'node:fs/promises'
+import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { imagesFolder } from '../common/paths.ts'
-import { toolPath } from '../tools/tools.ts'
+import { run } from '../common/run.ts'
 import { buildImage, withImageStore } from './buildah.ts'
 
 /** Builds the archive if it is missing or outdated, and returns its path. */
@@ -15,7 +15,8 @@ async function build(reference: string, platform: string): Promise<string> {
   const archive = path.join(imagesFolder, 'pause.tar')
   await rm(context, { recursive: true, force: true })
   await mkdir(context, { recursive: true })
-  await copyFile(toolPath('pause'), path.join(context, 'pause'))
+  const source = path.join(import.meta.dirname, 'pause.c')
+  await run('cc', ['-Os', '-s', '-static', '-o', path.join(context, 'pause'), source])
   const containerfile = path.join(import.meta.dirname, 'pause.Containerfile')
   await buildImage({ reference, containerfile, context, archive, platform })
   await rm(context, { recursive: true, force: true })

@@ -8,15 +8,10 @@ const goMod = (module: string): Promise<string> =>
   readFile(path.join(toolModulesFolder, module, 'go.mod'), 'utf8')
 
 describe('cluster tools', () => {
-  it.each(Object.values<Tool>(tools).filter((tool) => tool.name !== 'pause'))(
-    'declares $name as a tool in its go.mod',
-    async (tool) => {
-      const directives = (await goMod(tool.module))
-        .split('\n')
-        .map((line) => line.replace(/^tool /, '').trim())
-      expect(directives).toContain(tool.package)
-    },
-  )
+  it.each(Object.values<Tool>(tools))('declares $name as a tool in its go.mod', async (tool) => {
+    const directives = (await goMod(tool.module)).split('\n').map((line) => line.replace(/^tool /, '').trim())
+    expect(directives).toContain(tool.package)
+  })
 
   it('pins all Kubernetes modules to the same release', async () => {
     const file = await goMod('kubernetes')

@@ -51,7 +51,6 @@ export const tools = {
     },
   },
   kind: { name: 'kind', module: 'kind', package: 'sigs.k8s.io/kind' },
-  pause: { name: 'pause', module: 'pause', package: 'tributary.dev/e2e/tools/pause' },
 } as const satisfies Record<string, Tool>
 
 export type ToolName = keyof typeof tools
@@ -64,6 +63,5 @@ export const netnsTools: readonly ToolName[] = [
   'kube-scheduler',
   'kubelet',
   'kube-proxy',
-  'pause',
 ]
 export const kindTools: readonly ToolName[] = ['kind', 'kubectl', 'helm']
