@@ -33,6 +33,23 @@ export const silentProgress: Progress = {
   note: () => undefined,
 }
 
+/** Runs `work` with a progress line that shows its duration. */
+export async function step<T>(
+  progress: Progress,
+  what: string,
+  work: (line: Step) => Promise<T>,
+): Promise<T> {
+  const line = progress.begin(what)
+  try {
+    const result = await work(line)
+    line.end()
+    return result
+  } catch (error) {
+    line.fail()
+    throw error
+  }
+}
+
 function beginStep(target: ProgressTarget, what: string): Step {
   const startedAt = target.now()
   let printedAt = startedAt

@@ -1,7 +1,7 @@
 // Creates or reuses a cluster and installs Tributary on it, for the demo and the e2e tests. Idempotent.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { toolCacheFolder } from '#build/common/paths.ts'
-import type { Progress } from '#build/common/progress.ts'
+import { type Progress, step } from '#build/common/progress.ts'
 import { chooseProvider } from '#e2e/cluster/providers.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
@@ -49,17 +49,4 @@ export async function imagesUp(cluster: Cluster, progress: Progress): Promise<vo
   await step(progress, 'load images onto the nodes', async () => {
     for (const image of images) await cluster.loadImage(imageArchive(image, architecture))
   })
-}
-
-/** Runs `work` with a progress line that shows its duration. */
-export async function step<T>(progress: Progress, what: string, work: () => Promise<T>): Promise<T> {
-  const line = progress.begin(what)
-  try {
-    const result = await work()
-    line.end()
-    return result
-  } catch (error) {
-    line.fail()
-    throw error
-  }
 }

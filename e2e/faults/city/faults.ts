@@ -1,13 +1,12 @@
 // Breaks a running, trained city, and times what its page shows.
 import type { Page } from 'playwright-core'
-import type { Progress } from '#build/common/progress.ts'
+import { type Progress, step } from '#build/common/progress.ts'
 import { row, type Row } from '#build/report/rows.ts'
 import { launchChromium, openTab } from '#e2e/browser/chromium.ts'
 import { CITY } from '#e2e/city/on-cluster.ts'
 import { readView, waitForDistricts, waitForView } from '#e2e/city/view.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { NAMESPACE } from '#e2e/product/install.ts'
-import { step } from '#e2e/product/up.ts'
 
 const TIMEOUT = { timeout: 600_000 }
 const LOST = { node: 'edge-b2', district: 'southeast' }

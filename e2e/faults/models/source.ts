@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CertificateAuthority } from '#e2e/cluster/certificates.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import type { Progress } from '#build/common/progress.ts'
+import { type Progress, step } from '#build/common/progress.ts'
 import { imageReference } from '#build/images/build.ts'
 import { CHART, cloudNode, installRelease, NAMESPACE, namespaceManifest } from '#e2e/product/install.ts'
-import { imagesUp, step } from '#e2e/product/up.ts'
+import { imagesUp } from '#e2e/product/up.ts'
 
 /** An EdgeModel's `spec.source`. */
 export interface Source {

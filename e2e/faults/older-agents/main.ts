@@ -7,7 +7,7 @@ import { EXAMPLE, deployModel, startRound } from '#e2e/product/campaign-namespac
 import { getModel, waitForCompletion, waitForRollout } from '#e2e/product/campaign-status.ts'
 import { predictClasses } from '#e2e/product/inference.ts'
 import { CHART, edgeNodes, installRelease } from '#e2e/product/install.ts'
-import { step } from '#e2e/product/up.ts'
+import { step } from '#build/common/progress.ts'
 import { runOnCluster } from '../on-cluster.ts'
 import { installReleased } from '../upgrade/released.ts'
 

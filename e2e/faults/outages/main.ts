@@ -11,7 +11,7 @@ import {
   type ZonePartitionResult,
   partitionZone,
 } from './zone-scenarios.ts'
-import { step } from '#e2e/product/up.ts'
+import { step } from '#build/common/progress.ts'
 import { runOnCluster } from '../on-cluster.ts'
 
 const NODES_PER_ZONE = 2

@@ -7,7 +7,7 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { registryHostsFolder } from '#e2e/cluster/netns/node-config.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { cloudNode, installRelease, listObjects, NAMESPACE } from '#e2e/product/install.ts'
-import { step } from '#e2e/product/up.ts'
+import { step } from '#build/common/progress.ts'
 import { startRegistry, type TestRegistry } from '#e2e/storage/registry.ts'
 import packageDescription from '../../../package.json' with { type: 'json' }
 import { trainAndServe } from '../installed-release.ts'

@@ -5,7 +5,7 @@
 import { row, type Row } from '#build/report/rows.ts'
 import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'
 import { ResponseLog, type ResponseCounts } from '#e2e/product/response-log.ts'
-import { step } from '#e2e/product/up.ts'
+import { step } from '#build/common/progress.ts'
 import { runOnCluster } from '../on-cluster.ts'
 import { emptyVolume } from './empty-volume.ts'
 import { missingObject } from './missing-object.ts'

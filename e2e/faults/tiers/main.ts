@@ -1,7 +1,7 @@
 /* `make faults T=e2e/faults/tiers`: compares the model and hub traffic of campaigns with and without zones. */
 import { row, type Row } from '#build/report/rows.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
-import { step } from '#e2e/product/up.ts'
+import { step } from '#build/common/progress.ts'
 import { runOnCluster } from '../on-cluster.ts'
 import { relativeDistance } from './distance.ts'
 import { measureCampaign, type Measurement } from './measure.ts'

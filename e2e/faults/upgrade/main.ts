@@ -9,7 +9,7 @@ import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
 import { waitForCompletion, waitForRollout, waitForRound } from '#e2e/product/campaign-status.ts'
 import { CHART, edgeNodes, installRelease } from '#e2e/product/install.ts'
-import { step } from '#e2e/product/up.ts'
+import { step } from '#build/common/progress.ts'
 import { runOnCluster } from '../on-cluster.ts'
 import { installReleased } from './released.ts'
 

@@ -1,12 +1,12 @@
 // Installs the released version on a cluster, with images and chart built from that release's sources.
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import type { Progress } from '#build/common/progress.ts'
+import { type Progress, step } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
 import { RELEASED, ensureSources } from '#e2e/compatibility/release.ts'
 import { images } from '#build/images/bundle.ts'
 import { installRelease } from '#e2e/product/install.ts'
-import { imagesUp, step } from '#e2e/product/up.ts'
+import { imagesUp } from '#e2e/product/up.ts'
 
 /** The image tag that the release's build uses. Its images are retagged so they differ from the current ones. */
 const BUILD_TAG = 'dev'
