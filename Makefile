@@ -37,7 +37,7 @@ demo-cluster: deps-cluster ## Start a real cluster, install Tributary, then trai
 demo-city-cluster: deps-cluster ## Run the smart city on that cluster until Ctrl-C
 	node e2e/demo/city/main.ts
 
-up: deps-cluster ## Start the cluster (the first run builds Kubernetes, about 12 minutes)
+up: deps-cluster ## Start the cluster (without a conda client, the first run builds Kubernetes)
 	node e2e/cluster/main.ts up
 
 status: deps ## Show the cluster status
@@ -47,7 +47,7 @@ down: deps ## Stop the cluster and remove all its resources
 	node e2e/cluster/main.ts down
 
 ##@ Test it
-test: deps-cluster ## Run all checks and the unit, loopback, cluster and e2e tests [T=path]
+test: deps-test ## Run all checks and the unit, loopback, cluster and e2e tests [T=path]
 	@$(SUITES) $(CHECKS:%=--check %)
 
 test-unit: deps ## Run the unit and loopback tests, which need no cluster [T=path]
@@ -144,6 +144,9 @@ images: deps ## Build both container images for this machine's cluster
 
 deps: ## Install dependencies (other targets do this automatically)
 	@build/test-runner/install.sh
+
+deps-test:
+	@build/test-runner/install.sh $(if $(T),cluster,test)
 
 deps-cluster:
 	@build/test-runner/install.sh cluster

@@ -4,6 +4,7 @@ import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockWaiting } from './lock.ts'
 import { cacheFolder } from './paths.ts'
+import { silentProgress, step } from './progress.ts'
 import { run, tryRun } from './run.ts'
 
 export const CONDA_CLIENTS = ['micromamba', 'mamba', 'conda']
@@ -13,7 +14,10 @@ const TIMEOUT_MS = 10 * 60_000
  * Returns the directory with the programs of `packages`, each of which is NAME==VERSION.
  * Returns undefined if they are not installed yet and the machine has no conda client.
  */
-export async function ensureCondaPackages(packages: readonly string[]): Promise<string | undefined> {
+export async function ensureCondaPackages(
+  packages: readonly string[],
+  progress = silentProgress,
+): Promise<string | undefined> {
   const prefix = path.join(cacheFolder, 'conda', packages.join('+').replaceAll('==', '-'))
   const stamp = path.join(prefix, 'complete')
   const programs = path.join(prefix, 'bin')
@@ -27,7 +31,7 @@ export async function ensureCondaPackages(packages: readonly string[]): Promise<
     await rm(prefix, { recursive: true, force: true })
     const channel = ['--override-channels', '--channel', 'conda-forge']
     const create = ['create', '--yes', '--quiet', '--prefix', prefix, ...channel, ...packages]
-    await run(client, create, { timeoutMs: TIMEOUT_MS })
+    await step(progress, lock.what, () => run(client, create, { timeoutMs: TIMEOUT_MS }))
     await writeFile(stamp, '')
   })
   return programs

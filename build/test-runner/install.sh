@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# install.sh [cluster|demo]: installs missing system tools with apt-get if possible (npm; for clusters also Go), then
-# the packages in package-lock.json, including the Node.js that runs everything else, and builds the native kernels
-# and the dashboard's pages.
+# install.sh [test|cluster|demo]: installs missing system tools with apt-get if possible, then the packages in
+# package-lock.json, including the Node.js that runs everything else, and builds the native kernels and the
+# dashboard's pages.
 # The demo needs only npm and the production dependencies. Idempotent.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -27,7 +27,17 @@ if [ "${1-}" != demo ]; then
   need git git 'to detect changes in generated files'
   need cc 'gcc libc6-dev' 'a C compiler, to build the native kernels'
 fi
-if [ "${1-}" = cluster ]; then need go golang-go 'Go 1.21 or newer, to build Kubernetes (https://go.dev/dl)'; fi
+
+# A conda client provides Kubernetes, Go and the programs that Debian lacks.
+if ! command -v micromamba mamba conda > /dev/null; then
+  if [ "${1-}" = test ] && ! hash weed oras duckdb 2> /dev/null; then
+    printf 'The tests need a conda client. Install micromamba (https://mamba.readthedocs.io) and run make again.\n' >&2
+    exit 1
+  fi
+  if [ "${1-}" = test ] || [ "${1-}" = cluster ]; then
+    need go golang-go 'Go 1.21 or newer, to build Kubernetes; or, in its place, a conda client such as micromamba'
+  fi
+fi
 
 if [ ${#missing[@]} -gt 0 ]; then
   printf 'Not found on this machine:\n' >&2
@@ -40,15 +50,6 @@ if [ ${#missing[@]} -gt 0 ]; then
   export DEBIAN_FRONTEND=noninteractive
   apt-get update -qq
   apt-get install -y -qq --no-install-recommends "${packages[@]}" > /dev/null
-fi
-
-if [ "${1-}" = cluster ]; then
-  # Go 1.21 was the first release to download the toolchain that go.mod requires.
-  version=$(go env GOVERSION)
-  if ! [[ $version =~ ^go1\.([0-9]+) ]] || [ "${BASH_REMATCH[1]}" -lt 21 ]; then
-    printf 'go is %s, 1.21 or newer is needed to build Kubernetes: see https://go.dev/dl\n' "$version" >&2
-    exit 1
-  fi
 fi
 
 installed() { node_modules/.bin/node build/test-runner/installed.ts "$@"; }

@@ -1,4 +1,14 @@
-// The cluster tools, in build order. Each module's go.mod pins the version. Editing an entry forces a rebuild.
+// The cluster tools, in build order. They come from conda-forge if possible, and are otherwise built from Go modules.
+// Each module's go.mod pins the version of that build. Editing an entry forces a rebuild.
+
+/** These packages have every tool but kind. */
+export const toolPackages = [
+  'kubernetes-server==1.34.3',
+  'kubernetes-node==1.34.3',
+  'kubernetes-client==1.34.3',
+  'kubernetes-helm==3.19.0',
+  'etcd==3.4.16',
+]
 
 export interface Tool {
   readonly name: string

@@ -1,12 +1,14 @@
-// Builds missing or outdated cluster tools. All checkouts share one cache of binaries, keyed by input digest.
+// Installs or builds missing and outdated cluster tools. All checkouts share one cache of binaries.
 import { createHash } from 'node:crypto'
 import { copyFile, link, mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { buildTool, goEnvironment } from './go-build.ts'
+import { ensureCondaPackages } from '../common/conda.ts'
 import { withLockWaiting } from '../common/lock.ts'
 import { binFolder, toolModulesFolder } from '../common/paths.ts'
-import type { Progress, Step } from '../common/progress.ts'
-import { tools, type Tool, type ToolName } from './tool-list.ts'
+import { type Progress, step } from '../common/progress.ts'
+import { toolPackages, tools, type Tool, type ToolName } from './tool-list.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 /** Long enough to build Kubernetes on a busy machine. */
 const BUILD_LOCK_TIMEOUT_MS = 60 * 60_000
@@ -23,38 +25,46 @@ export function toolPath(name: ToolName): string {
 
 /** Installs the named tools into the checkout's bin directory, in order. */
 export async function ensureTools(names: readonly ToolName[], settings: ToolSettings): Promise<void> {
+  const packaged = await installPackages(settings.progress)
   for (const [index, name] of names.entries()) {
-    await ensureTool(tools[name], settings, `[${String(index + 1)}/${String(names.length)}]`)
+    const position = `[${String(index + 1)}/${String(names.length)}]`
+    const isPackaged = packaged !== undefined && (await exists(path.join(packaged, name)))
+    const source = isPackaged ? path.join(packaged, name) : await ensureBuilt(tools[name], settings, position)
+    await addToCheckout(name, source)
   }
 }
 
-async function ensureTool(tool: Tool, settings: ToolSettings, position: string): Promise<void> {
-  const digest = await toolDigest(tool)
-  const binary = path.join(binFolder, tool.name)
-  const stamp = path.join(binFolder, `.${tool.name}.digest`)
-  if ((await exists(binary)) && (await readFile(stamp, 'utf8').catch(() => '')) === digest) return
-  const cached = path.join(settings.cacheFolder, digest.slice(0, 16), tool.name)
-  if (!(await exists(cached))) {
-    const lock = { file: `${cached}.lock`, what: `building ${tool.name}`, limitMs: BUILD_LOCK_TIMEOUT_MS }
-    await withLockWaiting(lock, async () => {
-      // The previous lock holder may have built the tool.
-      if (await exists(cached)) return
-      await build(tool, cached, settings.progress.begin(`${position} building ${tool.name}`))
-    })
-  }
-  await mkdir(binFolder, { recursive: true })
-  await linkOrCopy(cached, binary)
-  await writeFile(stamp, digest)
-}
-
-async function build(tool: Tool, output: string, step: Step): Promise<void> {
+/** Returns the directory of the packaged tools, or undefined if they must be built. */
+async function installPackages(progress: Progress): Promise<string | undefined> {
   try {
-    await buildTool(tool, output, step)
-    step.end()
+    return await ensureCondaPackages(toolPackages, progress)
   } catch (error) {
-    step.fail()
-    throw error
+    progress.note(`${getErrorMessage(error)}\nThe cluster tools are built with Go instead.`)
+    return undefined
   }
+}
+
+async function ensureBuilt(tool: Tool, settings: ToolSettings, position: string): Promise<string> {
+  const cached = path.join(settings.cacheFolder, (await toolDigest(tool)).slice(0, 16), tool.name)
+  if (await exists(cached)) return cached
+  const lock = { file: `${cached}.lock`, what: `building ${tool.name}`, limitMs: BUILD_LOCK_TIMEOUT_MS }
+  await withLockWaiting(lock, async () => {
+    // The previous lock holder may have built the tool.
+    if (await exists(cached)) return
+    await step(settings.progress, `${position} building ${tool.name}`, (line) =>
+      buildTool(tool, cached, line),
+    )
+  })
+  return cached
+}
+
+/** The path of `source` contains its version, so the stamp only has to record that path. */
+async function addToCheckout(name: ToolName, source: string): Promise<void> {
+  const stamp = path.join(binFolder, `.${name}.source`)
+  if ((await exists(toolPath(name))) && (await readFile(stamp, 'utf8').catch(() => '')) === source) return
+  await mkdir(binFolder, { recursive: true })
+  await linkOrCopy(source, toolPath(name))
+  await writeFile(stamp, source)
 }
 
 /** Cache key: covers the pinned versions, the module's sources, the build flags and the platform. */
@@ -69,11 +79,13 @@ async function toolDigest(tool: Tool): Promise<string> {
 }
 
 async function linkOrCopy(from: string, to: string): Promise<void> {
-  const temporary = `${to}.new`
+  const temporary = `${to}.${String(process.pid)}.new`
   await rm(temporary, { force: true })
   // The cache may be on another file system.
   await link(from, temporary).catch(() => copyFile(from, temporary))
   await rename(temporary, to)
+  // rename() does nothing if both names are links to one file.
+  await rm(temporary, { force: true })
 }
 
 async function exists(file: string): Promise<boolean> {

@@ -7,7 +7,7 @@ import path from 'node:path'
 
 import { expect, it } from 'vitest'
 
-import { goEnvironment } from '#build/tools/go-build.ts'
+import { findGo, goEnvironment } from '#build/tools/go-build.ts'
 import { run } from '#build/common/run.ts'
 import { publish } from '#edge-agent/testing/published-models.ts'
 
@@ -20,7 +20,7 @@ it('verifies a signed version manifest with go-securesystemslib', async () => {
     await writeFile(files[0], envelope)
     await writeFile(files[1], keys.publicKey.export({ type: 'spki', format: 'pem' }))
     const cwd = new URL('dsse/', import.meta.url).pathname
-    const payload = await run('go', ['run', '.', ...files], {
+    const payload = await run(await findGo(), ['run', '.', ...files], {
       cwd,
       environment: goEnvironment,
       timeoutMs: 170_000,

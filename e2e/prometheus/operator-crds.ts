@@ -2,6 +2,7 @@
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { run } from '#build/common/run.ts'
+import { findGo } from '#build/tools/go-build.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 
 const MODULE = 'github.com/prometheus-operator/prometheus-operator@v0.85.0'
@@ -11,7 +12,10 @@ const PLURALS = ['podmonitors', 'prometheusrules']
 
 /** Returns the files of the kinds that the chart uses. */
 export async function findOperatorCrds(): Promise<string[]> {
-  const output = await run('go', ['mod', 'download', '-json', MODULE], { cwd: tmpdir(), timeoutMs: 300_000 })
+  const output = await run(await findGo(), ['mod', 'download', '-json', MODULE], {
+    cwd: tmpdir(),
+    timeoutMs: 300_000,
+  })
   const { Dir: dir, Sum: sum } = JSON.parse(output) as { Dir: string; Sum: string }
   if (sum !== CHECKSUM) throw new Error(`${MODULE} has the checksum ${sum}, expected ${CHECKSUM}`)
   return PLURALS.map((plural) => path.join(dir, 'example/prometheus-operator-crd', `${GROUP}_${plural}.yaml`))
