@@ -22,7 +22,7 @@ export async function followCampaign(
   const { failure } = await waitFor<{ failure?: string }>(
     { what: `${what} to complete`, timeoutMs: TIMEOUT_MS, intervalMs: 500 },
     async () => {
-      const campaign = await getObject<Campaign>(cluster, 'federatedrounds.tributary.dev', ref)
+      const campaign = await getObject<Campaign>(cluster, 'federatedrounds', ref)
       if (!campaign || campaign.metadata.deletionTimestamp)
         return { failure: 'was deleted while the demo waited for it; run the demo again' }
       const { status } = campaign

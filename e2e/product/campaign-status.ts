@@ -22,11 +22,11 @@ export interface ModelObject {
 }
 
 export function getRound(cluster: Cluster, ref: Ref): Promise<RoundObject | undefined> {
-  return getObject<RoundObject>(cluster, 'federatedrounds.tributary.dev', ref)
+  return getObject<RoundObject>(cluster, 'federatedrounds', ref)
 }
 
 export function getModel(cluster: Cluster, ref: Ref): Promise<ModelObject | undefined> {
-  return getObject<ModelObject>(cluster, 'edgemodels.tributary.dev', ref)
+  return getObject<ModelObject>(cluster, 'edgemodels', ref)
 }
 
 /** Waits until the status satisfies `when`. Throws immediately if the campaign fails first. */
@@ -62,12 +62,10 @@ export async function waitForRound(
   return found
 }
 
-/** Polls slowly: each poll starts kubectl, which takes CPU from the pods, and a final phase cannot be missed. */
 export function waitForCompletion(cluster: Cluster, ref: Ref, timeoutMs: number): Promise<RoundObject> {
   return waitForRound(cluster, ref, {
     what: 'Completed',
     timeoutMs,
-    intervalMs: 2000,
     when: (status) => status.phase === 'Completed',
   })
 }

@@ -35,7 +35,8 @@ export interface DeviceResult {
 }
 
 export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<DeviceResult> {
-  const broker = await startBroker(cluster, edgeNodes(cluster)[0] ?? '')
+  // The camera scenario may run at the same time, with its broker on the first node.
+  const broker = await startBroker(cluster, edgeNodes(cluster).at(-1) ?? '')
   const client = await connectAsync(broker.address)
   try {
     await apply(cluster, ref, namespaceManifest(ref.namespace))
@@ -145,11 +146,7 @@ export async function waitForProfile(
   devices = 0,
 ): Promise<DeviceProfileStatus | undefined> {
   return await waitFor({ what: `DeviceProfile: ${reason}`, timeoutMs: 2 * MINUTE_MS }, async () => {
-    const found = await getObject<{ status?: DeviceProfileStatus }>(
-      cluster,
-      'deviceprofiles.tributary.dev',
-      ref,
-    )
+    const found = await getObject<{ status?: DeviceProfileStatus }>(cluster, 'deviceprofiles', ref)
     const condition = found?.status?.conditions?.find(({ type }) => type === 'Collecting')
     if (condition?.reason === reason && found?.status?.devices === devices) return found.status
     throw new Error(`${found?.status?.devices} devices, ${condition?.reason}: ${condition?.message}`)

@@ -1,6 +1,8 @@
 // Installs Tributary on a cluster as a user would, with only the images and Helm.
 import path from 'node:path'
+import { API_VERSION } from '#crds/common/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { readApi } from '#e2e/cluster/read-api.ts'
 import { checkoutFolder } from '#build/common/paths.ts'
 import { run, tryRun } from '#build/common/run.ts'
 import { toolPath } from '#build/tools/tools.ts'
@@ -139,21 +141,13 @@ export function namespaceManifest(name: string): object {
   }
 }
 
-/** Returns undefined if the object does not exist. */
-export async function getObject<T>(
+/** Reads an object of one of Tributary's kinds. Returns undefined if it does not exist. */
+export function getObject<T>(
   cluster: Cluster,
-  resource: string,
-  ref: { namespace: string; name: string },
+  plural: string,
+  { namespace, name }: { namespace: string; name: string },
 ): Promise<T | undefined> {
-  const text = await cluster.kubectl([
-    'get',
-    resource,
-    ref.name,
-    `--namespace=${ref.namespace}`,
-    '--ignore-not-found',
-    '--output=json',
-  ])
-  return text.trim() === '' ? undefined : (JSON.parse(text) as T)
+  return readApi<T>(cluster.kubeconfig, `/apis/${API_VERSION}/namespaces/${namespace}/${plural}/${name}`)
 }
 
 export async function listObjects<T>(cluster: Cluster, resource: string, ...flags: string[]): Promise<T[]> {
