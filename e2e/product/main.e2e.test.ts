@@ -1,4 +1,4 @@
-// End-to-end tests on a real cluster. They check only what a user can see: kubectl output and agent responses.
+// End-to-end tests on a real cluster. They check only what a user can see: objects, kubectl's output and agents' responses.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -25,7 +25,7 @@ import { servePersonalized } from './personal-scenario.ts'
 import { trainWithinBudget } from './privacy-scenario.ts'
 import { deleteNamespaceWithoutHub, pushToNodes } from './push-scenario.ts'
 import { trainBehindSlowLink } from './slow-link-scenario.ts'
-import { ALLOW_TRAINERS } from './trainer/campaign.ts'
+import { ALLOW_TRAINERS, loadTrainerImage } from './trainer/campaign.ts'
 import { SECRET, trainInContainers } from './trainer/scenario.ts'
 
 const MINUTE = 60_000
@@ -33,13 +33,14 @@ const MINUTE = 60_000
 let cluster: Cluster
 let test: LabelledSample[]
 let wasUp: boolean
-/** The digest of the model that the first test publishes. That test injects no faults. */
+/** The digest of the model that a campaign without faults publishes. */
 let baselineDigest: string | undefined
 
 beforeAll(async () => {
   wasUp = (await attachCluster(CLUSTER)) !== undefined
   cluster = await clusterUp(silentProgress)
   await productUp(cluster, silentProgress, ALLOW_TRAINERS)
+  await loadTrainerImage(cluster)
   test = await copyDataToNodes(cluster, EXAMPLE, 1)
 }, 60 * MINUTE)
 
@@ -57,50 +58,151 @@ async function withNamespace(
   await deleteNamespace(cluster, namespace)
 }
 
-describe('a campaign', () => {
-  it('trains from manifests, serves predictions on every edge node and leaves nothing behind when deleted', () =>
-    withNamespace('e2e-main', async (ref) => {
-      await startCampaign(cluster, ref.namespace, deterministicSpec(cluster))
-      const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
-      expect(round.status).toMatchObject({ roundProgress: '4/4', modelVersion: 'v2', baseVersion: 1 })
-      expect(round.status?.history?.map((entry) => entry.round)).toEqual([4, 3, 2, 1])
-      const accuracies = round.status?.history?.map((entry) => entry.metrics['accuracy'] ?? 0) ?? []
-      expect(accuracies[0]).toBeGreaterThan(0.85)
-      const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
-      expect(model.status?.updated).toBe('4/4')
-      baselineDigest = model.status?.versions?.[0]?.digest
-      const samples = test.slice(0, 200)
-      for (const node of edgeNodes(cluster)) {
-        const prediction = await predictClasses(
-          cluster,
-          node,
-          `${ref.namespace}.${ref.name}`,
-          samples.map((sample) => sample.features),
-        )
-        expect(prediction.modelVersion).toBe('2')
-        const correct = prediction.classes.filter((label, index) => label === samples[index]?.label).length
-        expect(correct / samples.length).toBeGreaterThan(0.85)
-      }
-      const description = await cluster.kubectl([
-        'describe',
-        'federatedround',
-        ref.name,
-        `--namespace=${ref.namespace}`,
-      ])
-      for (const event of ['RoundStarted', 'RoundDone', 'VersionPublished', 'RoundsDone'])
-        expect(description).toContain(event)
-      await waitFor({ what: 'the training pods to be deleted', timeoutMs: MINUTE }, async () =>
-        (await listObjects(cluster, 'pods', `--namespace=${ref.namespace}`)).length === 0 ? true : undefined,
-      )
-      await cluster.kubectl([
-        'delete',
-        'federatedround,edgemodel,deviceprofile',
-        '--all',
-        `--namespace=${ref.namespace}`,
-        '--timeout=60s',
-      ])
-    }))
+// These scenarios change nothing outside their own namespace, so they share the cluster. The longest come first.
+describe.concurrent('side by side', () => {
+  describe('nodes with sensors and actuators', () => {
+    it('train on sensor readings and drive actuators from predictions', () =>
+      withNamespace('e2e-devices', async ({ namespace }) => {
+        const result = await trainOnSensorData(cluster, { namespace, name: 'traffic' })
+        expect(result.profile).toMatchObject({ devices: 80 })
+        expect(result.round.status).toMatchObject({ roundProgress: '10/10', updatesProgress: '4/4' })
+        // For comparison, training reaches 0.747 when the same data comes from files.
+        expect(Number(result.round.status?.metric)).toBeGreaterThan(0.72)
+        expect(result.signals).toEqual(['relief', 'normal'])
+      }))
 
+    it('train on camera frames and photographs, switch on what the camera shows, and leak no name or pixel', () =>
+      withNamespace('e2e-cameras', async ({ namespace }) => {
+        const { frames, photos, commands, searched, leaks } = await trainOnCamera(cluster, namespace)
+        for (const { status } of [frames, photos]) {
+          expect(status).toMatchObject({ modelVersion: 'v2' })
+          expect(status?.history?.[0]?.updates).toBe(2)
+          expect(status?.conditions?.find(({ type }) => type === 'Complete')?.reason).toBe('TargetReached')
+        }
+        expect(photos.status?.data?.skipped).toMatchObject({ undeclaredClass: 20, brokenFile: 2 })
+        expect(commands).toEqual(['open', 'close', 'open'])
+        expect(searched.toSorted()).toEqual([
+          ...['collector logs', 'hub volume', 'objects', 'system logs', 'training logs'],
+        ])
+        expect(leaks).toEqual([])
+      }))
+  })
+
+  describe('a container trainer', () => {
+    it('trains in zones despite kills, sees only its file, leaks no text, and runs only if it is allowed', () =>
+      withNamespace('e2e-trainer', async (ref) => {
+        const result = await trainInContainers(cluster, ref)
+        const history = result.status?.history ?? []
+        expect(history.map(({ updates }) => updates)).toEqual([4, 3, 4])
+        expect(history[0]?.metrics['accuracy']).toBeGreaterThan(0.6)
+        expect(result.ledgerErrors).toEqual([])
+        expect(result.digests).toEqual(Array(4).fill(result.publishedDigest))
+        expect(result.sandbox).toEqual({
+          root: false,
+          readOnly: ['/', '/data/samples.csv'],
+          writable: ['/scratch', '/tmp', '/trainer'],
+          data: ['samples.csv'],
+          variables: ['TRIBUTARY_DATA', 'TRIBUTARY_TRAINER'],
+        })
+        expect(result.terminationMessages).toContain(SECRET)
+        expect(result.reported).toContain('TrainerExited')
+        expect(result.reported).toContain('TrainerFailed')
+        expect(result.reported).not.toContain(SECRET)
+        expect(result.forbidden.status?.conditions?.map(({ reason }) => reason)).toContain(
+          'TrainerNotAllowed',
+        )
+        expect(result.forbidden.pods).toEqual([])
+      }))
+  })
+
+  describe('a campaign', () => {
+    it('trains from manifests, serves predictions on every edge node and leaves nothing behind when deleted', () =>
+      withNamespace('e2e-main', async (ref) => {
+        await startCampaign(cluster, ref.namespace, deterministicSpec(cluster))
+        const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
+        expect(round.status).toMatchObject({ roundProgress: '4/4', modelVersion: 'v2', baseVersion: 1 })
+        expect(round.status?.history?.map((entry) => entry.round)).toEqual([4, 3, 2, 1])
+        const accuracies = round.status?.history?.map((entry) => entry.metrics['accuracy'] ?? 0) ?? []
+        expect(accuracies[0]).toBeGreaterThan(0.85)
+        const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
+        expect(model.status?.updated).toBe('4/4')
+        baselineDigest = model.status?.versions?.[0]?.digest
+        const samples = test.slice(0, 200)
+        for (const node of edgeNodes(cluster)) {
+          const prediction = await predictClasses(
+            cluster,
+            node,
+            `${ref.namespace}.${ref.name}`,
+            samples.map((sample) => sample.features),
+          )
+          expect(prediction.modelVersion).toBe('2')
+          const correct = prediction.classes.filter((label, index) => label === samples[index]?.label).length
+          expect(correct / samples.length).toBeGreaterThan(0.85)
+        }
+        const description = await cluster.kubectl([
+          'describe',
+          'federatedround',
+          ref.name,
+          `--namespace=${ref.namespace}`,
+        ])
+        for (const event of ['RoundStarted', 'RoundDone', 'VersionPublished', 'RoundsDone'])
+          expect(description).toContain(event)
+        await waitFor({ what: 'the training pods to be deleted', timeoutMs: MINUTE }, async () =>
+          (await listObjects(cluster, 'pods', `--namespace=${ref.namespace}`)).length === 0
+            ? true
+            : undefined,
+        )
+        await cluster.kubectl([
+          'delete',
+          'federatedround,edgemodel,deviceprofile',
+          '--all',
+          `--namespace=${ref.namespace}`,
+          '--timeout=60s',
+        ])
+      }))
+  })
+
+  describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
+    it('report the GPU in the status and produce the same metrics as a CPU run', ({ skip }) =>
+      withNamespace('e2e-gpu', async (ref) => {
+        skip(
+          cluster.provider !== 'netns',
+          'kind nodes have no container runtime that provides the GPU driver',
+        )
+        const { cpu, gpu } = await trainOnCpuAndGpu(cluster, ref)
+        expect(cpu.trainedOn).toBeUndefined()
+        expect(gpu.trainedOn).toMatchObject([
+          { device: 'GPU', reason: 'Requested', count: 2, nodes: GPU_NODES },
+        ])
+        const [expected = {}, found = {}] = [cpu, gpu].map(({ history }) => history?.[0]?.metrics)
+        expect(found['loss']).toBeCloseTo(expected['loss'] ?? NaN, 4)
+        expect(found['accuracy']).toBe(expected['accuracy'])
+      }))
+  })
+
+  describe('a personalized campaign', () => {
+    it("hands each node's local parameters over to its agent", () =>
+      withNamespace('e2e-personal', async (ref) => {
+        const { status, outputs } = await servePersonalized(cluster, ref, test[0]?.features ?? [])
+        expect(status).toEqual({ personalized: 4, global: 0 })
+        expect(new Set(outputs).size).toBe(4)
+      }))
+  })
+
+  describe('a campaign with secure aggregation and a guarantee', () => {
+    it('trains within a PrivacyBudget, which then has no room for a second one', () =>
+      withNamespace('e2e-privacy', async (ref) => {
+        const { first, second, budget } = await trainWithinBudget(cluster, ref)
+        expect(first).toMatchObject({ modelVersion: 'v2', history: [{ updates: 4 }, { updates: 4 }] })
+        expect(second).toMatchObject({ reason: 'PrivacyBudgetExceeded', pods: 0 })
+        expect(second.message).toContain('the limit is 8.5')
+        expect(budget).toMatch(/^digits +digits +Nodes +(7\.\d+|8(\.0+)?) +8\.5 /m)
+      }))
+  })
+})
+
+// From here on, each scenario cuts off or slows down a node, or stops the hub.
+describe('a campaign', () => {
   it('resumes after being suspended, stops at its target, and is watched and aborted in the dashboard', () =>
     withNamespace('e2e-until', async (ref) => {
       await startCampaign(cluster, ref.namespace, {
@@ -154,41 +256,6 @@ describe('the aggregated API', () => {
     }))
 })
 
-describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
-  it('report the GPU in the status and produce the same metrics as a CPU run', ({ skip }) =>
-    withNamespace('e2e-gpu', async (ref) => {
-      skip(cluster.provider !== 'netns', 'kind nodes have no container runtime that provides the GPU driver')
-      const { cpu, gpu } = await trainOnCpuAndGpu(cluster, ref)
-      expect(cpu.trainedOn).toBeUndefined()
-      expect(gpu.trainedOn).toMatchObject([
-        { device: 'GPU', reason: 'Requested', count: 2, nodes: GPU_NODES },
-      ])
-      const [expected = {}, found = {}] = [cpu, gpu].map(({ history }) => history?.[0]?.metrics)
-      expect(found['loss']).toBeCloseTo(expected['loss'] ?? NaN, 4)
-      expect(found['accuracy']).toBe(expected['accuracy'])
-    }))
-})
-
-describe('a personalized campaign', () => {
-  it("hands each node's local parameters over to its agent", () =>
-    withNamespace('e2e-personal', async (ref) => {
-      const { status, outputs } = await servePersonalized(cluster, ref, test[0]?.features ?? [])
-      expect(status).toEqual({ personalized: 4, global: 0 })
-      expect(new Set(outputs).size).toBe(4)
-    }))
-})
-
-describe('a campaign with secure aggregation and a guarantee', () => {
-  it('trains within a PrivacyBudget, which then has no room for a second one', () =>
-    withNamespace('e2e-privacy', async (ref) => {
-      const { first, second, budget } = await trainWithinBudget(cluster, ref)
-      expect(first).toMatchObject({ modelVersion: 'v2', history: [{ updates: 4 }, { updates: 4 }] })
-      expect(second).toMatchObject({ reason: 'PrivacyBudgetExceeded', pods: 0 })
-      expect(second.message).toContain('the limit is 8.5')
-      expect(budget).toMatch(/^digits +digits +Nodes +(7\.\d+|8(\.0+)?) +8\.5 /m)
-    }))
-})
-
 describe('a node behind a link of 2 kB/s', () => {
   it('is not asked for exact updates, kubectl describe says why, and a campaign with Int4 includes it', () =>
     withNamespace('e2e-slow-link', async ({ namespace }) => {
@@ -200,59 +267,6 @@ describe('a node behind a link of 2 kB/s', () => {
       )
       expect(quantized?.history).toMatchObject([{ wanted: 2, updates: 2, evaluations: 2 }])
       expect(delays).toBeGreaterThan(0)
-    }))
-})
-
-describe('nodes with sensors and actuators', () => {
-  it('train on sensor readings and drive actuators from predictions', () =>
-    withNamespace('e2e-devices', async ({ namespace }) => {
-      const result = await trainOnSensorData(cluster, { namespace, name: 'traffic' })
-      expect(result.profile).toMatchObject({ devices: 80 })
-      expect(result.round.status).toMatchObject({ roundProgress: '10/10', updatesProgress: '4/4' })
-      // For comparison, training reaches 0.747 when the same data comes from files.
-      expect(Number(result.round.status?.metric)).toBeGreaterThan(0.72)
-      expect(result.signals).toEqual(['relief', 'normal'])
-    }))
-
-  it('train on camera frames and photographs, switch on what the camera shows, and leak no name or pixel', () =>
-    withNamespace('e2e-cameras', async ({ namespace }) => {
-      const { frames, photos, commands, searched, leaks } = await trainOnCamera(cluster, namespace)
-      for (const { status } of [frames, photos]) {
-        expect(status).toMatchObject({ modelVersion: 'v2' })
-        expect(status?.history?.[0]?.updates).toBe(2)
-        expect(status?.conditions?.find(({ type }) => type === 'Complete')?.reason).toBe('TargetReached')
-      }
-      expect(photos.status?.data?.skipped).toMatchObject({ undeclaredClass: 20, brokenFile: 2 })
-      expect(commands).toEqual(['open', 'close', 'open'])
-      expect(searched.toSorted()).toEqual([
-        ...['collector logs', 'hub volume', 'objects', 'system logs', 'training logs'],
-      ])
-      expect(leaks).toEqual([])
-    }))
-})
-
-describe('a container trainer', () => {
-  it('trains in zones despite kills, sees only its file, leaks no text, and runs only if it is allowed', () =>
-    withNamespace('e2e-trainer', async (ref) => {
-      const result = await trainInContainers(cluster, ref)
-      const history = result.status?.history ?? []
-      expect(history.map(({ updates }) => updates)).toEqual([4, 3, 4])
-      expect(history[0]?.metrics['accuracy']).toBeGreaterThan(0.6)
-      expect(result.ledgerErrors).toEqual([])
-      expect(result.digests).toEqual(Array(4).fill(result.publishedDigest))
-      expect(result.sandbox).toEqual({
-        root: false,
-        readOnly: ['/', '/data/samples.csv'],
-        writable: ['/scratch', '/tmp', '/trainer'],
-        data: ['samples.csv'],
-        variables: ['TRIBUTARY_DATA', 'TRIBUTARY_TRAINER'],
-      })
-      expect(result.terminationMessages).toContain(SECRET)
-      expect(result.reported).toContain('TrainerExited')
-      expect(result.reported).toContain('TrainerFailed')
-      expect(result.reported).not.toContain(SECRET)
-      expect(result.forbidden.status?.conditions?.map(({ reason }) => reason)).toContain('TrainerNotAllowed')
-      expect(result.forbidden.pods).toEqual([])
     }))
 })
 

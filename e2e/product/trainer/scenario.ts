@@ -6,7 +6,7 @@ import { waitFor } from '#e2e/cluster/wait.ts'
 import { trainerReference } from '#e2e/images/trainer/image.ts'
 import { getRound, type Ref, waitForRollout, waitForRound } from '../campaign-status.ts'
 import { edgeNodes } from '../install.ts'
-import { DATA_FILE, loadTrainerImage, readVersionOnNode, startTrainerCampaign } from './campaign.ts'
+import { DATA_FILE, readVersionOnNode, startTrainerCampaign } from './campaign.ts'
 import { findContainer, killAfterLog, waitForLog } from './containers.ts'
 import { auditLedger } from './ledger.ts'
 
@@ -35,7 +35,6 @@ export interface TrainerResult {
 export async function trainInContainers(cluster: Cluster, ref: Ref): Promise<TrainerResult> {
   const nodes = edgeNodes(cluster)
   const forbidden = { ...ref, name: 'forbidden' }
-  await loadTrainerImage(cluster)
   await cluster.execOnNode('edge-a1', ['touch', `${DATA_FILE}.private`])
   await startTrainerCampaign(cluster, forbidden, {
     spec: { rounds: 1 },
