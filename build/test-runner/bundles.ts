@@ -1,4 +1,5 @@
-// Global setup of the loopback suite: bundles the programs that its tests start, once per run.
+// Global setup: bundles the programs that tests start, once per run. A run of only unit tests does without it,
+// because few of them start a program.
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -18,6 +19,8 @@ const TEST_PROGRAMS = [
 
 export default async function setup(): Promise<void> {
   const dir = join(checkoutFolder, '.tributary', 'test-bundles')
+  // Vitest calls this function for each suite.
+  if (process.env[BUNDLES] === dir) return
   await mkdir(dir, { recursive: true })
   await ensureAddon()
   // Bundles load the native add-on and the dashboard's pages from their own directory.

@@ -1,57 +1,28 @@
-// The test suites and their order. Suite names match the vitest projects. The "checks" suite runs make targets and
-// counts each target as one test.
+// The test suites, in the order of the queue. Their names match the vitest projects and the files' suffixes.
 
-export const CHECKS = 'checks'
-
-export type SuiteName = typeof CHECKS | VitestSuite['name']
-
-export interface VitestSuite {
-  readonly name: 'unit' | 'loopback' | 'cluster' | 'e2e'
-  readonly files: string
-  /** Setup scripts to run before the suite. */
-  readonly prepare: readonly (readonly string[])[]
-  readonly limitMinutes: number
+export interface Suite {
+  readonly name: 'e2e' | 'cluster' | 'unit' | 'loopback'
+  /** Scripts that install what the suite needs. */
+  readonly setUp: readonly string[]
 }
 
-const PYTHON = ['e2e/clients/main.ts']
-/** Only loopback tests need the broker. It is downloaded early, while other suites wait for their clusters. */
-const BROKER = ['e2e/broker/main.ts']
-const GPU_DRIVER = ['e2e/gpu/main.ts']
-const BROWSER = ['e2e/browser/main.ts']
-const API_SERVER = ['e2e/cluster/main.ts', 'tools', '--for', 'apiserver']
-const PROMETHEUS = ['e2e/prometheus/main.ts']
-const WHOLE_CLUSTER = ['e2e/cluster/main.ts', 'tools']
-const IMAGES = ['build/images/build.ts']
-const TRAINER_IMAGE = ['e2e/images/trainer/main.ts']
+const PYTHON = 'e2e/clients/main.ts'
+const BROKER = 'e2e/broker/main.ts'
+const GPU_DRIVER = 'e2e/gpu/main.ts'
+const BROWSER = 'e2e/browser/main.ts'
 
-export const CHECK_LIMIT_MINUTES = 30
-export const PREPARE_LIMIT_MINUTES = 45
-
-export const SUITES: readonly VitestSuite[] = [
-  { name: 'unit', files: '**/*.test.ts', prepare: [PYTHON, BROKER, GPU_DRIVER], limitMinutes: 50 },
-  { name: 'cluster', files: '**/*.cluster.test.ts', prepare: [API_SERVER, PROMETHEUS], limitMinutes: 40 },
-  {
-    name: 'e2e',
-    files: '**/*.e2e.test.ts',
-    prepare: [WHOLE_CLUSTER, IMAGES, TRAINER_IMAGE, BROWSER],
-    limitMinutes: 75,
-  },
-  {
-    name: 'loopback',
-    files: '**/*.loopback.test.ts',
-    prepare: [PYTHON, BROKER, GPU_DRIVER, BROWSER],
-    limitMinutes: 40,
-  },
+/**
+ * The e2e tests take longest and often wait. The unit tests fill those gaps, because a busy cluster cannot make them
+ * fail. The loopback tests have real deadlines, so they come last, when the cluster is usually gone.
+ */
+export const SUITES: readonly Suite[] = [
+  { name: 'e2e', setUp: ['e2e/cluster/main.ts tools', BROWSER] },
+  { name: 'cluster', setUp: ['e2e/cluster/main.ts tools --for apiserver', 'e2e/prometheus/main.ts'] },
+  { name: 'unit', setUp: [PYTHON, BROKER, GPU_DRIVER] },
+  { name: 'loopback', setUp: [PYTHON, BROKER, GPU_DRIVER, BROWSER] },
 ]
 
-interface Stage {
-  readonly suites: readonly SuiteName[]
-  /** Suites that run concurrently at a lower CPU priority. */
-  readonly background: readonly SuiteName[]
+/** Returns the vitest project of a test file. */
+export function getSuiteName(file: string): string {
+  return /\.(loopback|cluster|e2e|oracle)\.test\.ts$/.exec(file)?.[1] ?? 'unit'
 }
-
-/** Cluster and e2e tests mostly wait, so CPU-bound suites run alongside. Timing-sensitive loopback tests run alone. */
-export const STAGES: readonly Stage[] = [
-  { suites: ['cluster', 'e2e'], background: [CHECKS, 'unit'] },
-  { suites: ['loopback'], background: [] },
-]

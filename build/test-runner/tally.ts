@@ -16,6 +16,13 @@ const Report = z.object({
   ),
 })
 
+const NamedReport = z.object({ testResults: z.array(z.looseObject({ name: z.string() })) })
+
+/** Returns the part of the report that belongs to one test file. */
+export function selectFile(report: unknown, file: string): unknown {
+  return { testResults: NamedReport.parse(report).testResults.filter(({ name }) => name === file) }
+}
+
 export function add(a: Tally, b: Tally): Tally {
   return { passed: a.passed + b.passed, failed: a.failed + b.failed, skipped: a.skipped + b.skipped }
 }
