@@ -50,6 +50,9 @@ down: deps ## Stop the cluster and remove all its resources
 test: deps-test ## Run all checks and the unit, loopback, cluster and e2e tests [T=path]
 	@$(SUITES) $(CHECKS:%=--check %)
 
+test-changed: deps-cluster ## Run the checks and the nearest tests that the changes since a commit can affect [SINCE=HEAD] [MINUTES=4]
+	@$(SUITES) $(CHECKS:%=--check %) --since '$(or $(SINCE),HEAD)' --minutes '$(or $(MINUTES),4)'
+
 test-unit: deps ## Run the unit and loopback tests, which need no cluster [T=path]
 	@$(SUITES) unit loopback
 
@@ -72,7 +75,7 @@ fuzz: deps ## Check gradients of random nodes of every operator family, and the 
 	$(if $(FAMILY),,node training/tflite/testing/main.ts $(or $(CASES),10000) $(or $(SEED),1))
 
 ##@ Change it
-presubmit: verify lint test-unit ## Run the checks and tests that must pass before a commit
+presubmit: test-changed ## Run the checks and tests that must pass before a commit
 
 lint: $(LINTS:%=lint-%) ## Check types, lint rules, import boundaries, dead code and formatting [T=path limits lint rules and formatting]
 

@@ -1,6 +1,7 @@
 // Runs the selected checks and tests, continuing after failures. Exits with 0 only if some test passed and none failed.
 import { globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { readChange, selectChanged } from './changed.ts'
 import { type Job, runJobs } from './jobs.ts'
 import { readMachineSeconds } from './processor-time.ts'
 import { formatReport, formatTimes, RESULTS, sumTallies, title } from './report.ts'
@@ -13,6 +14,8 @@ const { values, positionals } = parseArgs({
   options: {
     check: { type: 'string', multiple: true, default: [] },
     path: { type: 'string' },
+    since: { type: 'string' },
+    minutes: { type: 'string' },
   },
   allowPositionals: true,
 })
@@ -23,8 +26,14 @@ if (unknown.length > 0)
 
 const [startMs, startSeconds] = [performance.now(), readMachineSeconds()]
 mkdirSync(RESULTS, { recursive: true })
-const files = listTestFiles(positionals.length > 0 ? positionals : known, values.path)
-const checks = values.path === undefined ? values.check.map((check) => [check]) : []
+const all = {
+  files: listTestFiles(positionals.length > 0 ? positionals : known, values.path),
+  checks: values.path === undefined ? values.check.map((check) => [check]) : [],
+}
+const { files, checks, note } =
+  values.since === undefined
+    ? { ...all, note: '' }
+    : selectChanged(all, readChange(values.since), parseMinutes())
 
 const parts = await runJobs([
   ...listSetUp(files),
@@ -38,9 +47,17 @@ else if (files.length > 0) {
   process.stdout.write(title('slowest tests') + formatSlowest(result.tests))
 }
 writeFileSync(`${RESULTS}/times.txt`, formatTimes(parts))
+process.stdout.write(note)
 const seconds = (performance.now() - startMs) / 1000
 process.stdout.write(formatReport(parts, { seconds, processorSeconds: readMachineSeconds() - startSeconds }))
-process.exitCode = exitCode(sumTallies(parts))
+// A change can affect nothing at all.
+process.exitCode = parts.length === 0 && values.since !== undefined ? 0 : exitCode(sumTallies(parts))
+
+function parseMinutes(): number {
+  const minutes = Number(values.minutes)
+  if (!(minutes > 0)) throw new Error(`MINUTES is "${values.minutes ?? ''}": expected a positive number`)
+  return minutes
+}
 
 function listTestFiles(suites: readonly string[], path: string | undefined): string[] {
   const all = globSync('**/*.test.ts', { exclude: ['node_modules/**', 'dist/**'] })
