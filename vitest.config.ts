@@ -31,6 +31,8 @@ const COMMON = {
   maxWorkers: availableParallelism() + 1,
 }
 
+const SHARED_WORKERS = { isolate: false, setupFiles: ['./build/test-runner/leftovers.ts', ...SETUP] }
+
 export default defineConfig({
   test: {
     sequence: { sequencer: Queue },
@@ -55,6 +57,7 @@ export default defineConfig({
       {
         test: {
           ...COMMON,
+          ...SHARED_WORKERS,
           name: 'loopback',
           include: suffixed('loopback'),
           globalSetup: BUNDLES,
@@ -76,6 +79,7 @@ export default defineConfig({
       {
         test: {
           ...COMMON,
+          ...SHARED_WORKERS,
           name: 'cluster',
           include: suffixed('cluster'),
           globalSetup: BUNDLES,

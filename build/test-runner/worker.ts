@@ -35,6 +35,7 @@ class MeasuredWorker extends ForksPoolWorker {
   readonly #niceness: number
   #running: { readonly file: string; readonly startMs: number } | undefined
   #countedSeconds = 0
+  #hasLeftovers = false
 
   constructor(options: PoolOptions, niceness: number) {
     super(options)
@@ -49,7 +50,11 @@ class MeasuredWorker extends ForksPoolWorker {
     const { pid } = child
     if (pid === undefined) return
     if (this.#niceness > getPriority()) setPriority(pid, this.#niceness)
-    child.on('message', ({ type }: { type?: string }) => {
+    child.on('message', ({ type, leftovers }: { type?: string; leftovers?: string[] }) => {
+      if (type === 'leftovers') {
+        this.#hasLeftovers = true
+        process.stderr.write(`${this.#running?.file} left running: ${leftovers?.join(', ')}\n`)
+      }
       if (type === 'testfileFinished') this.#record({ processorSeconds: this.#takeSeconds(pid) })
     })
     child.on('exit', (code, signal) => {
@@ -65,6 +70,11 @@ class MeasuredWorker extends ForksPoolWorker {
       this.#running = { file: files.join(', '), startMs: performance.now() }
     }
     super.send(message)
+  }
+
+  /** See leftovers.ts. */
+  canReuse(): boolean {
+    return !this.#hasLeftovers
   }
 
   #takeSeconds(pid: number): number {
