@@ -12,8 +12,8 @@ import { type CompileReport, readModel } from '#training/index.ts'
 import { readManifest } from '#training/manifest.ts'
 import { MLP, modelBytes, node, x } from '#training/testdata/models.ts'
 import { readModelFile } from './model/read-model.ts'
+import { CLI_PROGRAM } from './testing/entry.ts'
 
-const entry = fileURLToPath(new URL('main.ts', import.meta.url))
 const cnn = fileURLToPath(new URL('../training/testdata/cnn.onnx', import.meta.url))
 const externalDataModel = fileURLToPath(new URL('../training/zoo/torch/mlp-default.onnx', import.meta.url))
 const linear = fileURLToPath(new URL('../training/zoo/sklearn/logistic-default.onnx', import.meta.url))
@@ -27,7 +27,7 @@ interface CliResult {
 
 async function tributary(...args: string[]): Promise<CliResult> {
   return await new Promise((resolve) => {
-    execFile(process.execPath, [entry, ...args], { timeout: 120_000 }, (error, stdout, stderr) => {
+    execFile(process.execPath, [CLI_PROGRAM, ...args], { timeout: 120_000 }, (error, stdout, stderr) => {
       resolve({ status: error ? Number(error.code) : 0, stdout, stderr })
     })
   })
@@ -315,7 +315,9 @@ describe('tributary check', () => {
       "import { registerHooks } from 'node:module'\n" +
       'registerHooks({ load: (url, ...rest) => (console.error(url), rest[1](url, rest[0])) })'
     const options = ['--import', `data:text/javascript,${encodeURIComponent(hook)}`]
-    const args = [...options, entry, 'check', path.join(digits, 'edge-model.yaml')]
+    // Only the sources show which modules are loaded.
+    const source = path.join(import.meta.dirname, 'main.ts')
+    const args = [...options, source, 'check', path.join(digits, 'edge-model.yaml')]
     const { stderr } = await promisify(execFile)(process.execPath, args)
     expect(stderr).toContain('/crds/validation/')
     expect(stderr).not.toMatch(

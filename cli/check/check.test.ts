@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { minimalModel, minimalRound, profileWithSensor } from '#crds/testing/manifests.ts'
 import { readFixture } from '#training/tflite/testing/fixtures.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
 it('prints a warning in text and JSON output and exits with 0 when a profile is valid but unusable', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
@@ -13,12 +14,7 @@ it('prints a warning in text and JSON output and exits with 0 when a profile is 
   const file = join(folder, 'profile.json')
   await writeFile(file, JSON.stringify(profileWithSensor()).replace(':8883', ':99999'))
   const check = async (...flags: string[]) =>
-    await promisify(execFile)(process.execPath, [
-      join(import.meta.dirname, '../main.ts'),
-      'check',
-      ...flags,
-      file,
-    ])
+    await promisify(execFile)(process.execPath, [CLI_PROGRAM, 'check', ...flags, file])
   const [text, json] = await Promise.all([check(), check('--json')])
   const [warning, ...rest] = text.stdout.split('\n')
   expect(warning).toMatch(/: DeviceProfile "[^"]+": warning: spec\.sensors\[0\]\.mqtt\.address: port 99999 /)
@@ -37,8 +33,7 @@ it("warns if a campaign's local model needs more memory than its pods have", asy
     minimalRound({ ...withLimit('128Mi'), modelRef: { name: 'absent' } }, 'unknown'),
   ]
   await writeFile(join(folder, 'all.yaml'), objects.map((object) => JSON.stringify(object)).join('\n---\n'))
-  const main = join(import.meta.dirname, '../main.ts')
-  const { stdout } = await promisify(execFile)(process.execPath, [main, 'check', folder])
+  const { stdout } = await promisify(execFile)(process.execPath, [CLI_PROGRAM, 'check', folder])
   expect(stdout.split('\n')).toEqual([
     expect.stringMatching(
       /FederatedRound "tight": warning: a training pod needs up to 256Mi, .* is 128Mi: raise it/,
@@ -54,8 +49,7 @@ it('warns of a model that the hub would reject', async () => {
   await writeFile(join(folder, 'model.onnx'), readFixture('int8'))
   const objects = [minimalModel(), minimalRound()]
   await writeFile(join(folder, 'all.yaml'), objects.map((object) => JSON.stringify(object)).join('\n---\n'))
-  const main = join(import.meta.dirname, '../main.ts')
-  const { stdout } = await promisify(execFile)(process.execPath, [main, 'check', folder])
+  const { stdout } = await promisify(execFile)(process.execPath, [CLI_PROGRAM, 'check', folder])
   expect(stdout).toMatch(/warning: the .tflite file is quantized.*\n2 valid/)
 })
 
@@ -70,8 +64,7 @@ it('warns if a served model is too large for the agents, even without a campaign
     minimalModel({ source, serving: undefined }, 'idle'),
   ]
   await writeFile(join(folder, 'all.yaml'), objects.map((object) => JSON.stringify(object)).join('\n---\n'))
-  const main = join(import.meta.dirname, '../main.ts')
-  const { stdout } = await promisify(execFile)(process.execPath, [main, 'check', folder])
+  const { stdout } = await promisify(execFile)(process.execPath, [CLI_PROGRAM, 'check', folder])
   expect(stdout).toMatch(/^.*EdgeModel "served": warning: agents need about 640Mi .*\n2 valid/)
 })
 
@@ -93,8 +86,7 @@ it('warns about image settings and frozen patterns that do not fit the local mod
     ...pair('frozen', {}, ['absent.*']),
   ]
   await writeFile(join(folder, 'all.yaml'), objects.map((object) => JSON.stringify(object)).join('\n---\n'))
-  const main = join(import.meta.dirname, '../main.ts')
-  const { stdout } = await promisify(execFile)(process.execPath, [main, 'check', folder])
+  const { stdout } = await promisify(execFile)(process.execPath, [CLI_PROGRAM, 'check', folder])
   expect(stdout.split('\n')).toEqual([
     expect.stringMatching(/"size": warning: .*crop is 224/),
     expect.stringMatching(/"units": warning: .*set divideBy: 1/),

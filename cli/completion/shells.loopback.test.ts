@@ -2,14 +2,13 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { silentProgress } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
 import { ensurePackages } from '#build/common/system-packages.ts'
 import { SCRIPTS } from './scripts.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(new URL('../main.ts', import.meta.url))
 const CASES = [
   { typed: 'rollout ab', completed: 'rollout abort' },
   { typed: 'compare --output=cs', completed: 'compare --output=csv' },
@@ -28,7 +27,7 @@ beforeAll(async () => {
   await ensurePackages(requirements, silentProgress)
   home = await mkdtemp(join(tmpdir(), 'completion-'))
   environment = { HOME: home, PATH: `${home}:/usr/bin:/bin`, TERM: 'dumb', SHELL: '/bin/sh' }
-  const wrapper = `#!/bin/sh\n[ "$1" = __complete ] && exec '${process.execPath}' '${TOOL}' "$@"\necho "<<$*>>"\n`
+  const wrapper = `#!/bin/sh\n[ "$1" = __complete ] && exec '${process.execPath}' '${CLI_PROGRAM}' "$@"\necho "<<$*>>"\n`
   await writeFile(join(home, 'tributary'), wrapper, { mode: 0o755 })
   await writeFile(join(home, 'manifest.yaml'), '')
   for (const [shell, script] of Object.entries(SCRIPTS))

@@ -1,5 +1,4 @@
 // Exports to a real MLflow server: first with the command and a real API server, then in this process, with faults.
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { buildRecord } from '#crds/campaign-record/build.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
@@ -14,8 +13,8 @@ import { ProcessGroup } from '../testing/process-group.ts'
 import { readConnection } from './mlflow/connection.ts'
 import { exportRecords } from './mlflow/export-records.ts'
 import { createCall } from './mlflow/transport.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(new URL('../main.ts', import.meta.url))
 const COMPLETED = endedWith('Complete', 'RoundsDone')
 
 let mlflow: TestMlflowServer
@@ -77,7 +76,7 @@ describe('the command', () => {
 
   async function run(...args: string[]) {
     const flags = [`--mlflow=${mlflow.url}/`, `--kubeconfig=${server.kubeconfig}`]
-    const tool = new ProcessGroup([TOOL, 'export', ...flags, ...args], '/')
+    const tool = new ProcessGroup([CLI_PROGRAM, 'export', ...flags, ...args], '/')
     return { status: await tool.ended, output: tool.output, errors: tool.errors }
   }
 

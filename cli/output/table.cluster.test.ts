@@ -1,13 +1,12 @@
 // Checks that the CLI's tables match `kubectl get` for the same object, and tests the exit status of `watch`.
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { installCrds, createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
 import { formatTable } from './table.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(new URL('../main.ts', import.meta.url))
 const NOW = '2026-01-02T03:04:05Z'
 const STATUS = {
   FederatedRound: {
@@ -64,7 +63,7 @@ describe('CLI output against a real API server', () => {
     const round = minimalRound()
     await patchStatus(round, STATUS.FederatedRound)
     const flags = [`--kubeconfig=${server.kubeconfig}`, '--namespace=default']
-    const watch = new ProcessGroup([TOOL, 'watch', round.metadata.name, ...flags], '/')
+    const watch = new ProcessGroup([CLI_PROGRAM, 'watch', round.metadata.name, ...flags], '/')
     await expect.poll(() => watch.output, { timeout: 60_000 }).toMatch(/Training\s+2\/3/)
     await patchStatus(round, {
       phase,

@@ -1,5 +1,4 @@
 // Runs the rollout commands against a real API server. The hub's real planner evaluates the spec that they write.
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { installCrds, createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel } from '#crds/testing/manifests.ts'
@@ -8,8 +7,8 @@ import { buildRolloutStatus, evaluateStagedRollout } from '#operator/edge-model/
 import { TestHub } from '#hub/rollout/testing/test-hub.ts'
 import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(new URL('../main.ts', import.meta.url))
 const NOW = '2026-01-02T03:04:05Z'
 const NODES = ['a', 'b', 'c']
 const STEPS = [1, 2, 3].map((nodes) => ({ nodes, minReadySeconds: 600 }))
@@ -54,7 +53,7 @@ async function reconcile(): Promise<string> {
 
 async function run(command: string, ...flags: string[]): Promise<string> {
   const tool = new ProcessGroup(
-    [TOOL, 'rollout', command, name, ...flags, `--kubeconfig=${server.kubeconfig}`],
+    [CLI_PROGRAM, 'rollout', command, name, ...flags, `--kubeconfig=${server.kubeconfig}`],
     '/',
   )
   const status = await tool.ended

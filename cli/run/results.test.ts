@@ -9,6 +9,7 @@ import { printLocalBaselines } from './local-only-baselines.ts'
 import { MetricHistory } from './metric-history.ts'
 import { copyModels, keepEarlierKeys } from './results.ts'
 import { readTestSets } from './test-results.ts'
+import { CLI_ENTRY } from '../testing/entry.ts'
 
 it('rejects an --out that is a file or below a file, and creates nothing', async () => {
   await using dir = await mkdtempDisposable(join(tmpdir(), 'results-'))
@@ -42,7 +43,7 @@ it('reports that the baseline of a device without a data file is skipped', async
     model: new Uint8Array(),
     test,
     devices: join(dir.path, 'empty'),
-    entry: new URL('../main.ts', import.meta.url),
+    entry: CLI_ENTRY,
     signal: new AbortController().signal,
     print: (line) => lines.push(line),
   })

@@ -12,8 +12,8 @@ import { buildIrVersion3Model } from '#training/testdata/ir-version-3.ts'
 import { withOutputTypes } from '#training/onnx/output-types.ts'
 
 import { ensureClientsPython } from './python.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
-const TOOL = new URL('../../cli/main.ts', import.meta.url).pathname
 const TRAINING = new URL('../../training/', import.meta.url)
 const RUNS = ['torch', 'tensorflow', 'sklearn']
   .map((framework) => `zoo/${framework}.jsonl`)
@@ -79,7 +79,7 @@ async function pack(name: string): Promise<void> {
   written++
   const out = path.join(folder, `${name}-packed.onnx`)
   const file = new URL(`zoo/sklearn/${name}.onnx`, TRAINING).pathname
-  await run(process.execPath, [TOOL, 'model', 'pack', file, '--out', out])
+  await run(process.execPath, [CLI_PROGRAM, 'model', 'pack', file, '--out', out])
 }
 
 it('writes only ONNX files that pass the ONNX checker', async () => {

@@ -5,11 +5,11 @@ import path from 'node:path'
 import { parseAllDocuments } from 'yaml'
 import { writeExample } from '#cli/new/new.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 import { EXAMPLE, withSpec } from './campaign-namespace.ts'
 import { readManifest } from './example.ts'
 import { edgeNodes } from './install.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
 /** Returns the digest of the published model. `spec` is as for startCampaign. */
 export async function runLocally(cluster: Cluster, spec: Record<string, unknown>): Promise<string> {
@@ -19,9 +19,8 @@ export async function runLocally(cluster: Cluster, spec: Record<string, unknown>
     await writeExample({ example: EXAMPLE, folder: campaign, devices: edgeNodes(cluster), seed: 1 })
     const round = withSpec(await readManifest(EXAMPLE, 'federated-round'), spec)
     await writeFile(path.join(campaign, 'manifests/federated-round.yaml'), JSON.stringify(round))
-    const tool = path.join(checkoutFolder, 'cli/main.ts')
     const out = path.join(folder, 'out')
-    await run(process.execPath, [tool, 'run', campaign, `--out=${out}`], { timeoutMs: 10 * 60_000 })
+    await run(process.execPath, [CLI_PROGRAM, 'run', campaign, `--out=${out}`], { timeoutMs: 10 * 60_000 })
     return findPublishedDigest(await readFile(path.join(out, 'objects.yaml'), 'utf8'))
   } finally {
     await rm(folder, { recursive: true })

@@ -1,6 +1,5 @@
 // Uses `kubectl tributary push` and `versions` on a cluster, with the hub up and down.
 import path from 'node:path'
-import { checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
@@ -11,6 +10,7 @@ import { type Ref, waitForRollout } from './campaign-status.ts'
 import { exampleFolder } from './example.ts'
 import { predictClasses } from './inference.ts'
 import { edgeNodes, NAMESPACE, namespaceManifest } from './install.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
 const MINUTE = 60_000
 const HUB = ['statefulset/tributary-hub', `--namespace=${NAMESPACE}`]
@@ -18,8 +18,9 @@ const HUB = ['statefulset/tributary-hub', `--namespace=${NAMESPACE}`]
 /** Runs `tributary COMMAND NAME ARGS...` and returns its output. */
 export function runOnModel(cluster: Cluster, ref: Ref, command: string, ...args: string[]): Promise<string> {
   const flags = [`--namespace=${ref.namespace}`, `--kubeconfig=${cluster.kubeconfig}`]
-  const program = path.join(checkoutFolder, 'cli', 'main.ts')
-  return run(process.execPath, [program, command, ref.name, ...args, ...flags], { timeoutMs: 15 * MINUTE })
+  return run(process.execPath, [CLI_PROGRAM, command, ref.name, ...args, ...flags], {
+    timeoutMs: 15 * MINUTE,
+  })
 }
 
 /** Creates the namespace and an EdgeModel for all edge nodes. */

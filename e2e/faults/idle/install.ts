@@ -5,6 +5,7 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { helm, NAMESPACE } from '#charts/testing/helm.ts'
 import { CHART } from '#charts/testing/helm.ts'
 import type { Kubectl } from '#crds/testing/cluster.ts'
@@ -12,6 +13,7 @@ import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { findFreePorts } from '#local/free-ports.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { HUB_TLS_SECRET, SIGNING_SECRET } from '#operator/bootstrap/trust.ts'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
 
 const PARTS = ['operator', 'hub'] as const
 export type Part = (typeof PARTS)[number]
@@ -38,7 +40,7 @@ export interface Install {
   stop(): Promise<void>
 }
 
-const ENTRY = join(import.meta.dirname, '../../../operator/main.ts')
+const ENTRY = fileURLToPath(resolveEntry(new URL('../../../operator/main.ts', import.meta.url)))
 const ACCOUNTS = `system:serviceaccount:${NAMESPACE}`
 const HOST = '127.0.0.1'
 
