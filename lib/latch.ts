@@ -1,5 +1,5 @@
 // An async latch that blocks callers while it is closed. The latch can be closed and reopened at any time.
-import { once } from 'node:events'
+import { raceAbort } from './sleep.ts'
 
 export class Latch {
   #isOpen = false
@@ -19,11 +19,7 @@ export class Latch {
   /** Resolves once the latch is open. Rejects with the signal's reason on abort. */
   async wait(signal: AbortSignal): Promise<void> {
     while (!this.#isOpen) {
-      signal.throwIfAborted()
-      const cleanup = new AbortController()
-      const aborted = once(signal, 'abort', { signal: cleanup.signal }).catch(() => undefined)
-      await Promise.race([this.#opening.promise, aborted])
-      cleanup.abort()
+      await raceAbort(this.#opening.promise, signal).catch(() => signal.throwIfAborted())
     }
     signal.throwIfAborted()
   }
