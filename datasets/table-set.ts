@@ -2,6 +2,7 @@
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { computeDigest } from '#lib/digest.ts'
+import { memoize } from '#lib/memoize.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
@@ -74,8 +75,13 @@ function checkSplit(data: Dataset, manifest: TrainingManifest, kind: HoldoutSpli
 
 /** Unnamed columns hold row numbers and are never features, so they are excluded. */
 export function columnsDigest({ featureColumns }: Table): string {
-  return computeDigest(Buffer.from(JSON.stringify(featureColumns.filter((name) => name !== ''))))
+  return digestNames(featureColumns)
 }
+
+/** The devices of a simulation share one list of columns. */
+const digestNames = memoize((names: readonly string[]) =>
+  computeDigest(Buffer.from(JSON.stringify(names.filter((name) => name !== '')))),
+)
 
 function randomSplitError({ path }: Table): TrainingFailure {
   const problem =

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { memoize, memoizeLast } from './memoize.ts'
+import { memoize, memoizeLast, memoizeText } from './memoize.ts'
 
 describe('memoization', () => {
   it('computes once per object, even if the result is undefined', () => {
@@ -12,6 +12,16 @@ describe('memoization', () => {
     const twice = [...objects, ...objects]
     expect(twice.map(getLength)).toEqual([1, undefined, 1, 1, undefined, 1])
     expect(calls).toEqual(['a', '', 'a'])
+  })
+
+  it('parses a text again only if it differs from the previous one', () => {
+    const calls: string[] = []
+    const getLength = memoizeText((text) => {
+      calls.push(text)
+      return text.length
+    })
+    expect(['', '', 'ab', 'ab', ''].map(getLength)).toEqual([0, 0, 2, 2, 0])
+    expect(calls).toEqual(['', 'ab', ''])
   })
 
   it('recomputes when an input or the key changes', () => {

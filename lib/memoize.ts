@@ -1,4 +1,4 @@
-// Memoization by object identity. Keys must be immutable; a result is cached until its key is garbage-collected.
+// Memoization by identity. Keys must be immutable; a result is cached until its key is garbage-collected or replaced.
 
 export function memoize<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
   const cache = new WeakMap<Key, { readonly result: Result }>()
@@ -8,6 +8,15 @@ export function memoize<Key extends object, Result>(compute: (key: Key) => Resul
     const result = compute(key)
     cache.set(key, { result })
     return result
+  }
+}
+
+/** Caches the result for the most recent text. Callers share that result, so they must not change it. */
+export function memoizeText<Result>(parse: (text: string) => Result): (text: string) => Result {
+  let last: { readonly text: string; readonly result: Result } | undefined
+  return (text) => {
+    if (last?.text !== text) last = { text, result: parse(text) }
+    return last.result
   }
 }
 

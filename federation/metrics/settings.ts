@@ -1,6 +1,7 @@
 // The metric names, and the settings that tell nodes which statistics to send. The CRD schemas import this file.
 import { z } from 'zod'
 
+import { memoizeText } from '#lib/memoize.ts'
 import { METRICS } from './definitions/index.ts'
 import type { Metric, Target } from './metric.ts'
 
@@ -33,11 +34,15 @@ export type EvaluationSettings = z.infer<typeof EvaluationSettings>
 
 /** Parses `LocalTraining.evaluation`. Throws if it is invalid. */
 export function readEvaluationSettings(json: string | undefined): EvaluationSettings | undefined {
-  if (json === undefined) return undefined
+  return json === undefined ? undefined : parseSettings(json)
+}
+
+/** Every job and every node's evaluation of a campaign has the same settings. */
+const parseSettings = memoizeText((json) => {
   const result = EvaluationSettings.safeParse(JSON.parse(json))
   if (result.success) return result.data
   throw new RangeError(`evaluation settings: ${z.prettifyError(result.error)}`)
-}
+})
 
 export function findMetric(name: string): Metric<MetricName> | undefined {
   return METRICS.find((metric) => metric.name === name)

@@ -4,6 +4,7 @@ import { readTransferConfiguration } from '#federation/codecs/configuration.ts'
 import { updateLayout } from '#federation/codecs/layout.ts'
 import type { ParameterLayout } from '#federation/parameter-layout.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { memoizeText } from '#lib/memoize.ts'
 
 type Vectors = Readonly<Record<string, Float32Array>>
 
@@ -26,12 +27,14 @@ export interface Encoded {
   readonly state: Vectors
 }
 
+const parseTransfer = memoizeText((text) => readTransferConfiguration(JSON.parse(text)))
+
 export async function encodeForUpload(
   { update, state }: RawUpdate,
   { parameters, parameterCount }: ParameterLayout,
   { transfer, seed }: EncodingSettings,
 ): Promise<Encoded> {
-  const { upload } = readTransferConfiguration(JSON.parse(transfer))
+  const { upload } = parseTransfer(transfer)
   const { codec } = upload
   const section = update.length - parameterCount
   const layout = updateLayout(parameters, section > 0 ? [section] : [])

@@ -60,6 +60,8 @@ export class Campaign {
   #survey: Survey | undefined
   #hubRules: HubRules | undefined
   #startedMs = 0
+  /** The highest number in `#rounds`. */
+  #newest = 0
   readonly #changes = new ChangeQueue(this.#abort.signal)
 
   private constructor(directory: string, plan: CheckedCampaignPlan) {
@@ -138,7 +140,7 @@ export class Campaign {
   }
 
   get current(): Round | undefined {
-    return this.#rounds.get(Math.max(0, ...this.#rounds.keys()))
+    return this.#rounds.get(this.#newest)
   }
 
   locked<T>(change: () => Promise<T>): Promise<T> {
@@ -235,13 +237,14 @@ export class Campaign {
   /** Registers a round that is already persisted. */
   add(round: Round): void {
     this.#rounds.set(round.number, round)
+    this.#newest = Math.max(this.#newest, round.number)
     for (const update of round.updates.values()) this.counted.add(round.number, update)
   }
 
   /** Removes rounds that can no longer receive updates and are not shown in the status. */
   async pruneOldRounds(): Promise<void> {
     const retainedCount = Math.max(RETAINED_ROUNDS, (this.lateRule?.maxStaleness ?? 0) + 1)
-    const newest = this.current?.number ?? 0
+    const newest = this.#newest
     for (const round of [...this.#rounds.values()].filter(({ number }) => number <= newest - retainedCount)) {
       this.#rounds.delete(round.number)
       this.counted.delete(round.number)
@@ -252,8 +255,11 @@ export class Campaign {
   /** Throws until the campaign's graphs are compiled. */
   get codec(): UpdateCodec {
     if (!this.#start) throw new Error(`campaign ${this.uid} has not started`)
-    const { codec } = parseTransfer(this.#plan.training).upload
-    this.#codec ??= new UpdateCodec(codec, this.#start, this.strategy.sections.length)
+    this.#codec ??= new UpdateCodec(
+      parseTransfer(this.#plan.training).upload.codec,
+      this.#start,
+      this.strategy.sections.length,
+    )
     return this.#codec
   }
 
