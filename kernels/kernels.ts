@@ -118,6 +118,13 @@ export function sumLanes(lanes: Float64Array): number {
   return s0 + s4 + (s2 + s6) + (s1 + s5 + (s3 + s7))
 }
 
+/** Float32 squares cannot overflow a float64 sum, so a finite sum means that all values are finite. */
+export function areFinite(kernels: Pick<Kernels, 'addSquares'>, bytes: Uint8Array): boolean {
+  const lanes = new Float64Array(GRAM_LANES)
+  kernels.addSquares(lanes, bytes, 0)
+  return lanes.every(Number.isFinite)
+}
+
 type EightNumbers = readonly [number, number, number, number, number, number, number, number]
 
 /** Half-open range [lo, hi) of positions in a sorted list. */

@@ -2,7 +2,7 @@
 // finite and independent of arrival order. Memory and open files are bounded for any number of updates, and the event
 // loop runs between slices.
 import { Combiner } from './combine.ts'
-import { GRAM_LANES, type Kernels } from '#kernels/kernels.ts'
+import { areFinite, type Kernels } from '#kernels/kernels.ts'
 import { measureGeometry } from './measure.ts'
 import { Sources, type OpenReader, type Source } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
@@ -223,13 +223,6 @@ class Merge {
     }
     await sink(bytes)
   }
-}
-
-/** Float32 squares cannot overflow a float64 sum, so a finite sum means that all values are finite. */
-export function areFinite(kernels: Kernels, bytes: Uint8Array): boolean {
-  const lanes = new Float64Array(GRAM_LANES)
-  kernels.addSquares(lanes, bytes, 0)
-  return lanes.every(Number.isFinite)
 }
 
 /** Per-slice buffers, allocated once. */

@@ -1,9 +1,9 @@
 // Computes a zone's partial sum Σ samples · update, with the same guarantees as merge.ts. Merging partial sums equals a
 // flat merge: exactly for integers below 2²⁴, otherwise up to float32 rounding.
 import { Combiner } from './combine.ts'
-import type { Kernels } from '#kernels/kernels.ts'
+import { areFinite, type Kernels } from '#kernels/kernels.ts'
 import { forAllParameters, meanBySamples } from './strategies/mean.ts'
-import { areFinite, sortByParticipant, type AcceptedUpdate, type MergeOptions, type Sink } from './merge.ts'
+import { sortByParticipant, type AcceptedUpdate, type MergeOptions, type Sink } from './merge.ts'
 import { Sources } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 import { RowReader } from './row-reader.ts'

@@ -1,4 +1,6 @@
 /* A single-session CPU training run. Holds parameters, optimizer state, random streams and per-call buffers. */
+import { areFinite } from '#kernels/kernels.ts'
+
 import { constantTensors } from './objective-constants.ts'
 import { TrainingDiverged } from '../errors.ts'
 import { sampleTensors, tensor, type Tensors } from './feeds.ts'
@@ -16,6 +18,7 @@ export class TrainingRun implements Run {
   private readonly request: TrainRequest
   private readonly manifest: TrainingManifest
   private readonly session: LoadedGraph
+  private readonly kernels: Host['kernels']
   private readonly inputs: StepInputs
   private readonly stepsInCall = BigInt64Array.of(1n)
   private readonly shared: Tensors
@@ -25,6 +28,7 @@ export class TrainingRun implements Run {
     this.request = request
     this.manifest = manifest
     this.session = session
+    this.kernels = host.kernels
     this.inputs = new StepInputs(manifest, request)
     this.shared = this.sharedFeeds()
     const { parameters, learningRate, memory = new BufferPool() } = request
@@ -55,7 +59,9 @@ export class TrainingRun implements Run {
 
   finish(): Float32Array<ArrayBuffer> {
     const { parameters } = this.state
-    checkFinite(this.manifest, parameters, this.steps)
+    const bytes = new Uint8Array(parameters.buffer, parameters.byteOffset, parameters.byteLength)
+    // The search for the parameter's name can take as long as a few steps of a small model.
+    if (!areFinite(this.kernels, bytes)) checkFinite(this.manifest, parameters, this.steps)
     return parameters
   }
 

@@ -107,7 +107,7 @@ function subtractInPlace(after: Float32Array<ArrayBuffer>, before: Float32Array)
   const values = after
   // `nanCheck` stays 0 unless a value is NaN or infinite. This avoids a branch for each element.
   let nanCheck = 0
-  for (let i = 0; i < values.length; i++) {
+  for (let i = 0, { length } = values; i < length; i++) {
     const value = Math.fround((after[i] as number) - (before[i] as number))
     values[i] = value
     nanCheck += value * 0
