@@ -51,9 +51,12 @@ export class UpdateCheck {
     if (digest !== expected.digest) {
       return reject(`the update has digest ${digest}; expected ${expected.digest}`)
     }
-    const { problem, squaredNorm } = this.#scan
-    return problem === undefined ? { ok: true, squaredNorm } : reject(problem)
+    return toVerdict(this.#scan)
   }
+}
+
+export function toVerdict({ problem, squaredNorm }: ValueScan): UpdateVerdict {
+  return problem === undefined ? { ok: true, squaredNorm } : reject(problem)
 }
 
 function reject(detail: string): UpdateVerdict {

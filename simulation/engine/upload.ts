@@ -1,7 +1,9 @@
-// Submits a finished update to the hub. The hub validates the update like a real upload.
+// Submits a finished update to the hub. The hub validates the update like a real upload, except for its digest: no
+// transfer could have changed the bytes since the device hashed them.
 import { copyFile, readFile, rename, rm } from 'node:fs/promises'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Clock } from '#lib/clock.ts'
+import { toVerdict } from '#federation/aggregation/check-update.ts'
 import { recordLateUpdates } from '#federation/coordinator/updates/accept-update.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { updateFilePath } from '#federation/coordinator/campaign/update-files.ts'
@@ -9,7 +11,7 @@ import { RequestError } from '#federation/coordinator/errors.ts'
 import { makeDirectory } from '#lib/files/records.ts'
 import { acceptSpooled, createUpdateCandidate } from '#federation/coordinator/updates/candidate.ts'
 import { recordIfRejected } from '#federation/coordinator/updates/record-rejection.ts'
-import { createUpdateCheck } from '#federation/coordinator/updates/check-cache.ts'
+import { createValueScan } from '#federation/coordinator/updates/check-cache.ts'
 import { acceptMasked, assertMaskedAcceptable } from '#federation/coordinator/updates/masked-upload.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { MaskedUpload } from '#edge-agent/trainer/masking/steps.ts'
@@ -44,12 +46,13 @@ export async function submitUpdate(
   try {
     candidate.assertAcceptable()
     await makeDirectory(directory)
+    const scan = createValueScan(campaign.codec.type, kernels)
     const spooled = {
       path: updateFilePath(directory, update.digest),
-      check: createUpdateCheck(campaign.codec.type, kernels),
+      check: { verdict: () => toVerdict(scan) },
     }
     await rename(path, spooled.path)
-    spooled.check.push(await readFile(spooled.path))
+    scan.push(await readFile(spooled.path))
     await acceptSpooled(candidate, spooled, { kernels, nowMs: () => clock.now() })
     return true
   } catch (error) {

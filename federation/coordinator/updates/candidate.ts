@@ -104,7 +104,7 @@ export interface Spooled {
 /** Validates a completely spooled update and accepts it. */
 export async function acceptSpooled(
   candidate: Candidate,
-  { path, check }: Spooled,
+  { path, check }: { readonly path: string; readonly check: Pick<UpdateCheck, 'verdict'> },
   { kernels, nowMs }: { readonly kernels: Kernels; readonly nowMs: () => number },
 ): Promise<void> {
   const { digest, length: size } = candidate.announced

@@ -20,7 +20,11 @@ interface PartialUpload {
 const NOOP_SCAN: ValueScan = { push: () => undefined, problem: undefined, squaredNorm: 0 }
 
 export function createUpdateCheck(codec: Content, kernels: Kernels): UpdateCheck {
-  return new UpdateCheck(codec === 'Float32' ? new Float32Scan(kernels) : NOOP_SCAN)
+  return new UpdateCheck(createValueScan(codec, kernels))
+}
+
+export function createValueScan(codec: Content, kernels: Kernels): ValueScan {
+  return codec === 'Float32' ? new Float32Scan(kernels) : NOOP_SCAN
 }
 
 export class UploadCheckCache {
