@@ -1,6 +1,6 @@
 // Simulates baselines. A baseline has its own data but keeps the campaign's rounds, training settings and patience. It
 // uses the CPU and plain FedAvg, without delays or outages. Class weights come from its own labels.
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
@@ -23,7 +23,7 @@ import { simulateCampaign, type RunPlan } from './engine/engine.ts'
 import { TrainerPool } from './engine/trainer-pool.ts'
 import { NO_OUTAGE } from './fleet/speeds-and-outages.ts'
 import type { SharedData } from './fleet/tables.ts'
-import { chooseScratchDir, estimateModelCopies } from './scratch.ts'
+import { createScratchDir, estimateModelCopies } from './scratch.ts'
 
 export interface Baseline {
   readonly name: string
@@ -72,12 +72,17 @@ export async function* simulateBaselines(
 ): AsyncGenerator<BaselineResult | { readonly name: string; readonly error: string }> {
   const { spec, model, tables, entry, signal } = input
   const test = withoutSpans(input.test)
-  const scratch = await chooseScratchDir(estimateModelCopies(spec, tables.size), model.length)
-  const root = await mkdtemp(join(scratch, 'tributary-'))
-  const compiler = startModelCompiler({ folder: root, ...(entry && { entry }) })
+  await using scratch = await createScratchDir(estimateModelCopies(spec, tables.size), model.length)
+  const scratchDir = scratch.path
+  const compiler = startModelCompiler({ folder: scratchDir, ...(entry && { entry }) })
   const threads = Math.min(MAX_THREADS, availableParallelism(), baselines.length)
   const pool = new TrainerPool(
-    { entry: entry ?? new URL('./engine/thread.ts', import.meta.url), shardEntry: entry, threads },
+    {
+      entry: entry ?? new URL('./engine/thread.ts', import.meta.url),
+      shardEntry: entry,
+      threads,
+      scratchDir,
+    },
     new Map([...tables].map(([name, table]) => [name, { table }])),
     test,
   )
@@ -86,10 +91,12 @@ export async function* simulateBaselines(
     for (let first = 0; first < baselines.length; first += threads) {
       const batch = baselines.slice(first, first + threads)
       const runs = batch.map((one) =>
-        runBaseline(one, input, { ...shared, directory: join(root, one.name) }).catch((error: unknown) => ({
-          name: one.name,
-          error: getErrorMessage(error),
-        })),
+        runBaseline(one, input, { ...shared, directory: join(scratchDir, one.name) }).catch(
+          (error: unknown) => ({
+            name: one.name,
+            error: getErrorMessage(error),
+          }),
+        ),
       )
       const results = await Promise.all(runs)
       signal.throwIfAborted()
@@ -98,7 +105,6 @@ export async function* simulateBaselines(
   } finally {
     await pool.close()
     await compiler.close()
-    await rm(root, { recursive: true, force: true })
   }
 }
 

@@ -1,11 +1,11 @@
 // Simulates a folder's FederatedRounds one after another. All of them use the same virtual devices.
-import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { describeData } from '#federation/wire/reports/data-report.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { rm } from '#lib/files/calls.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
@@ -16,7 +16,7 @@ import { getCandidates } from './candidates.ts'
 import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import type { SimulationInput } from './input.ts'
 import { simulateCampaign, type RunResult, type RunPlan } from './engine/engine.ts'
-import { estimateModelCopies, chooseScratchDir } from './scratch.ts'
+import { createScratchDir, estimateModelCopies } from './scratch.ts'
 import { describeUndecoded, readTestSet, type TestSet } from './test-set.ts'
 import { type DeviceData, type SharedData, getReport } from './fleet/tables.ts'
 
@@ -43,16 +43,16 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
   const copies = Math.max(
     ...campaign.rounds.map(({ spec }) => estimateModelCopies(spec, campaign.nodes.length)),
   )
-  const root = await mkdtemp(join(await chooseScratchDir(copies, largest), 'tributary-'))
-  const compiler = startCompiler(root)
-  const pools = new TrainerPoolCache(prepared, options)
+  await using scratch = await createScratchDir(copies, largest)
+  const compiler = startCompiler(scratch.path)
+  const pools = new TrainerPoolCache(prepared, options, scratch.path)
   const { seed, startTime } = fleet
   const shared = { seed, startTime, campaign, compiler, kernels: loadKernels().kernels, log, signal }
   const outcomes: RunResult[] = []
   try {
     for (const round of campaign.rounds) {
       const { name } = round.metadata
-      const directory = join(root, name)
+      const directory = join(scratch.path, name)
       const own = { round, ...getModelAndBytes(prepared, round), ...(await pools.acquire(round)) }
       const outcome = await simulateCampaign({
         ...shared,
@@ -71,7 +71,6 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
   } finally {
     await pools.close()
     await compiler.close()
-    await rm(root, { recursive: true, force: true })
   }
 }
 
@@ -99,10 +98,12 @@ interface LoadedPool {
 class TrainerPoolCache {
   readonly #prepared: SimulationInput
   readonly #options: SimulationOptions
+  readonly #scratchDir: string
   readonly #warned = new Set<string>()
   #last: (LoadedPool & { readonly dataset: string }) | undefined
 
-  constructor(prepared: SimulationInput, options: SimulationOptions) {
+  constructor(prepared: SimulationInput, options: SimulationOptions, scratchDir: string) {
+    this.#scratchDir = scratchDir
     this.#prepared = prepared
     this.#options = options
   }
@@ -117,7 +118,8 @@ class TrainerPoolCache {
       const test = await raceAbort(this.#readTestSet(round, [...candidates.values()][0]?.dataset), signal)
       for (const warning of [...collectDataWarnings([...data.values()]), ...(test?.warnings ?? [])])
         this.#options.onWarning?.(warning)
-      this.#last = { dataset, data, test, pool: new TrainerPool(this.#options.pool, data, test?.table) }
+      const pool = new TrainerPool({ ...this.#options.pool, scratchDir: this.#scratchDir }, data, test?.table)
+      this.#last = { dataset, data, test, pool }
     }
     const { data, pool, test } = this.#last
     return { pool, test, devices: buildDevices(this.#prepared, candidates, data) }

@@ -1,5 +1,5 @@
 // Caches files whose digest this process has verified. An entry is valid until the file's metadata changes.
-import { stat } from 'node:fs/promises'
+import { stat } from '#lib/files/calls.ts'
 import { LruMap } from '#lib/lru-map.ts'
 
 const MAX_ENTRIES = 64
@@ -22,7 +22,7 @@ export class VerifiedFiles {
 /** Changes whenever the file is written or replaced. */
 async function readFingerprint(path: string): Promise<string | undefined> {
   try {
-    const { dev, ino, size, mtimeNs, ctimeNs } = await stat(path, { bigint: true })
+    const { dev, ino, size, mtimeNs, ctimeNs } = await stat(path)
     return [dev, ino, size, mtimeNs, ctimeNs].join(' ')
   } catch {
     return undefined

@@ -1,7 +1,10 @@
 // Reads files and streams with a size limit in bytes, and turns system errors into readable messages.
+import { readFileSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+
+import { isScratch } from './scratch.ts'
 
 export class FileError extends Error {
   override readonly name = 'FileError'
@@ -21,6 +24,8 @@ export async function readStreamBounded(stream: Readable, maximum: number): Prom
 
 /** Throws a `FileError` if the file exceeds the limit. System errors keep their code. */
 export async function readFileBounded(path: string, limit: number): Promise<Buffer> {
+  // A scratch directory has only regular files, and they are replaced instead of appended to.
+  if (isScratch(path) && statSync(path).size <= limit) return readFileSync(path)
   await using file = await open(path)
   const { size } = await file.stat()
   if (size > limit) throw new FileError(`${path} has ${size} bytes; the limit is ${limit}`)

@@ -1,9 +1,14 @@
-// Crash-safe file writes: a file is either complete or absent.
-import { open, rename, rm, type FileHandle } from 'node:fs/promises'
+// Crash-safe file writes: a file is either complete or absent. Scratch directories get no fsync (scratch.ts).
+import { writeFileSync } from 'node:fs'
+import { open, type FileHandle } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+
+import { rename, rm } from './calls.ts'
+import { isScratch } from './scratch.ts'
 
 /** Fsyncs a file, or a directory after a rename or unlink. */
 export async function fsyncPath(path: string): Promise<void> {
+  if (isScratch(path)) return
   await using handle = await open(path, 'r')
   await handle.sync()
 }
@@ -31,13 +36,18 @@ export async function writeDurably(
   temporary = join(dirname(path), `.${basename(path)}.writing`),
 ): Promise<void> {
   try {
-    await using file = await open(temporary, 'w')
-    await file.writeFile(bytes)
-    await file.sync()
+    if (isScratch(path)) writeFileSync(temporary, bytes)
+    else await writeAndSync(temporary, bytes)
     await rename(temporary, path)
   } catch (error) {
     await rm(temporary, { force: true })
     throw error
   }
   await fsyncPath(dirname(path))
+}
+
+async function writeAndSync(path: string, bytes: string | Uint8Array): Promise<void> {
+  await using file = await open(path, 'w')
+  await file.writeFile(bytes)
+  await file.sync()
 }

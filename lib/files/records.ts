@@ -1,12 +1,15 @@
 // Crash-safe JSON records and directories. Writes go through an fsynced temporary file, so a file is either absent or
 // complete. Leftover temporary files are removed at the next startup.
-import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { readdir as readEntries } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { z } from 'zod'
+import { mkdir, readdir, rename, rm, stat } from './calls.ts'
 import { isMissing, ignoreMissing } from './disk-errors.ts'
 import { fsyncPath, writeDurably } from './durable.ts'
 import { retryOnFullDisk } from './reclaim-space.ts'
 import { readFileBounded } from './bounded.ts'
+import { isScratch } from './scratch.ts'
 
 // Kubernetes names, UIDs and digests never contain a tilde. Plain ".tmp" could match a node named "edge.tmp".
 const TEMPORARY_SUFFIX = '.tmp~'
@@ -22,7 +25,7 @@ export function temporaryPath(path: string): string {
 
 /** Creates a directory and its parents durably. */
 export async function makeDirectory(path: string): Promise<void> {
-  const first = await retryOnFullDisk(async () => mkdir(path, { recursive: true }))
+  const first = await retryOnFullDisk(async () => mkdir(path))
   if (first === undefined) return
   for (let created = path; ; created = dirname(created)) {
     await fsyncPath(dirname(created))
@@ -52,6 +55,8 @@ export async function readRecord<T>(
   schema: z.ZodType<T>,
   maxBytes = MAX_RECORD_BYTES,
 ): Promise<T | undefined> {
+  // An error object costs more than all the system calls of a read.
+  if (isScratch(path) && !existsSync(path)) return undefined
   const bytes = await readFileBounded(path, maxBytes).catch(ignoreMissing)
   if (bytes === undefined) return undefined
   const result = schema.safeParse(parseJson(bytes.toString(), path))
@@ -90,7 +95,7 @@ export async function listDirectory(path: string): Promise<string[]> {
 
 export async function getFileSize(path: string): Promise<number | undefined> {
   try {
-    return (await stat(path)).size
+    return Number((await stat(path)).size)
   } catch (error) {
     if (isMissing(error)) return undefined
     throw error
@@ -112,7 +117,7 @@ export async function removeTree(path: string): Promise<void> {
 
 /** Recursively removes temporary files and partly deleted directories left by a crash. */
 export async function removeTemporaryFiles(root: string): Promise<void> {
-  for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
+  for (const entry of await readEntries(root, { recursive: true, withFileTypes: true })) {
     if (!entry.name.endsWith(TEMPORARY_SUFFIX)) continue
     await rm(join(entry.parentPath, entry.name), { recursive: true, force: true })
   }

@@ -5,12 +5,15 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { serveJobs } from '#edge-agent/trainer/thread/worker.ts'
 import { OnnxTrainer } from '#edge-agent/trainer/onnx/onnx-trainer.ts'
 import { RecordCache } from '#lib/cache/record-cache.ts'
+import { markScratch } from '#lib/files/scratch.ts'
 import type { DeviceData } from '../fleet/tables.ts'
 import { DeviceReader } from './device-reader.ts'
 
 export interface DevicesThreadSettings {
   readonly role: 'devices'
   readonly data: ReadonlyMap<string, DeviceData>
+  /** Contains the jobs' files. */
+  readonly scratchDir: string
   /** URL of the entry module for data-parallel shard threads. */
   readonly shardEntry?: string | undefined
   /** For images and audio: the directory that all threads share, and how much this one may add to each cache. */
@@ -19,7 +22,8 @@ export interface DevicesThreadSettings {
 
 const settings = workerData as Partial<DevicesThreadSettings> | null
 if (parentPort && settings?.role === 'devices') {
-  const { data, shardEntry, caches } = settings as DevicesThreadSettings
+  const { data, scratchDir, shardEntry, caches } = settings as DevicesThreadSettings
+  markScratch(scratchDir)
   const samples = caches?.maximumBytes ? new RecordCache(join(caches.dir, 'samples'), caches) : undefined
   const featureCache = caches && { ...caches, dir: join(caches.dir, 'features'), keepsOthers: true }
   const reader = new DeviceReader(data, samples)

@@ -47,13 +47,19 @@ export class TrainerPool {
   readonly #workers: readonly PoolWorker[]
 
   constructor(
-    { entry, shardEntry, threads }: TrainerPoolOptions,
+    { entry, shardEntry, threads, scratchDir }: TrainerPoolOptions & { readonly scratchDir: string },
     devices: ReadonlyMap<string, DeviceData>,
     test?: SharedData,
   ) {
     const data = new Map(test ? [...devices, [TEST_SET, { table: test }]] : devices)
     const caches = createCaches([...data.values()], threads)
-    const settings: DevicesThreadSettings = { role: 'devices', data, caches, shardEntry: shardEntry?.href }
+    const settings: DevicesThreadSettings = {
+      role: 'devices',
+      data,
+      caches,
+      scratchDir,
+      shardEntry: shardEntry?.href,
+    }
     this.#cacheDir = caches?.dir
     this.threads = threads
     this.#hasTestSet = test !== undefined

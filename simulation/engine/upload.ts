@@ -1,6 +1,6 @@
 // Submits a finished update to the hub. The hub validates the update like a real upload, except for its digest: no
 // transfer could have changed the bytes since the device hashed them.
-import { copyFile, readFile, rename, rm } from 'node:fs/promises'
+import { copyFile } from 'node:fs/promises'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Clock } from '#lib/clock.ts'
 import { toVerdict } from '#federation/aggregation/check-update.ts'
@@ -8,6 +8,7 @@ import { recordLateUpdates } from '#federation/coordinator/updates/accept-update
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { updateFilePath } from '#federation/coordinator/campaign/update-files.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
+import { readFile, rename, rm } from '#lib/files/calls.ts'
 import { makeDirectory } from '#lib/files/records.ts'
 import { acceptSpooled, createUpdateCandidate } from '#federation/coordinator/updates/candidate.ts'
 import { recordIfRejected } from '#federation/coordinator/updates/record-rejection.ts'

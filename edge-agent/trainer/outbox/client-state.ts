@@ -1,12 +1,12 @@
 // Persists the vectors that stateful strategies keep on a node between rounds. The vectors are replaced atomically, and
 // only when an update is accepted. After a crash, training therefore starts from the same state.
-import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { z } from 'zod'
 
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { computeFileDigest } from '#lib/digest.ts'
+import { mkdir, readdir, rm } from '#lib/files/calls.ts'
 import { writeDurably } from '#lib/files/durable.ts'
 import { tryReadRecord } from '#lib/files/records.ts'
 
@@ -42,7 +42,7 @@ export class ClientState {
   }
 
   async open(): Promise<void> {
-    await mkdir(this.folder, { recursive: true })
+    await mkdir(this.folder)
   }
 
   /** Maps vector names to paths. Empty until an update has been accepted, and empty if any vector is corrupt. */

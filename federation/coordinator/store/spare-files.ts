@@ -1,9 +1,9 @@
 // Keeps the files of merged updates as spares. Overwriting a spare is cheaper than creating a file, because its blocks
 // are allocated and cached. Spares never add to disk usage: an upload that finds no spare of its size deletes one
 // spare. All spares are deleted when the disk is full and at startup.
-import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MAX_CHUNK_BYTES } from '#federation/wire/protocol.ts'
+import { rename, rm } from '#lib/files/calls.ts'
 import { makeDirectory, getFileSize, temporaryPath } from '#lib/files/records.ts'
 import { registerReclaimer } from '#lib/files/reclaim-space.ts'
 
