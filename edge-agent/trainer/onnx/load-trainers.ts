@@ -7,6 +7,7 @@ import type { FeatureCache } from '#training/runtime/features/feature-cache.ts'
 import type { BackboneOptions } from '#training/runtime/features/feature-source.ts'
 import { openFrozenFile } from '#training/runtime/features/frozen-file.ts'
 import { GraphSlot, type Reloading } from '#training/runtime/features/graph-slot.ts'
+import { type GpuHold, holdGpu } from '#training/runtime/gpu/provider.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
 import { describeDataFreeError } from '#lib/redact-errors.ts'
@@ -36,22 +37,34 @@ export async function loadTrainers(
 ): Promise<LoadedTrainers> {
   const manifest = await readManifestFile(graphs.manifest)
   const { onCpu, onGpu } = await createLoaders(graphs, manifest, settings).catch(throwGraphsUnusable)
+  let hold: GpuHold | undefined
   const choose = async (gpu: Load): Promise<AcceleratorUse> => {
     if (gpuFailure !== undefined) return fallBackToCpu(manifest, 'GpuFailed', gpuFailure)
     return await probeDevices(manifest, start.signal, async (where) => {
+      // The trainer that follows the trial reuses its shaders, which take longer to compile than to run.
+      if (where === 'GPU') hold = await holdGpu()
       // Trials use no feature cache, so they also compare the backbone on both devices.
       const trainer = await (where === 'GPU' ? gpu : onCpu)(graphs)
       // Close each trial's trainer before loading the next, so that only one trainer is in memory at a time.
       return await runTrial(trainer, start).finally(async () => await trainer.close())
     })
   }
-  const device = manifest.gpu && onGpu ? await choose(onGpu) : undefined
-  const load = onGpu && device?.device === 'GPU' ? onGpu : onCpu
+  let device: AcceleratorUse | undefined
+  try {
+    device = manifest.gpu && onGpu ? await choose(onGpu) : undefined
+    if (onGpu && device?.device === 'GPU') return { device, ...(await loadAll(onGpu, graphs, featureCache)) }
+  } finally {
+    await hold?.release()
+  }
+  return { device, ...(await loadAll(onCpu, graphs, featureCache)) }
+}
+
+async function loadAll(load: Load, graphs: GraphFiles, featureCache?: FeatureCache): Promise<Trainers> {
   const shared = await load(graphs, { featureCache })
   try {
     const personal =
       graphs.personal && (await load(graphs.personal, { featureCache, backbone: shared.backbone }))
-    return { device, shared, personal }
+    return { shared, personal }
   } catch (error) {
     // Every retry would otherwise leave the shards' threads behind.
     await shared.close()

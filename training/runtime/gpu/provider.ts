@@ -23,12 +23,18 @@ export async function findGpuProblem(): Promise<string | undefined> {
   if (!listSupportedBackends().some(({ name }) => name === 'webgpu'))
     return 'this ONNX Runtime has no WebGPU provider: use an image with one that has (docs/guides/gpu.md)'
   try {
-    const session = await InferenceSession.create(buildCopyGraph([[1]]), gpuOptions(1))
-    await session.release()
+    await (await holdGpu()).release()
     return undefined
   } catch {
     return 'no Vulkan driver offers a GPU: give the pod one by resources and runtimeClassName (docs/guides/gpu.md)'
   }
+}
+
+export type GpuHold = Pick<InferenceSession, 'release'>
+
+/** Keeps the device open. ONNX Runtime closes it with its last session, and discards the compiled shaders. */
+export async function holdGpu(): Promise<GpuHold> {
+  return await InferenceSession.create(buildCopyGraph([[1]]), gpuOptions(1))
 }
 
 /** Builds an ONNX file that copies its inputs `in.0`, `in.1`, … to `out.0`, `out.1`, … */
