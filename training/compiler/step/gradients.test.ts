@@ -19,7 +19,7 @@ import {
 } from '../../graph/graph.ts'
 import { OPERATORS } from '../../operators/index.ts'
 import { type GraphRun, runGraph } from '../../testing/graph-run.ts'
-import { LACKS_GPU_PROVIDER } from '../../testing/gpu.ts'
+import { LACKS_GPU_PROVIDER, shareGpu } from '../../testing/gpu.ts'
 
 const numbers = z.array(z.number())
 const Values = z.object({ shape: numbers, data: numbers })
@@ -74,6 +74,8 @@ const GPU_SPECIFIC =
   /^(MaxPool (overlapping, |3-D over|1-D dilated|padded with)|GlobalMaxPool 2|LogSoftmax axis 1|Sum |Sign|BatchNormalization of rows|Slice backwards|Conv.*9 channels, |Conv 3-D dep|ConvTranspose 3-D)/
 
 describe.skipIf(LACKS_GPU_PROVIDER)('operator gradients on a GPU', () => {
+  shareGpu()
+
   it.each(cases.filter(({ name }) => GPU_SPECIFIC.test(name)))('matches PyTorch for $name', async (given) => {
     expect(await measureError(given, 'GPU')).toBeLessThan(10 * TOLERANCE)
   })

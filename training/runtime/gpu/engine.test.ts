@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 
 import { compileTraining, LocalTrainer, readModel, type TrainingConfigurationInput } from '../../index.ts'
 import { MLP, modelBytes, someNumbers, weight } from '../../testdata/models.ts'
-import { LACKS_GPU_PROVIDER } from '../../testing/gpu.ts'
+import { LACKS_GPU_PROVIDER, shareGpu } from '../../testing/gpu.ts'
 import { getGolden, buildTrainRequest, maxAbsoluteError, zooFile } from '../../testing/zoo.ts'
 
 type Settings = Partial<TrainingConfigurationInput>
@@ -24,6 +24,8 @@ async function loadBoth(file: Uint8Array, configuration: TrainingConfigurationIn
 }
 
 describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
+  shareGpu()
+
   it.each<[string, Settings]>([
     ['torch/resnet-script.onnx', {}],
     ['torch/lstm-script.onnx', {}],
