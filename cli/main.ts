@@ -1,12 +1,11 @@
 #!/usr/bin/env node
-// CLI entry point. Workers and the edge program (`tributary edge`) also start here, so all share one bundle.
+// CLI entry point. Workers and the edge program (`tributary edge`) also start here, so it imports only their loaders.
 import { EDGE_ROLES } from '#edge-agent/roles.ts'
 import { STANDALONE_ROLES } from '#edge-agent/standalone/roles.ts'
 import { runOwnRole } from '#lib/process/role.ts'
 import { HUB_ROLES } from '#hub/roles.ts'
 import { SIMULATION_ROLES } from '#simulation/roles.ts'
 import type { Dependencies } from './dependencies.ts'
-import { createProgram } from './program.ts'
 
 const dependencies: Dependencies = {
   entry: new URL(import.meta.url),
@@ -20,7 +19,12 @@ async function runEdge(args: readonly string[]): Promise<void> {
   await runEdgeProgram(args, dependencies)
 }
 
+async function runCommand(): Promise<void> {
+  const { createProgram } = await import('./program.ts')
+  await createProgram(dependencies).parseAsync()
+}
+
 await runOwnRole({ ...EDGE_ROLES, ...STANDALONE_ROLES, ...HUB_ROLES, ...SIMULATION_ROLES }, async () => {
   const [command, ...args] = process.argv.slice(2)
-  await (command === 'edge' ? runEdge(args) : createProgram(dependencies).parseAsync())
+  await (command === 'edge' ? runEdge(args) : runCommand())
 })

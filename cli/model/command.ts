@@ -1,9 +1,25 @@
 import { Command } from 'commander'
-import { listTypes } from '#training/choice.ts'
-import { LOSSES, OPTIMIZERS } from '#training/configuration.ts'
+import type { Loss, Optimizer } from '#training/configuration.ts'
 import type { CompileFlags } from './compile.ts'
 import { runAndReportErrors } from '../errors.ts'
 import type { InspectFlags, PackFlags } from './model.ts'
+
+// Every command builds this help text, so it must not load the schemas. The types keep both lists complete.
+const LOSSES: Record<Loss['type'], true> = {
+  SoftmaxCrossEntropy: true,
+  BinaryCrossEntropy: true,
+  MeanSquaredError: true,
+  Huber: true,
+  Model: true,
+}
+const OPTIMIZERS: Record<Optimizer['type'], true> = {
+  SGD: true,
+  Adam: true,
+  AdamW: true,
+  Adagrad: true,
+  RMSProp: true,
+  Yogi: true,
+}
 
 export function createModelCommand(): Command {
   const model = new Command('model').description('inspect, compile or pack a model')
@@ -61,8 +77,8 @@ function addLossFlags(command: Command): Command {
 function addCompileFlags(command: Command): Command {
   return command
     .requiredOption('--out <folder>', 'output directory; created if missing')
-    .option('--loss <type>', `loss function: ${listTypes(LOSSES).join(', ')}`)
-    .option('--optimizer <type>', `optimizer: ${listTypes(OPTIMIZERS).join(', ')}`)
+    .option('--loss <type>', `loss function: ${Object.keys(LOSSES).join(', ')}`)
+    .option('--optimizer <type>', `optimizer: ${Object.keys(OPTIMIZERS).join(', ')}`)
     .option('--batch-size <rows>', 'rows per training batch')
     .option('--evaluation-batch-size <rows>', 'rows per evaluation batch (default: the training batch size)')
     .option('--memory-limit <bytes>', 'memory limit for training, excluding the samples, for example 64Mi')
