@@ -48,19 +48,22 @@ export function validate(manifest: Fields, before?: Fields): ValidationResult {
 
 const formatError = ({ path, text }: FieldError): string => (path === '' ? text : `${path}: ${text}`)
 
-const schemas = new Map(KINDS.map((kind) => [kind.kind, schemaWithoutStatus(kind)]))
+const schemas = new Map<Kind, Schema>()
 
-const getKindSchema = (kind: unknown): Schema | undefined =>
-  typeof kind === 'string' ? schemas.get(kind) : undefined
+/** Converts each kind when it is first needed, because converting all of them takes longer than most commands. */
+function getKindSchema(name: unknown): Schema | undefined {
+  const kind = KINDS.find((each) => each.kind === name)
+  if (kind && !schemas.has(kind)) schemas.set(kind, schemaWithoutStatus(kind))
+  return kind && schemas.get(kind)
+}
 
 interface Definition {
   spec: { versions: { schema: { openAPIV3Schema: Schema } }[] }
 }
 
 /** The status is a subresource: the API server ignores it in a manifest. */
-function schemaWithoutStatus(kind: Kind): Schema {
+function schemaWithoutStatus({ status: _status, ...kind }: Kind): Schema {
   const { spec } = customResourceDefinition(kind) as unknown as Definition
   const schema = spec.versions[0]?.schema.openAPIV3Schema ?? {}
-  const fields = Object.entries({ ...schema.properties, metadata: METADATA })
-  return { ...schema, properties: Object.fromEntries(fields.filter(([name]) => name !== 'status')) }
+  return { ...schema, properties: { ...schema.properties, metadata: METADATA } }
 }
