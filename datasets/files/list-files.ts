@@ -9,7 +9,8 @@ import { DirectoryWalk, type Match } from './directory-walk.ts'
 import { isPartition, parsePartitions } from './partitions.ts'
 import { UnreadableError } from '../table/errors.ts'
 
-const { compare } = new Intl.Collator('en', { numeric: true })
+/** Created on first use, because that loads ICU's tables. */
+let collator: Intl.Collator | undefined
 const TABLE_NOTE =
   'the directory is a Delta, Iceberg or Hudi table, whose log is not read: rows that were deleted or replaced are read too; export the table as plain Parquet files'
 
@@ -68,7 +69,8 @@ async function exists(path: string): Promise<boolean> {
 function compareByName({ parts: one }: Match, { parts: other }: Match): number {
   const at = one.findIndex((part, index) => part !== other[index])
   const [first = '', second = ''] = [one[at], other[at]]
-  return compare(first, second) || (first < second ? -1 : 1)
+  collator ??= new Intl.Collator('en', { numeric: true })
+  return collator.compare(first, second) || (first < second ? -1 : 1)
 }
 
 function describeNoFiles({ entries, unreadDirs: unreadFolders }: DirectoryWalk): string {

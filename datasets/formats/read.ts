@@ -5,18 +5,15 @@ import type { ReadFile, Rows } from '../table/table.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
 import { UnreadableError } from '../table/errors.ts'
 import { readWithPartitionValues } from './partition-values.ts'
-import { readNpy, readNpz } from './numpy/numpy.ts'
-import { readParquet } from './parquet/parquet.ts'
 import { readReadings } from './sqlite/readings.ts'
 import { type BinaryFormat, SIGNATURE_BYTES, detectBinaryFormat } from './signatures.ts'
-import { readSqlite } from './sqlite/sqlite.ts'
 import { readText } from './text.ts'
 
 const READERS: Readonly<Record<BinaryFormat, ReadFile>> = {
-  Parquet: readParquet,
-  npy: readNpy,
-  npz: readNpz,
-  SQLite: readSqlite,
+  Parquet: async (...given) => await (await import('./parquet/parquet.ts')).readParquet(...given),
+  npy: async (...given) => await (await import('./numpy/numpy.ts')).readNpy(...given),
+  npz: async (...given) => await (await import('./numpy/numpy.ts')).readNpz(...given),
+  SQLite: async (...given) => await (await import('./sqlite/sqlite.ts')).readSqlite(...given),
   Arrow: async (...given) => await (await import('./arrow/arrow.ts')).readArrow(...given),
   'Feather 1': () => {
     throw new UnreadableError('it is a Feather 1 file; write it as Feather 2, which is the Arrow IPC format')
