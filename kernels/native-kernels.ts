@@ -31,6 +31,12 @@ export function limitData(bytes: number): void {
   addon.limitData(bytes)
 }
 
+/** Has the kernel kill this process when its parent ends (PR_SET_PDEATHSIG). Throws if the add-on is missing. */
+export function dieWithParent(): void {
+  const addon = createRequire(import.meta.url)(ADDON) as { dieWithParent: () => void }
+  addon.dieWithParent()
+}
+
 /** Returns freed memory to the OS. Does nothing if the add-on is missing (container images always have it). */
 export function trimMemory(): void {
   try {

@@ -1,10 +1,12 @@
 // The job that decides whether a file can be a version of an EdgeModel.
 import { readFile } from 'node:fs/promises'
 import type { OutputFile } from '#federation/coordinator/compiler.ts'
+import { collectLargeGarbage } from '#lib/process/memory.ts'
 import { isFloatDtype } from '#lib/safetensors/floats.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { prepareForServing } from '#training/data/data.ts'
-import { assertLoadable, assertServable, countParameters, ModelError } from '#training/index.ts'
+import { ModelError } from '#training/errors.ts'
+import { assertLoadable, assertServable, countParameters } from '#training/onnx/servable.ts'
 import { withTfliteForm } from '#training/tflite/form.ts'
 import { toOnnx } from '#training/tflite/import.ts'
 import type { CompilerJob, CompilerResults } from './jobs.ts'
@@ -19,7 +21,7 @@ export async function admit(
 ): Promise<CompilerResults['admit']> {
   if ((await detectFileFormat(model)) === 'safetensors') return admitSafetensors(model, data)
   const described = await rewriteForServing(model, data, output)
-  globalThis.gc?.()
+  collectLargeGarbage()
   return { parameterCount: await checkServable(described?.path ?? model), ...(described && { described }) }
 }
 
@@ -52,7 +54,7 @@ async function rewriteForServing(
 /** Admission checks only that nodes can serve the model. Compilation reports whether a campaign can train it. */
 async function checkServable(path: string): Promise<number> {
   const parameterCount = await validateFile(path)
-  globalThis.gc?.()
+  collectLargeGarbage()
   await assertServable(path)
   return parameterCount
 }
@@ -63,12 +65,6 @@ async function validateFile(path: string): Promise<number> {
   assertLoadable(bytes)
   // Throws if the data description comes from a newer release, because agents would reject it.
   descriptionIn(bytes)
-  globalThis.gc?.()
+  collectLargeGarbage()
   return countParameters(bytes)
-}
-
-/** Only system errors, such as a full disk, are retryable. Any other error would recur, so reject the model. */
-export function rejectModel(error: unknown): never {
-  if (!(error instanceof Error) || 'syscall' in error || error instanceof ModelError) throw error
-  throw new ModelError(`the model cannot be read: ${error.message}`)
 }

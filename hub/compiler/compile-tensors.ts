@@ -1,6 +1,7 @@
 // The job that prepares a campaign for a container trainer. It compiles no graph.
 import { readFile } from 'node:fs/promises'
 import type { CompiledTraining, CompileSettings } from '#federation/coordinator/compiler.ts'
+import { collectLargeGarbage } from '#lib/process/memory.ts'
 import { listPieces } from '#lib/safetensors/file.ts'
 import { toBytes } from '#lib/safetensors/floats.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
@@ -20,7 +21,7 @@ export async function compileTensors(
   const isPublished = file.source === 'onnx' && !settings.evaluationOnly
   if (isPublished) assertScalesLearned(bytes, settings.unsurveyed)
   const thresholdWarnings = isPublished && descriptionIn(bytes)?.anomaly ? [STALE_THRESHOLD] : []
-  globalThis.gc?.()
+  collectLargeGarbage()
   const { descriptor, parameters, constants, warnings } = describeTensors(
     file,
     settings.trainer?.runningState ?? [],

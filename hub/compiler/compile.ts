@@ -1,6 +1,7 @@
 // The job that compiles a campaign's graphs for the built-in engine.
 import { readFile } from 'node:fs/promises'
 import type { CompiledTraining, CompileSettings } from '#federation/coordinator/compiler.ts'
+import { collectLargeGarbage } from '#lib/process/memory.ts'
 import { compileForPod, estimateEvaluationPod, type PodModel } from '#training/compiler/memory/pod.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 import { assertNoRunningStatistics, FREEZE_STATISTICS } from '#training/compiler/privacy.ts'
@@ -63,7 +64,7 @@ async function compileFile(
   output: WriteOutput,
 ): Promise<CompiledTraining> {
   const model = await loadModel(path)
-  globalThis.gc?.()
+  collectLargeGarbage()
   const { shared, personal, podBytes, slowdown } = await compileModels(model, settings)
   if (settings.rejectsRunningStatistics) {
     const merged = shared.manifest.parameters.filter(({ trainable, local }) => !trainable && !local)

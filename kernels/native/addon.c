@@ -213,6 +213,7 @@ NAPI_MODULE_INIT() {
   }
   napi_set_named_property(env, exports, "variants", variants);
   add_function(env, exports, "limitData", limit_data, NULL);
+  add_function(env, exports, "dieWithParent", die_with_parent, NULL);
   add_function(env, exports, "trimMemory", trim_memory, NULL);
   return exports;
 }

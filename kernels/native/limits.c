@@ -3,7 +3,9 @@
 
 #include <errno.h>
 #include <malloc.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 
 // limitData(bytes): caps private writable memory (heap and mmap) and disables core dumps. The cap cannot be raised.
@@ -17,6 +19,13 @@ napi_value limit_data(napi_env env, napi_callback_info info) {
   }
   const struct rlimit data = {(rlim_t)bytes, (rlim_t)bytes}, core = {0, 0};
   if (setrlimit(RLIMIT_DATA, &data) != 0 || setrlimit(RLIMIT_CORE, &core) != 0) napi_throw_error(env, NULL, strerror(errno));
+  return NULL;
+}
+
+// dieWithParent(): has the kernel send SIGKILL to this process when the thread that started it ends.
+napi_value die_with_parent(napi_env env, napi_callback_info info) {
+  (void)info;
+  if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) napi_throw_error(env, NULL, strerror(errno));
   return NULL;
 }
 

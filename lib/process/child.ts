@@ -50,8 +50,7 @@ export async function runInChild(work: unknown, options: ChildOptions): Promise<
   const child = fork(fileURLToPath(entry), [CHILD_ARGUMENT, role, ...numbers], {
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-    // V8 ignores native allocations when scheduling garbage collection, so let the task call gc().
-    execArgv: [`--max-old-space-size=${Math.ceil(memoryBytes / MIB)}`, '--expose-gc'],
+    execArgv: [`--max-old-space-size=${Math.ceil(memoryBytes / MIB)}`],
   })
   const closed = new Promise((resolve) => child.once('close', resolve))
   const deadline = AbortSignal.timeout(timeoutMs)

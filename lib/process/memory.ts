@@ -25,14 +25,30 @@ let collect: (() => void) | undefined
 
 /** Forces garbage collection on this thread. V8 cannot tell when native allocations approach the memory limit. */
 export function collectGarbage(): void {
-  if (!collect) {
-    setFlagsFromString('--expose-gc')
-    collect = runInNewContext('gc') as () => void
-  }
+  collect ??= exposeCollector()
   collect()
   // V8 frees buffers in the background. A second collection waits until they are freed.
   collect()
   trimMemory()
+}
+
+/** A collection takes longer than most jobs on a small model, which have little to free. */
+const LARGE_BUFFER_BYTES = 4 * 1024 * 1024
+
+/** Like collectGarbage(), but only if this thread's buffers, used or not, are large. */
+export function collectLargeGarbage(): void {
+  if (process.memoryUsage().arrayBuffers >= LARGE_BUFFER_BYTES) collectGarbage()
+}
+
+/** Clears the flag again: while it is set, V8 rejects all cached code, including that of Node.js's own modules. */
+function exposeCollector(): () => void {
+  for (;;) {
+    setFlagsFromString('--expose-gc')
+    const exposed = runInNewContext('globalThis.gc') as (() => void) | undefined
+    setFlagsFromString('--no-expose-gc')
+    // Flags belong to the process, so another thread may have cleared this one too early.
+    if (exposed) return exposed
+  }
 }
 
 /** Returns the number of OOM kills since boot, across all containers, or undefined if the kernel does not report it. */

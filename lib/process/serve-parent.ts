@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
 import { Worker } from 'node:worker_threads'
-import { limitData } from '#kernels/native-kernels.ts'
+import { dieWithParent, limitData } from '#kernels/native-kernels.ts'
 
 export type Reply =
   | { readonly ok: true; readonly result: unknown }
@@ -10,16 +10,16 @@ export type Reply =
 
 /** Call this before loading any memory-intensive module. */
 export async function serveParent(perform: (work: unknown) => Promise<unknown>): Promise<void> {
-  // If the compile cache is enabled, Node.js writes it on exit, but this process is always killed. It cannot use the
-  // parent's entries either, because its V8 flags differ.
-  flushCompileCache()
   const [bytes, parent] = process.argv.slice(4).map(Number)
   limitMemory(Number(bytes) + WATCH_BYTES)
   exitWithParent(Number(parent))
   // Exit if the parent is no longer waiting for the result.
   process.once('disconnect', () => process.exit(0))
   const { work } = await new Promise<{ work: unknown }>((resolve) => process.once('message', resolve))
-  process.send?.(await runTask(perform, work))
+  const reply = await runTask(perform, work)
+  // If the compile cache is enabled, Node.js writes it on exit, but this process is always killed.
+  flushCompileCache()
+  process.send?.(reply)
 }
 
 async function runTask(perform: (work: unknown) => Promise<unknown>, work: unknown): Promise<Reply> {
@@ -32,14 +32,25 @@ async function runTask(perform: (work: unknown) => Promise<unknown>, work: unkno
   }
 }
 
-/** Memory allowance for the watchdog thread. */
+/** Memory allowance for the watchdog thread. Every child gets it, so that a task's limit is the same without one. */
 const WATCH_BYTES = 20 * 1024 * 1024
 
-/**
- * Kills this process within a second of the parent's exit, even if the event loop is blocked. Watches for any change of
- * parent PID, because any process may adopt an orphan. The watchdog thread costs 40 ms of CPU and 10 MB.
- */
+/** Kills this process when the parent exits, even if the event loop is blocked. */
 function exitWithParent(parent: number): void {
+  try {
+    dieWithParent()
+  } catch {
+    watchParent(parent)
+  }
+  // The kernel sends no signal for a parent that had already exited.
+  if (process.ppid !== parent) process.kill(process.pid, 'SIGKILL')
+}
+
+/**
+ * Without the add-on, a thread checks every second for any change of parent PID, because any process may adopt an
+ * orphan. It costs 40 ms of CPU and 10 MB.
+ */
+function watchParent(parent: number): void {
   const watch = `setInterval(() => {
     if (process.ppid !== ${parent}) process.kill(process.pid, 'SIGKILL')
   }, 1000)`

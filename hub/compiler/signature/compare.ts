@@ -1,6 +1,7 @@
 // The job that decides whether an admitted file can replace the current version without failing its clients.
 import { readFile } from 'node:fs/promises'
 import type { CompareParts, Comparison } from '#federation/coordinator/compiler.ts'
+import { collectLargeGarbage } from '#lib/process/memory.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { listUnlearnedScales } from '#training/data/data.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
@@ -14,9 +15,9 @@ const MAX_LISTED = 5
 
 export async function compare(parts: CompareParts, output: WriteOutput): Promise<Comparison> {
   const current = await readSignature(parts.current)
-  globalThis.gc?.()
+  collectLargeGarbage()
   const next = await readSignature(parts.next)
-  globalThis.gc?.()
+  collectLargeGarbage()
   const differences = listDifferences(current, next)
   if (next.format !== 'ONNX') return differences.length > 0 ? { differences: summarize(differences) } : {}
   const bytes = await readFile(parts.next)
