@@ -60,6 +60,8 @@ const CHANNEL_OPTIONS: ClientOptions = {
   'grpc.use_local_subchannel_pool': 1,
   // proxy.ts resolves the proxy for both gRPC and HTTP. gRPC would interpret the environment differently.
   'grpc.enable_http_proxy': 0,
+  // Nothing reads these statistics, which every call would update.
+  'grpc.enable_channelz': 0,
 }
 
 /** The options that gRPC would set for a proxy configured in the environment. */

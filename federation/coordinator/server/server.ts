@@ -105,6 +105,7 @@ function grpcServer(options: MuxOptions, interceptor: ServerInterceptor): GrpcSe
     'grpc.keepalive_timeout_ms': options.keepaliveMs,
     'grpc.max_connection_age_ms': MAX_CONNECTION_AGE_MS,
     'grpc.max_connection_age_grace_ms': DRAIN_MS,
+    'grpc.enable_channelz': 0,
   })
   for (const { definition, implementation } of options.services) server.addService(definition, implementation)
   return server
