@@ -1,5 +1,8 @@
 // Requests predictions from an agent over the Open Inference Protocol.
+import { request } from 'node:http'
+import { text as readText } from 'node:stream/consumers'
 import { sniffFormat } from '#datasets/media/sniff.ts'
+import { exchange } from '#federation/wire/transfer/http.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 
 interface TensorMetadata {
@@ -127,20 +130,25 @@ export function argmax(values: readonly number[]): number {
   return values.reduce((best, value, index) => (value > (values[best] ?? -Infinity) ? index : best), 0)
 }
 
+/** Avoids the global fetch, which takes longer to load and compile than a small test set takes to score. */
 async function requestJson(url: string, body?: object): Promise<unknown> {
-  const response = await fetch(url, {
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-    ...(body && { method: 'POST', ...encodeBody(body) }),
-  })
-  const text = await response.text()
-  if (!response.ok) throw new Error(`${url}: ${response.status} ${text.slice(0, 500)}`)
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  const { type, bytes } = body ? encodeBody(body) : {}
+  const headers = bytes && { 'content-type': type, 'content-length': bytes.byteLength }
+  const outgoing = request(url, { method: bytes ? 'POST' : 'GET', headers, signal })
+  if (bytes) outgoing.write(bytes)
+  const response = await exchange(outgoing, undefined, signal)
+  const text = await readText(response)
+  if (response.statusCode !== 200) throw new Error(`${url}: ${response.statusCode} ${text.slice(0, 500)}`)
   return JSON.parse(text)
 }
 
-function encodeBody(body: object): Pick<RequestInit, 'headers' | 'body'> {
+function encodeBody(body: object): { type: string; bytes: Uint8Array } {
   if (!(body instanceof Uint8Array))
-    return { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+    return { type: 'application/json', bytes: Buffer.from(JSON.stringify(body)) }
   const format = sniffFormat(body)
-  const type = format ? `${format.kind}/${format.name.toLowerCase()}` : 'application/octet-stream'
-  return { headers: { 'content-type': type }, body: Buffer.from(body) }
+  return {
+    type: format ? `${format.kind}/${format.name.toLowerCase()}` : 'application/octet-stream',
+    bytes: body,
+  }
 }
