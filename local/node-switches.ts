@@ -3,9 +3,8 @@
 import { existsSync, globSync, lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
+import { STATE_DIR_PREFIX } from './state-dir.ts'
 
-/** Starts the name of a run's state directory. */
-export const STATE_DIR_PREFIX = 'tributary-run-'
 const RECORD = 'run.json'
 const OFF_DIR = 'off'
 

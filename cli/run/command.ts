@@ -2,7 +2,9 @@ import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
+import { STATE_DIR_PREFIX } from '#local/state-dir.ts'
 import { addDashboardOptions } from '../dashboard/options.ts'
+import { warmCompileCache } from './compile-cache.ts'
 import { addLiveOptions } from './live/options.ts'
 import type { RunFlags } from './process.ts'
 import type { Dependencies } from '../dependencies.ts'
@@ -27,10 +29,13 @@ export function createRunCommand(dependencies: Dependencies): Command {
     )
     .option('--plot <file>', "write an SVG plot of each FederatedRound's metric per round")
   return addDashboardOptions(addLiveOptions(command)).action(async (folder: string, flags: RunFlags) => {
-    const { STATE_DIR_PREFIX } = await import('#local/node-switches.ts')
+    const { entry, environment } = dependencies
     const root = await mkdtemp(join(tmpdir(), STATE_DIR_PREFIX))
-    const { warmCompileCache } = await import('./compile-cache.ts')
-    dependencies.environment['NODE_COMPILE_CACHE'] = await warmCompileCache(join(root, 'code'))
+    // Only this user can enter `root`, so nobody else can put code into the cache.
+    const { NODE_COMPILE_CACHE: inherited = '' } = environment
+    const cache = inherited === '' ? join(root, 'code') : inherited
+    environment['NODE_COMPILE_CACHE'] = cache
+    if (entry.pathname.endsWith('.ts')) await warmCompileCache(cache)
     const { runAndExit } = await import('./process.ts')
     await runAndExit(folder, flags, root, dependencies)
   })

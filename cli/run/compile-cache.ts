@@ -1,18 +1,19 @@
-// Warms the Node.js compile cache, so that a campaign's child processes start faster.
-import { constants, enableCompileCache, flushCompileCache } from 'node:module'
+// Warms the Node.js compile cache for pods that run from the sources. They start at the same time, and each would
+// strip the types of the same files. A bundle's pods load other files than the command, and fill the cache themselves.
+import { enableCompileCache, flushCompileCache } from 'node:module'
 
-/** Call before importing the cached modules. Returns the cache directory, or '' if the cache is unavailable. */
-export async function warmCompileCache(dir: string): Promise<string> {
-  const { status, directory } = enableCompileCache(dir)
-  const { ENABLED, ALREADY_ENABLED } = constants.compileCacheStatus
-  if (status !== ENABLED && status !== ALREADY_ENABLED) return ''
-  await Promise.all([
-    import('#edge-agent/program.ts'),
-    import('#edge-agent/fetcher/single-process.ts'),
-    import('#edge-agent/trainer/trainer.ts'),
-    import('#edge-agent/state-dir/exclusive.ts'),
-    import('#training/index.ts'),
-  ])
+/** A list instead of literal imports, which would add these modules to the command's bundle. */
+const POD_MODULES = [
+  '#edge-agent/program.ts',
+  '#edge-agent/fetcher/single-process.ts',
+  '#edge-agent/trainer/trainer.ts',
+  '#edge-agent/state-dir/exclusive.ts',
+  '#training/index.ts',
+]
+
+/** Call before importing the cached modules. */
+export async function warmCompileCache(dir: string): Promise<void> {
+  enableCompileCache(dir)
+  await Promise.all(POD_MODULES.map(async (name): Promise<unknown> => await import(name)))
   flushCompileCache()
-  return directory ?? dir
 }

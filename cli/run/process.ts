@@ -58,7 +58,15 @@ export async function runAndExit(
 }
 
 /** As in a container, Tributary's child processes inherit no environment variables except these search paths. */
-const INHERITED = ['PATH', 'HOME', 'TMPDIR', 'NODE_COMPILE_CACHE', 'LD_LIBRARY_PATH', 'VK_ICD_FILENAMES']
+const INHERITED = [
+  'PATH',
+  'HOME',
+  'TMPDIR',
+  'NODE_COMPILE_CACHE',
+  'NODE_DISABLE_COMPILE_CACHE',
+  'LD_LIBRARY_PATH',
+  'VK_ICD_FILENAMES',
+]
 
 function createLocalRuntime({ entry, environment, now, random }: Dependencies): LocalRuntime {
   const level = environment['TRIBUTARY_LOG_LEVEL'] ?? 'fatal'
