@@ -2,10 +2,12 @@
 // separate chunks, because Node.js keeps all loaded source in memory. As a script, writes the bundles to dist/.
 import { chmod, cp, glob, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { build, type Plugin } from 'esbuild'
+import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { SHIPPED_FILES } from '../../examples/shipped-files.ts'
 import { checkoutFolder } from '../common/paths.ts'
 import { buildAssets } from '../dashboard/assets.ts'
+import { dropUnusedGrpc, requireOnUse } from './bundle-packages.ts'
+import { bundlePartsSeparately } from './bundle-parts.ts'
 
 export const images = ['operator', 'edge-agent'] as const
 export type ImageName = (typeof images)[number]
@@ -14,19 +16,6 @@ export type ImageName = (typeof images)[number]
 const requireBanner =
   "import { createRequire as __createRequire } from 'node:module';" +
   'const require = __createRequire(import.meta.url);'
-
-/** Loads ONNX Runtime (20 MB) lazily with `require`. A static import would be hoisted and run in every process. */
-const lazyOnnxRuntime: Plugin = {
-  name: 'lazy-onnxruntime',
-  setup: (builder) => {
-    builder.onResolve({ filter: /^onnxruntime-node$/ }, ({ path: name, namespace }) =>
-      namespace === 'lazy' ? { path: name, external: true } : { path: name, namespace: 'lazy' },
-    )
-    builder.onLoad({ filter: /^/, namespace: 'lazy' }, ({ path: name }) => ({
-      contents: `module.exports = require(${JSON.stringify(name)})`,
-    }))
-  },
-}
 
 export function bundlePath(image: ImageName): string {
   return path.join(checkoutFolder, 'dist', image, 'main.mjs')
@@ -39,26 +28,29 @@ export async function bundle(entry: string, output: string): Promise<void> {
 
 /** Bundles several programs with shared chunks. `entries` maps output names, without .mjs, to entry points. */
 export async function bundleTogether(entries: Readonly<Record<string, string>>, dir: string): Promise<void> {
-  await build({
-    absWorkingDir: checkoutFolder,
-    entryPoints: { ...entries },
-    outdir: dir,
-    outExtension: { '.js': '.mjs' },
-    splitting: true,
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node24',
-    banner: { js: requireBanner },
-    plugins: [lazyOnnxRuntime],
-    // A dependency of node-opcua optionally uses proper-lockfile. Tributary does not need it.
-    external: ['sharp', 'proper-lockfile'],
-    legalComments: 'none',
-    // Node.js keeps the source in memory, so strip whitespace. Keep identifiers for readable stack traces.
-    minifyWhitespace: true,
-    sourcemap: false,
-    logLevel: 'warning',
-  })
+  const run = async (options: BuildOptions) =>
+    await build({
+      absWorkingDir: checkoutFolder,
+      outdir: dir,
+      outExtension: { '.js': '.mjs' },
+      splitting: true,
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      target: 'node24',
+      banner: { js: requireBanner },
+      plugins: [parts, requireOnUse, dropUnusedGrpc],
+      // A dependency of node-opcua optionally uses proper-lockfile. Tributary does not need it.
+      external: ['sharp', 'proper-lockfile'],
+      legalComments: 'none',
+      // Node.js keeps the source in memory, so strip whitespace. Keep identifiers for readable stack traces.
+      minifyWhitespace: true,
+      sourcemap: false,
+      logLevel: 'warning',
+      ...options,
+    })
+  const parts: Plugin = bundlePartsSeparately(run)
+  await run({ entryPoints: { ...entries } })
 }
 
 export async function bundleImages(): Promise<void> {

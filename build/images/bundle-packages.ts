@@ -1,0 +1,41 @@
+// esbuild plugins that keep a process from loading large packages that it does not use.
+import { readFile } from 'node:fs/promises'
+import type { Plugin } from 'esbuild'
+
+/**
+ * Loads two modules with `require`. A static import of ONNX Runtime (20 MB) would be hoisted and run in every process.
+ * One of node:http would read all its exports, and `WebSocket` among them loads the whole implementation of fetch.
+ */
+export const requireOnUse: Plugin = {
+  name: 'require-on-use',
+  setup: (builder) => {
+    builder.onResolve({ filter: /^(onnxruntime-node|node:http)$/ }, ({ path, namespace }) =>
+      namespace === 'lazy' ? { path, external: true } : { path, namespace: 'lazy' },
+    )
+    builder.onLoad({ filter: /^/, namespace: 'lazy' }, ({ path }) => ({
+      contents: `module.exports = require(${JSON.stringify(path)})`,
+    }))
+  },
+}
+
+/**
+ * The generated protocol code creates a gRPC client class for each service. Unless those calls are marked as pure, an
+ * import of one enum keeps gRPC and the codecs of all messages.
+ */
+export const dropUnusedGrpc: Plugin = {
+  name: 'drop-unused-grpc',
+  setup: (builder) => {
+    builder.onLoad({ filter: /\/wire\/generated\/[^/]+\.ts$/ }, async ({ path }) => ({
+      contents: (await readFile(path, 'utf8')).replaceAll(
+        'makeGenericClientConstructor(',
+        '/* @__PURE__ */ $&',
+      ),
+      loader: 'ts',
+      pluginData: 'generated',
+    }))
+    builder.onResolve({ filter: /^@grpc\/grpc-js$/ }, async ({ path, kind, resolveDir, pluginData }) => {
+      if (pluginData !== 'generated') return undefined
+      return { ...(await builder.resolve(path, { kind, resolveDir })), sideEffects: false }
+    })
+  },
+}
