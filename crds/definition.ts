@@ -1,6 +1,6 @@
 // Converts the zod schemas to CustomResourceDefinitions. The API server accepts only structural schemas:
 // definition.test.ts checks for unsupported keywords, and the cluster test has a real server compile the CEL rules.
-import { z } from 'zod'
+import * as z from 'zod'
 import { CampaignRecordSpec } from './campaign-record/campaign-record.ts'
 import { GROUP, VERSION } from './common/names.ts'
 import { DeviceProfileSpec, DeviceProfileStatus } from './device-profile/device-profile.ts'

@@ -1,7 +1,7 @@
 // Schema of TRIBUTARY_DATASET. The DeviceProfile supplies the location, and the EdgeModel selects the columns.
 import { isAbsolute, normalize, relative } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { AudioSettings, Augmentation, ImageSettings } from '#training/data/media.ts'

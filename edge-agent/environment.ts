@@ -2,7 +2,7 @@
 import { type KeyObject, X509Certificate, createPublicKey } from 'node:crypto'
 import { isIP } from 'node:net'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { Key } from '#federation/privacy/masking/messages.ts'
 import { type Protection, readProtection } from '#federation/privacy/settings.ts'

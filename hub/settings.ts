@@ -1,5 +1,5 @@
 // Parses and validates the environment variables that the chart sets for the hub.
-import { z } from 'zod'
+import * as z from 'zod'
 import { COMMON_SETTINGS, type Environment, parseJson, parseEnvironment, port } from '#lib/settings.ts'
 import { ALL_SOURCES, SOURCE_PATTERN } from '#federation/storage/http/source-policy.ts'
 import { TWINS_PORT } from '#federation/wire/twins-api.ts'

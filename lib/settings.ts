@@ -1,5 +1,5 @@
 // Environment variables common to the operator and the hub, and their parser.
-import { z } from 'zod'
+import * as z from 'zod'
 
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const
 

@@ -2,7 +2,7 @@
 // directory, which only its user can enter.
 import { existsSync, globSync, lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { STATE_DIR_PREFIX } from './state-dir.ts'
 
 const RECORD = 'run.json'

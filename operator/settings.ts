@@ -1,5 +1,5 @@
 // Parses and validates the environment variables that the chart sets for the operator.
-import { z } from 'zod'
+import * as z from 'zod'
 import { HOST_PATH } from '#crds/common/kubernetes.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { DEFAULT_RECORD_LIMIT } from './campaign-record/controller.ts'

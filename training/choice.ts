@@ -1,6 +1,6 @@
 // Builds configuration and plan schemas for tagged unions, such as losses and codecs. Each union is defined by a table
 // with one row per type. For Kubernetes manifests, see crds/common/unions.ts.
-import { z } from 'zod'
+import * as z from 'zod'
 
 type Shape = z.core.$ZodShape
 

@@ -1,6 +1,6 @@
 // The user's training configuration. Everything here is compiled into the training step graph. Settings that may change
 // between rounds (learning rate, epochs, seed) are passed to the trainer instead.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { choiceSchema, type Row, type Table, listTypes } from './choice.ts'
 import { ModelError } from './errors.ts'

@@ -2,7 +2,7 @@
  * The graph descriptor (TrainingManifest) of a compiled model, as plain JSON. It lets a caller run the training and
  * evaluation graphs without parsing them, and write trained parameters back into the user's model.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 
 import {
   ClassWeights,

@@ -1,6 +1,6 @@
 // CampaignRecord: the lasting history of one campaign. Everything is in the spec, because a restore drops the status.
 // No field holds a node name or a free-text message.
-import { z } from 'zod'
+import * as z from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { GuaranteeStatus, MetricError } from '../federated-round/privacy-status.ts'

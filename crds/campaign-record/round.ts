@@ -1,5 +1,5 @@
 // The summary of one finished round. The hub logs one per round, and a CampaignRecord keeps a selection.
-import { z } from 'zod'
+import * as z from 'zod'
 import { MetricError, RoundClipping } from '../federated-round/privacy-status.ts'
 import { Metrics } from '../federated-round/results.ts'
 

@@ -1,5 +1,5 @@
 // Kubernetes API types that the three kinds embed, with their upstream names. Bounds keep CEL rules cheap.
-import { z } from 'zod'
+import * as z from 'zod'
 import { patternString, rule, validations } from './rules.ts'
 
 /** A qualified label key: an optional DNS prefix and a name. */

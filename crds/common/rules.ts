@@ -1,5 +1,5 @@
 // Helpers for schemas with CEL validation rules. Error messages show the given value and what was expected.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export interface Rule {
   rule: string

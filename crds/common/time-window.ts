@@ -1,5 +1,5 @@
 // A recurring window of time. lib/cron/windows.ts finds its occurrences.
-import { z } from 'zod'
+import * as z from 'zod'
 import { TimeZone } from '../device-profile/data-time.ts'
 import { CronSchedule } from './cron.ts'
 import { seconds } from './rules.ts'

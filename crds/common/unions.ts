@@ -1,6 +1,6 @@
 // Kubernetes-style unions. `type` is the discriminator, and each type with parameters has its own member: `type:
 // FedAvgM` allows only `fedAvgM: {…}`. The types come from the same tables that parse plans.
-import { z } from 'zod'
+import * as z from 'zod'
 import { type Row, withRule, type Table, type TypeIn, listTypes } from '#training/choice.ts'
 import { rule, type Rule } from './rules.ts'
 

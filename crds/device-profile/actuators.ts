@@ -1,5 +1,5 @@
 // spec.actuators of a DeviceProfile: how a model's predictions become commands for devices.
-import { z } from 'zod'
+import * as z from 'zod'
 import { oneConnection } from './connections.ts'
 import { MqttTarget } from './mqtt.ts'
 import { OpcUaTarget } from './opcua.ts'

@@ -1,5 +1,5 @@
 // The HTTP connection of a camera, and the frame settings of any sensor that delivers JPEG images.
-import { z } from 'zod'
+import * as z from 'zod'
 import { SecretRef } from './connections.ts'
 import { rule, seconds, validations } from '../common/rules.ts'
 

@@ -1,5 +1,5 @@
 // Fields shared by the MQTT, OPC UA and camera connections of a DeviceProfile.
-import { z } from 'zod'
+import * as z from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
 import { rule } from '../common/rules.ts'
 

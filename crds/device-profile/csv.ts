@@ -1,5 +1,5 @@
 // spec.datasets[].csv of a DeviceProfile: CSV settings that override auto-detection.
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** Labels from the WHATWG Encoding Standard, as supported by Node.js. */
 const ENCODINGS = [

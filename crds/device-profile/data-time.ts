@@ -1,5 +1,5 @@
 // Data set fields that order rows by time and group them by source.
-import { z } from 'zod'
+import * as z from 'zod'
 import { patternString, rule, validations } from '../common/rules.ts'
 
 const ColumnName = z.string().min(1).max(256)

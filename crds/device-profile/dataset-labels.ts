@@ -1,5 +1,5 @@
 // datasets[].labels of a DeviceProfile: marks a folder of images or WAV files, and says where their labels are.
-import { z } from 'zod'
+import * as z from 'zod'
 import { type Rule, patternString, rule, validations } from '../common/rules.ts'
 
 /** A path segment. It cannot start with a dot, so a path cannot escape the data set's directory. */

@@ -1,5 +1,5 @@
 // A data set of a DeviceProfile: its location on the nodes and its file format.
-import { z } from 'zod'
+import * as z from 'zod'
 import { CsvSettings } from './csv.ts'
 import { DataTime, GroupBy, LongForm } from './data-time.ts'
 import { DatasetLabels } from './dataset-labels.ts'

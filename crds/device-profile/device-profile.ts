@@ -1,5 +1,5 @@
 // DeviceProfile: a class of edge nodes and the location of their training data.
-import { z } from 'zod'
+import * as z from 'zod'
 import { Actuators, actuatorRules } from './actuators.ts'
 import { Dataset } from './dataset.ts'
 import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'

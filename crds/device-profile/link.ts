@@ -1,5 +1,5 @@
 // spec.link of a DeviceProfile, and the rates that follow from it.
-import { z } from 'zod'
+import * as z from 'zod'
 import { Quantity } from '../common/kubernetes.ts'
 import { parseQuantity } from '../common/quantity.ts'
 import { celList, required, rule, validations } from '../common/rules.ts'

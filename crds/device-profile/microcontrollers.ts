@@ -1,5 +1,5 @@
 // spec.microcontrollers of a DeviceProfile: the models that its nodes offer to devices for download.
-import { z } from 'zod'
+import * as z from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
 import { patternString, rule, validations } from '../common/rules.ts'
 import { MqttAnnouncement } from './mqtt.ts'

@@ -1,5 +1,5 @@
 // The MQTT connection of a sensor or an actuator.
-import { z } from 'zod'
+import * as z from 'zod'
 import { HOST, SecretRef } from './connections.ts'
 import { patternString, rule, seconds, validations } from '../common/rules.ts'
 

@@ -1,5 +1,5 @@
 // The OPC UA connection of a sensor or an actuator.
-import { z } from 'zod'
+import * as z from 'zod'
 import { HOST, SecretRef } from './connections.ts'
 import { patternString } from '../common/rules.ts'
 

@@ -1,5 +1,5 @@
 // spec.sensors of a DeviceProfile: the messages that nodes collect, and how they become rows.
-import { z } from 'zod'
+import * as z from 'zod'
 import { CameraSource, Frames } from './camera.ts'
 import { TimeZone } from './data-time.ts'
 import { MqttSource } from './mqtt.ts'

@@ -1,5 +1,5 @@
 // spec.datasets[].sqlite of a DeviceProfile: which table of a database to read.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const SqliteSettings = z
   .object({

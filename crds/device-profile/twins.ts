@@ -1,5 +1,5 @@
 // The data sets of a DeviceProfile that report predictions, and the status of the resulting twins.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Dataset } from './dataset.ts'
 import { type Link, resolveLink } from './link.ts'
 

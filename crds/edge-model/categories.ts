@@ -1,5 +1,5 @@
 // A categorical input column of an EdgeModel. The category list is the same on all nodes and defines the encoding.
-import { z } from 'zod'
+import * as z from 'zod'
 import { rule } from '../common/rules.ts'
 
 export const Categories = z

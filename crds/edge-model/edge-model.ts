@@ -1,5 +1,5 @@
 // An EdgeModel names a model and says where it is served. It has a history of immutable, signed versions.
-import { z } from 'zod'
+import * as z from 'zod'
 import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
 import { Inputs, inputsRules } from './inputs.ts'
 import { Outputs, outputsRules } from './outputs.ts'

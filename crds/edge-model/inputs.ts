@@ -1,5 +1,5 @@
 // spec.inputs of an EdgeModel: the columns, image or recording that form the model's input, and their preprocessing.
-import { z } from 'zod'
+import * as z from 'zod'
 import { Window, windowRules } from './window.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { Categories, categoriesRules } from './categories.ts'

@@ -1,5 +1,5 @@
 // spec.inputs[].image and .audio of an EdgeModel. training/data/media.ts resolves them against the model's shape.
-import { z } from 'zod'
+import * as z from 'zod'
 import { rule, validations } from '../common/rules.ts'
 
 const side = (): z.ZodInt => z.int().min(1).max(4096)

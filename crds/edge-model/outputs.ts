@@ -1,5 +1,5 @@
 // spec.outputs of an EdgeModel: the label that the model learns to predict.
-import { z } from 'zod'
+import * as z from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
 import { DISTINCT_NUMBERS, rule, seconds, validations } from '../common/rules.ts'
 import { Scale } from './inputs.ts'

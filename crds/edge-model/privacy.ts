@@ -1,5 +1,5 @@
 // The guarantee of a version in an EdgeModel's status.
-import { z } from 'zod'
+import * as z from 'zod'
 
 const Guarantee = z.object({
   dataset: z.string().max(253).describe('Name of the data set.'),

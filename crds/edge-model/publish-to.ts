@@ -1,5 +1,5 @@
 // spec.publishTo of an EdgeModel: export destinations. Credentials come only from the installation.
-import { z } from 'zod'
+import * as z from 'zod'
 import { patternString } from '../common/rules.ts'
 
 const HOST = '[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?'

@@ -1,5 +1,5 @@
 // An EdgeModel's status.history reveals data loss. Its spec.recovery holds the user's decisions after a loss.
-import { z } from 'zod'
+import * as z from 'zod'
 import { patternString, rule, validations } from '../common/rules.ts'
 import { ImportsStatus } from './source.ts'
 

@@ -1,5 +1,5 @@
 // spec.retraining of an EdgeModel. Retraining copies a campaign, because a finished campaign cannot restart.
-import { z } from 'zod'
+import * as z from 'zod'
 import { CronSchedule } from '../common/cron.ts'
 import { TimeZone } from '../device-profile/data-time.ts'
 import { ObjectName } from '../common/kubernetes.ts'

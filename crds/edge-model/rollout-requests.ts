@@ -1,5 +1,5 @@
 // Manual requests in spec.rollout. Each request names a version, so it cannot affect a later rollout.
-import { z } from 'zod'
+import * as z from 'zod'
 import { rule } from '../common/rules.ts'
 
 const VersionNumber = z.int().min(1).max(2_147_483_647)

@@ -1,5 +1,5 @@
 // spec.rollout and status.rollout of an EdgeModel. The hub parses the operator's requests with this schema too.
-import { z } from 'zod'
+import * as z from 'zod'
 import { TimeWindow } from '../common/time-window.ts'
 import { LabelSelector } from '../common/kubernetes.ts'
 import { CONTRADICTIONS, REQUESTS } from './rollout-requests.ts'

@@ -1,5 +1,5 @@
 // Where an EdgeModel's imported versions come from: spec.source, spec.promotion, and their status.
-import { z } from 'zod'
+import * as z from 'zod'
 import { patternString, rule, validations } from '../common/rules.ts'
 import { StorageUri } from './storage-uri.ts'
 

@@ -1,5 +1,5 @@
 // spec.inputs[].window of an EdgeModel: samples that span several consecutive rows.
-import { z } from 'zod'
+import * as z from 'zod'
 import { rule } from '../common/rules.ts'
 
 export const Window = z

@@ -1,6 +1,6 @@
 // spec.aggregation of a FederatedRound. The strategies come from federation/aggregation. Each strategy needs a minimum
 // number of updates. The rules here check that minimum on apply, and the hub checks it again.
-import { z } from 'zod'
+import * as z from 'zod'
 import { type CountBound, STRATEGIES } from '#federation/aggregation/configuration.ts'
 import { formatBound, MAX_PAIRWISE_UPDATES } from '#federation/aggregation/preconditions.ts'
 import { BOUNDS, CLIPPINGS } from '#federation/privacy/settings.ts'

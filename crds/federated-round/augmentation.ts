@@ -1,5 +1,5 @@
 // spec.training.augmentation of a FederatedRound.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const Augmentation = z
   .object({

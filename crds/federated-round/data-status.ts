@@ -1,5 +1,5 @@
 // status.data of a FederatedRound: how much data the nodes read and skipped.
-import { z } from 'zod'
+import * as z from 'zod'
 
 const Note = z.object({
   message: z.string().max(512).describe('A guess or warning from the reader.'),

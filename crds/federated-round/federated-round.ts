@@ -1,5 +1,5 @@
 // FederatedRound: a campaign that trains or evaluates an EdgeModel, or summarizes data.
-import { z } from 'zod'
+import * as z from 'zod'
 import { Aggregation, aggregationRules } from './aggregation.ts'
 import { Hierarchy, hierarchyRules } from './hierarchy.ts'
 import { LateUpdates, lateUpdatesRules } from './late-updates.ts'

@@ -1,5 +1,5 @@
 // spec.hierarchy of a FederatedRound: whether updates go to the hub directly or through a zone's controller.
-import { z } from 'zod'
+import * as z from 'zod'
 import { strategyType, acceptsSums } from './aggregation.ts'
 import { LabelKey, LabelSelector, ObjectName, ResourceRequirements } from '../common/kubernetes.ts'
 import { memberRequiresType } from '../common/unions.ts'

@@ -1,5 +1,5 @@
 // spec.lateUpdates of a FederatedRound: how to handle an update that arrives after its round has closed.
-import { z } from 'zod'
+import * as z from 'zod'
 import { strategyType, acceptsSums } from './aggregation.ts'
 import { immutable, rule, type Rule } from '../common/rules.ts'
 

@@ -1,5 +1,5 @@
 // spec.training.optimizer of a FederatedRound. Parameters and defaults come from training/.
-import { z } from 'zod'
+import * as z from 'zod'
 import { OPTIMIZERS } from '#training/configuration.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
 import { validations } from '../common/rules.ts'

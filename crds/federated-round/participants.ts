@@ -1,5 +1,5 @@
 // spec.participants of a FederatedRound: which nodes are asked, and when. operator/federated-round/planner applies it.
-import { z } from 'zod'
+import * as z from 'zod'
 import { LabelSelector, ObjectName } from '../common/kubernetes.ts'
 import { patternString, rule, validations, type Rule } from '../common/rules.ts'
 import { TimeWindow } from '../common/time-window.ts'

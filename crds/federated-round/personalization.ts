@@ -1,5 +1,5 @@
 // spec.personalization of a FederatedRound: each node has private parameters or a private second model.
-import { z } from 'zod'
+import * as z from 'zod'
 import { PERSONALIZATIONS } from '#training/configuration.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
 import { validations } from '../common/rules.ts'

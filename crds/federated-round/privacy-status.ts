@@ -1,5 +1,5 @@
 // status.privacy of a FederatedRound, the effect of clipping on a round, and how noised values are shown.
-import { z } from 'zod'
+import * as z from 'zod'
 import { formatWithError } from '../common/with-error.ts'
 
 const count = (description: string): z.ZodInt => z.int().min(0).describe(description)

@@ -1,5 +1,5 @@
 // spec.privacy of a FederatedRound. privacy-rules.ts has the combinations that are rejected.
-import { z } from 'zod'
+import * as z from 'zod'
 import { BOUNDS } from '#federation/privacy/settings.ts'
 import { rule, validations } from '../common/rules.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'

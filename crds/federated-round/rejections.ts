@@ -1,5 +1,5 @@
 // The fields about updates that were rejected for a fault of their node.
-import { z } from 'zod'
+import * as z from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
 
 const BY_NODE = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['node'] }

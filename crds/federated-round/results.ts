@@ -1,5 +1,5 @@
 // The parts of a FederatedRound's status that describe the quality of its model. All lists are bounded.
-import { z } from 'zod'
+import * as z from 'zod'
 import { MetricError } from './privacy-status.ts'
 
 export const Metrics = z.record(z.string().max(63), z.number()).meta({ maxProperties: 64 })

@@ -1,5 +1,5 @@
 // spec.training.schedule of a FederatedRound: the learning rate per round. The formulas are in training/runtime.
-import { z } from 'zod'
+import * as z from 'zod'
 import { SCHEDULES, warmupRounds } from '#training/runtime/schedule.ts'
 import { memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
 import { validations } from '../common/rules.ts'

@@ -1,5 +1,5 @@
 // spec.task.statistics and status.statistics of a FederatedRound.
-import { z } from 'zod'
+import * as z from 'zod'
 import { LabelKey } from '../common/kubernetes.ts'
 import { DISTINCT_NUMBERS, rule, validations } from '../common/rules.ts'
 

@@ -1,5 +1,5 @@
 // The status of a FederatedRound. Lists of rounds and nodes are bounded; the CampaignRecord has the history.
-import { z } from 'zod'
+import * as z from 'zod'
 import { DataStatus } from './data-status.ts'
 import { Conditions, ObservedGeneration } from '../common/kubernetes.ts'
 import { MetricError, PrivacyStatus, RoundClipping } from './privacy-status.ts'

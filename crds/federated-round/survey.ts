@@ -1,5 +1,5 @@
 // spec.survey and status.survey of a FederatedRound: data statistics that nodes report before the first round.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const Survey = z
   .object({

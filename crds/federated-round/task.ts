@@ -1,5 +1,5 @@
 // spec.task of a FederatedRound, and the rules for which fields each task requires or rejects.
-import { z } from 'zod'
+import * as z from 'zod'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { required, rule, validations, type Rule } from '../common/rules.ts'
 import { StatisticsTask } from './statistics.ts'

@@ -1,5 +1,5 @@
 // spec.trainer of a FederatedRound, and the rules for the fields that a container trainer would not receive.
-import { z } from 'zod'
+import * as z from 'zod'
 import { STRATEGIES } from '#federation/aggregation/configuration.ts'
 import { METRIC_NAMES } from '#federation/metrics/settings.ts'
 import {

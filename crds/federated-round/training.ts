@@ -1,5 +1,5 @@
 // spec.training and spec.evaluation of a FederatedRound.
-import { z } from 'zod'
+import * as z from 'zod'
 import { MetricName } from '#federation/metrics/settings.ts'
 import { ADAPTER_FIELDS, Device, GradientClipping, LOSSES } from '#training/configuration.ts'
 import { Quantity } from '../common/kubernetes.ts'

@@ -1,5 +1,5 @@
 // spec.transfer of a FederatedRound: encoding of updates and parameters. The codecs are in federation/codecs.
-import { z } from 'zod'
+import * as z from 'zod'
 import { BIASED, CODECS, Download } from '#federation/codecs/configuration.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
 import { celList, rule, validations } from '../common/rules.ts'

@@ -1,5 +1,5 @@
 // spec.until of a FederatedRound, and the rules that match metrics to the loss.
-import { z } from 'zod'
+import * as z from 'zod'
 import { findMetric, listMetricNames, METRIC_NAMES } from '#federation/metrics/settings.ts'
 import { listLosses } from '#training/configuration.ts'
 import { celList, rule, validations, type Rule } from '../common/rules.ts'

@@ -1,6 +1,6 @@
 // PrivacyBudget: limits the privacy loss of one data set over all campaigns. The account is a top-level field and not
 // part of the status, because backup tools drop the status.
-import { z } from 'zod'
+import * as z from 'zod'
 import { ORDERS } from '#federation/privacy/accountant.ts'
 import { BOUNDS } from '#federation/privacy/settings.ts'
 import { Conditions, ObjectName, ObservedGeneration } from '../common/kubernetes.ts'

@@ -1,7 +1,7 @@
 // The digest and verdict of each file, so that a restart reads and decodes nothing again. It takes 50 bytes per file.
 import { createHash } from 'node:crypto'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
 

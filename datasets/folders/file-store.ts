@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import type { RecordCache } from '#lib/cache/record-cache.ts'
 import { writeDurably } from '#lib/files/durable.ts'

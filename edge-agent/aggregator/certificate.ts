@@ -3,7 +3,7 @@
 import { chmod, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { readRecord, writeRecord } from '#lib/files/records.ts'
 import { CONTROLLER_SERVER_NAME } from '#federation/wire/protocol.ts'

@@ -1,7 +1,7 @@
 // Persists the listening port, so that a restarted controller can reuse the port that the zone's nodes know.
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { readRecord, writeRecord } from '#lib/files/records.ts'
 

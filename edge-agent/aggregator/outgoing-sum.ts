@@ -5,7 +5,7 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { MemberRecord } from '#federation/coordinator/store/records.ts'

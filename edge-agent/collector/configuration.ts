@@ -1,5 +1,5 @@
 // Schema of TRIBUTARY_COLLECTION: the DeviceProfile's sensors and actuators, plus their models' input columns.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { Actuator } from './actuators/settings.ts'
 import { FrameSettings } from './frames/settings.ts'

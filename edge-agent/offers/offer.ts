@@ -1,6 +1,6 @@
 // An offer is the .tflite file and the signed manifest of the version that a node serves. The file always matches the
 // digest in the manifest. The agent has verified the signature, and each device verifies it again.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest, digestHex } from '#lib/digest.ts'

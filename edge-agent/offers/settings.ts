@@ -1,5 +1,5 @@
 // Schema of the models that a node offers to microcontrollers, as in TRIBUTARY_COLLECTION.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { MqttSettings } from '../collector/sources/mqtt/settings.ts'
 

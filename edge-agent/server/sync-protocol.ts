@@ -1,7 +1,7 @@
 // The protocol between fetcher and server. They may run different releases, so new fields must be optional.
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 export function getSocketPath(stateFolder: string): string {
   return join(stateFolder, 'agent.sock')

@@ -4,7 +4,7 @@ import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'

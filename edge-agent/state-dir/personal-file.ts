@@ -1,7 +1,7 @@
 // The file in which a training pod hands a node's personal parameters over to the agent:
 //   header length (uint32, little-endian) | header (JSON, padded to 4 bytes) | values (float32, little-endian)
 // A file is named <round>-<previous round>.personal, and holds the parameters from its round until the next file's.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { computeDigest } from '#lib/digest.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'

@@ -1,5 +1,5 @@
 // Schemas of the trainer's state files. Losing a file costs only an extra request, never an update.
-import { z } from 'zod'
+import * as z from 'zod'
 
 const Epoch = z.int().min(0)
 

@@ -1,5 +1,5 @@
 // The table of strategies. The plan and manifest schemas, validation and `kubectl explain` all derive from it.
-import { z } from 'zod'
+import * as z from 'zod'
 import { choiceSchema, type Row, type TypeIn } from '#training/choice.ts'
 import type { Objective } from '#training/configuration.ts'
 import { bulyan } from './strategies/bulyan.ts'

@@ -2,7 +2,7 @@
 // bytes. This prevents type confusion and needs no canonicalization. Key IDs are OpenSSH fingerprints, as in the Go
 // library that cosign and in-toto use.
 import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** A typical manifest is a few hundred bytes, and its metrics are bounded. */
 export const MAX_ENVELOPE_BYTES = 256 * 1024

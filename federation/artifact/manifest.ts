@@ -1,6 +1,6 @@
 // The signed version manifest binds a model version's identity to its file digest, provenance and metrics.
 import type { KeyObject } from 'node:crypto'
-import { z } from 'zod'
+import * as z from 'zod'
 import { EnvelopeError, formatFirstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
 import { ModelFormat } from './model-format.ts'
 import { ImportEntry, VersionOrigin } from './origin.ts'

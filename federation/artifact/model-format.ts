@@ -1,6 +1,6 @@
 // The file formats of model versions. Records and manifests omit the format of an ONNX file, as earlier releases do.
 import { open } from 'node:fs/promises'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { isSafetensors, LENGTH_BYTES } from '#lib/safetensors/header.ts'
 

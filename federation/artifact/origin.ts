@@ -1,5 +1,5 @@
 // Where a version that no campaign trained comes from, and the list of files that a model has imported.
-import { z } from 'zod'
+import * as z from 'zod'
 import { computeDigest } from '#lib/digest.ts'
 
 const digest = z.string().regex(/^sha256:[0-9a-f]{64}$/, 'is not sha256:<64 hex>')

@@ -1,7 +1,7 @@
 // The signed pointer names the version of an exported model that its readers should serve. Version numbers cannot order
 // pointers, because a rollback lowers them, so each pointer has a sequence number that only grows.
 import type { KeyObject } from 'node:crypto'
-import { z } from 'zod'
+import * as z from 'zod'
 import { EnvelopeError, formatFirstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
 
 export const POINTER_PAYLOAD_TYPE = 'application/vnd.tributary.model-pointer+json'

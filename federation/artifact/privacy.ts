@@ -1,6 +1,6 @@
 // What a version says about differential privacy: the guarantees of all campaigns in its ancestry, composed for each
 // data set, and the ancestors that they do not cover.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const MAX_DATASETS = 32
 export const MAX_UNPROTECTED = 8

@@ -1,5 +1,5 @@
 /* The schema of the upload and download codec settings. It lists only implemented codecs. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { choiceSchema, type Row, withRule } from '#training/choice.ts'
 import { Protection } from '../privacy/settings.ts'
 import { EncodingError } from './errors.ts'

@@ -1,5 +1,5 @@
 // The metric names, and the settings that tell nodes which statistics to send. The CRD schemas import this file.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { memoizeText } from '#lib/memoize.ts'
 import { METRICS } from './definitions/index.ts'

@@ -1,7 +1,7 @@
 // What protects a campaign: clipping, capped weights, a differential privacy guarantee and secure aggregation.
 // The operator derives these settings from the spec once, and gives the same value to the hub and to each pod.
 // Every object is strict, so that a program rejects a setting that it would not enforce.
-import { z } from 'zod'
+import * as z from 'zod'
 import { withRule } from '#training/choice.ts'
 
 const norm = z.number().gt(0).max(1e9)

@@ -1,5 +1,5 @@
 // The request of a Statistics task, and the layout of a node's response. Both sides derive the layout from the request.
-import { z } from 'zod'
+import * as z from 'zod'
 
 const Name = z.string().min(1).max(256)
 const Categories = z.array(z.string().max(256)).min(2).max(128)

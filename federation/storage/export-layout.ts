@@ -1,5 +1,5 @@
 // Where an export keeps its parts. The hub writes this layout, and `tributary serve` reads it.
-import { z } from 'zod'
+import * as z from 'zod'
 import { tryParseJson } from './oci/responses.ts'
 
 export const SIGNED_MANIFEST_FILE = 'manifest.dsse.json'

@@ -1,6 +1,6 @@
 // The tensor descriptor takes the place of the graph descriptor if a container trains. It maps the tensors of the
 // model's file to the parameter vector. Each name is a parameter, a constant or tied to one of these.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { FloatDtype } from '#lib/safetensors/floats.ts'
 import { Dtype } from '#lib/safetensors/header.ts'

@@ -1,6 +1,6 @@
 // Turns a container trainer's metrics and statistics into what may leave the node. Only declared names do: any other
 // name or text could contain data.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { MAX_METRIC } from '../coordinator/updates/bounds.ts'
 import { withhold } from '../metrics/accumulator.ts'

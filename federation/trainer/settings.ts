@@ -1,5 +1,5 @@
 // The settings of a container trainer, as the plan and each assignment carry them. The CRD schemas import this file.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const METRIC_NAME = /^[A-Za-z][A-Za-z0-9_./@-]*$/
 export const MAX_METRIC_NAME_LENGTH = 63

@@ -1,6 +1,6 @@
 // Converts a container trainer's confusion matrix or error sums into the statistics of the built-in engine. Only what a
 // metric in `evaluation.metrics` needs leaves the node. Notes never quote the result.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { withhold } from '../metrics/accumulator.ts'
 import type { Target } from '../metrics/metric.ts'

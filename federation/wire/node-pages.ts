@@ -1,6 +1,6 @@
 // The queries and JSON documents of the read-only `nodes` subresources. Names and messages come from the cluster and
 // its nodes: display them as text. Times are RFC 3339.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const DEFAULT_PAGE_NODES = 100
 export const MAX_PAGE_NODES = 500

@@ -1,6 +1,6 @@
 // What Kubernetes knows about an object's nodes. The operator sends it with each request for `nodes`, because the hub
 // knows neither the nodes that never connected nor why they did not.
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** Why no program of ours is connected from a node, or why it does not work. `Idle` means that none should run. */
 export const NodeCause = z.object({

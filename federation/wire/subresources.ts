@@ -1,6 +1,6 @@
 // The aggregated API behind `push`, `pull`, `versions` and the dashboard: its names, limits and JSON documents. Those of
 // `nodes` are in node-pages.ts.
-import { z } from 'zod'
+import * as z from 'zod'
 import { PrivacySummary } from '../artifact/privacy.ts'
 
 export const API_GROUP = 'subresources.tributary.dev'

@@ -3,7 +3,7 @@
 // also stop renewing the file until the container restarts, so the process must then exit.
 import { open } from 'node:fs/promises'
 import { decodeJwt } from 'jose'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { TOKEN_AUDIENCE } from './protocol.ts'
 

@@ -2,7 +2,7 @@
 // new UID does not train again. Records outlive the campaign's data. Only the operator parses them.
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'

@@ -1,6 +1,6 @@
 // publishing.json: the progress of one model's exports.
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { readRecord, writeRecord } from '#lib/files/records.ts'
 

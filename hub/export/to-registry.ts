@@ -1,7 +1,7 @@
 // Exports a version to the EdgeModel's repository under the tag vN. The tag is pushed last, so a tagged version is
 // always complete. A tag that points to a different model is not overwritten. Registries have no conditional writes, so
 // the tag is checked again just before it is pushed, and read back afterwards.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import { jsonContent } from '#federation/storage/content.ts'
 import { extractPointer, POINTER_TAG } from '#federation/storage/export-layout.ts'

@@ -1,6 +1,6 @@
 // Validates an agent's report of its loaded models. Every field is bounded, so no agent can bloat the hub's volume or
 // its responses to the operator.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { AgentReport } from '#federation/wire/generated/tributary.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 

@@ -1,7 +1,7 @@
 // Tracks which version of a model each agent has loaded, and persists this in one file. A crash loses the last seconds
 // of reports, and older hubs ignore the file. Both are harmless, because agents report again on reconnect.
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { AgentState, DriftState, ServedDetails } from '#federation/wire/generated/tributary.ts'
 import { listDirectory, readRecord, removeTree, writeFileDurably } from '#lib/files/records.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

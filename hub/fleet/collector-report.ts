@@ -1,6 +1,6 @@
 // Validates a collector's report on its sensors and actuators. Every field is bounded, so no collector can bloat the
 // hub's memory or its responses to the operator.
-import { z } from 'zod'
+import * as z from 'zod'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { SkipCounts } from '#federation/wire/reports/data-report.ts'
 import type { CollectorReport } from '#federation/wire/generated/tributary.ts'

@@ -2,7 +2,7 @@
 // 10 s and on shutdown, so a crash loses no more than that. Older hubs ignore it.
 import { join } from 'node:path'
 import type { Logger } from 'pino'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Power, UsedBytes } from '#federation/wire/generated/tributary.ts'
 import type { WallClock } from '#lib/clock.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** Whether a model was admitted. Written when admission is decided. */
 export const AdmissionRecord = z.object({

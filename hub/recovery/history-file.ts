@@ -1,6 +1,6 @@
 // A model's history.json: the UID that owns its versions, the highest version number, and the lost versions.
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { ImportEntry, VersionOrigin } from '#federation/artifact/origin.ts'
 import { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { readRecord, writeRecord } from '#lib/files/records.ts'

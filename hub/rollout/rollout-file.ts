@@ -1,6 +1,6 @@
 // rollout.json: the progress, the notified nodes and the rolled-back nodes. Written before any node is notified.
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { Baselines } from './gates/baselines.ts'

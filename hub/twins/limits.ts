@@ -1,5 +1,5 @@
 // The limits of the twins API that an administrator may change: the chart's `twins.limits`.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const TwinsLimits = z
   .strictObject({

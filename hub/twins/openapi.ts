@@ -1,5 +1,5 @@
 // Builds the OpenAPI description from the routes and schemas that the server uses.
-import { z } from 'zod'
+import * as z from 'zod'
 import { TWINS_AUDIENCE, TWINS_PORT, TWINS_SERVICE } from '#federation/wire/twins-api.ts'
 import { ERRORS, type Reason } from './errors.ts'
 import { type Route, ROUTES } from './routes.ts'

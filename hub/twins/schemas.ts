@@ -1,5 +1,5 @@
 // The parameters and JSON of the twins API. Requests are validated by these schemas, and openapi.ts describes them.
-import { z } from 'zod'
+import * as z from 'zod'
 import { ERRORS, type Reason } from './errors.ts'
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'

@@ -1,6 +1,6 @@
 // The version marker of stored formats. A missing marker means version 1. Writers omit the marker for version 1, so
 // existing records keep their bytes and digests. Readers reject higher versions, which they would misread.
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** The error message for data that a newer release wrote. Non-JSON formats use it too. */
 export function describeNewerFormat(found: number, supported = 1): string {

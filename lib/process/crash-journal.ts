@@ -2,7 +2,7 @@
 // at startup counts as a crash. A task that crashes the process twice within a day is quarantined.
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { formatVersion } from '../files/format-version.ts'
 import { SerialQueue } from '../serial-queue.ts'
 import { listDirectory, readRecord, writeRecord } from '../files/records.ts'

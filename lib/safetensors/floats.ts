@@ -1,5 +1,5 @@
 // Converts between float32 and the other floating-point types. Narrowing rounds to nearest even, like PyTorch.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { type Dtype, DTYPE_BYTES } from './header.ts'
 

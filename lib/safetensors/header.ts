@@ -1,6 +1,6 @@
 // The header of a safetensors file: an 8-byte length, then JSON that locates each tensor in the data that follows.
 // A header that passes validation covers the data exactly, without gaps or overlaps. Errors never quote the file.
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** Bytes per element. Types with fewer than 8 bits are not supported. */
 export const DTYPE_BYTES = {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
-import { z } from 'zod'
+import * as z from 'zod'
 import { getErrorMessage } from '#lib/errors.ts'
 import { readBounded } from '#lib/files/bounded.ts'
 import { InvalidFolderError } from './errors.ts'

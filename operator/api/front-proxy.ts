@@ -2,7 +2,7 @@
 // Those headers count only on a connection with that certificate.
 import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
-import { z } from 'zod'
+import * as z from 'zod'
 import { ApiError } from '../kube/errors.ts'
 
 export interface FrontProxy {

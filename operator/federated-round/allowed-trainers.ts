@@ -1,6 +1,6 @@
 // Checks a container trainer against the chart's trainers.allowed. Pure. One entry must allow everything about the
 // trainer: entries do not add up.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { ContainerTrainer } from '#crds/federated-round/trainer.ts'
 import { IMAGE_PATTERN, IMAGE_PATTERN_HINT, matchesImage } from './image-pattern.ts'
 

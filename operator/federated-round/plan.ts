@@ -1,5 +1,5 @@
 // Builds the campaign plan for the hub. The plan is deterministic, so resending it is idempotent.
-import { z } from 'zod'
+import * as z from 'zod'
 import { getRounds, getTaskType, isBuiltinSpec, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { DEFAULT_ZONE_LABEL } from '#crds/federated-round/hierarchy.ts'
 import { Training } from '#crds/federated-round/training.ts'

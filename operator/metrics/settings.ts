@@ -1,5 +1,5 @@
 // The chart's values for the metrics of objects, as the operator receives them.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const ObjectMetricsSettings = z.strictObject({
   maxObjects: z

@@ -1,5 +1,5 @@
 // Schema of the chart's `collector` values, which are passed to the operator unchanged.
-import { z } from 'zod'
+import * as z from 'zod'
 import { HOST_PATH, ResourceRequirements, Toleration } from '#crds/common/kubernetes.ts'
 import { READINGS_DIR } from '#crds/device-profile/readings.ts'
 

@@ -1,6 +1,6 @@
 // Parses fleet.yaml, which defines a simulation's virtual devices: their number, data split, speed, links and power.
 import { parse } from 'yaml'
-import { z } from 'zod'
+import * as z from 'zod'
 import { parseQuantity } from '#crds/common/quantity.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { FLEET_FILE } from '#local/folder/manifests.ts'

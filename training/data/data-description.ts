@@ -1,5 +1,5 @@
 /* Stores an EdgeModel's inputs and classes in an ONNX metadata entry. Runtimes ignore this entry. */
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { ModelError } from '../errors.ts'
 import { DATA_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'

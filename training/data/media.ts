@@ -2,7 +2,7 @@
  * Image and audio inputs. The hub and the training pods resolve an EdgeModel's settings against the model's input shape
  * with the same functions, and agents read the result from the model, so all three preprocess a file alike.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { ModelError } from '../errors.ts'
 

@@ -3,7 +3,7 @@
  * tensors, and which of them are tied, frozen or buffers. docs/reference/formats.md defines it.
  */
 import type { ModelProto } from 'onnx-buf'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'

@@ -2,7 +2,7 @@
  * Learning-rate schedules. Rounds start at 1. The rate is never 0: multiplicative decay is clamped, and Cosine and
  * Linear would reach their minimum only after the last round (as in torch.optim.lr_scheduler).
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { choiceSchema, type Table } from '../choice.ts'
 
 /** The smallest normal float32. Graphs take the rate as float32, where smaller values lose precision and underflow. */

@@ -2,7 +2,7 @@
  * A recipe stores a .tflite file in an ONNX file's metadata without its weights: the other bytes, and where each
  * initializer's raw bytes go. Versions sign the result's digest, so the result must never change between releases.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'

@@ -1,5 +1,5 @@
 // The calls of MLflow's tracking API that the export needs. Responses omit empty lists.
-import { z } from 'zod'
+import * as z from 'zod'
 import { type Call, MlflowError } from './transport.ts'
 
 export interface Entry {

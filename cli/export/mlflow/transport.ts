@@ -1,6 +1,6 @@
 // Sends one request to MLflow's REST API and explains a failure. It follows no redirect, so credentials reach only the
 // server that the user named. It retries nothing: only the caller knows whether a repetition is safe.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { HttpRequest, HttpResponse, Send } from '#federation/storage/http/client.ts'
 import { tryParseJson } from '#federation/storage/oci/responses.ts'
 import { getErrorMessage } from '#lib/errors.ts'

@@ -1,5 +1,5 @@
 // Validates everything that a request supplies, before it reaches a source.
-import { z } from 'zod'
+import * as z from 'zod'
 import { MAX_PAGE_NODES } from '#federation/wire/node-pages.ts'
 import { MAX_COMPARED } from '#insights/comparison/comparison.ts'
 import { ACTIONS } from '../../api.ts'

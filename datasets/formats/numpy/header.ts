@@ -1,6 +1,6 @@
 // Parses a .npy header (field names, dtypes, memory order) and enforces limits before any element is read.
 // https://numpy.org/doc/stable/reference/generated/numpy.lib.format.html
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { UnreadableError } from '../../table/errors.ts'
 import { type DType, parseDType } from './dtypes.ts'

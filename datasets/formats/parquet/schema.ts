@@ -1,7 +1,7 @@
 // Interprets the column types of a Parquet file. Parquet has no duration type, and INT96 times have no time zone.
 // Writers record this information in the footer, as an Arrow schema or as pandas metadata.
 import { type FileMetaData, type SchemaElement, type SchemaTree, parquetSchema } from 'hyparquet'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { NANOSECONDS, type TimeType } from '../../time/convert-ticks.ts'
 import type { SchemaField } from '../common/columnar.ts'

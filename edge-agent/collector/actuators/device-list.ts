@@ -4,7 +4,7 @@ import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import type { Logger } from 'pino'
-import { z } from 'zod'
+import * as z from 'zod'
 
 const Names = z.array(z.string())
 const SAVE_MS = 1_000

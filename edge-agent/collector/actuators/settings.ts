@@ -1,5 +1,5 @@
 // Schema of an actuator in TRIBUTARY_COLLECTION.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { ModelUse } from '../predictions/settings.ts'
 import { MqttSettings } from '../sources/mqtt/settings.ts'

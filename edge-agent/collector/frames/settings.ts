@@ -1,5 +1,5 @@
 // Schema of a sensor's frame settings in TRIBUTARY_COLLECTION, and the size limit of a frame.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const FrameSettings = z.strictObject({
   /** Absent if every frame is taken. */

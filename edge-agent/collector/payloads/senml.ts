@@ -1,5 +1,5 @@
 // Decodes JSON SenML packs (RFC 8428). A property selects a record by name; the base name is optional.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { PayloadError, getField } from './fields.ts'
 import type { DecoderContext, Entry } from './decoder.ts'

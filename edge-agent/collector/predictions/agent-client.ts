@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { readStreamBounded } from '#lib/files/bounded.ts'
 import type { RequestTensor } from '../../server/http/inference-request.ts'

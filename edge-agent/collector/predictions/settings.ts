@@ -1,5 +1,5 @@
 // Schema of the part of an actuator or report in TRIBUTARY_COLLECTION that says which predictions it uses.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const ModelUse = z.strictObject({
   /** The model's name at the agent: <namespace>.<name>. */

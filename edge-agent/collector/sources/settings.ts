@@ -1,5 +1,5 @@
 // Schema of the TRIBUTARY_COLLECTION fields shared by MQTT, OPC UA and camera connections.
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const Connection = z.strictObject({
   address: z.string().min(1).max(512),

@@ -1,5 +1,5 @@
 // Schema of the reports in TRIBUTARY_COLLECTION.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { ModelUse } from '../predictions/settings.ts'
 

@@ -1,5 +1,5 @@
 // Scores a cached prediction against labels that arrive later: true class names or expected output values.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { NO_THRESHOLD, PREDICT } from './class-names.ts'
 import { HttpError } from './errors.ts'

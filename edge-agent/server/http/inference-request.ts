@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 
 import type { Context } from 'hono'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { HttpError, warn } from './errors.ts'
 import { hasLongInteger, quoteLongIntegers } from './long-integers.ts'

@@ -4,7 +4,7 @@ import { createGunzip, createInflate } from 'node:zlib'
 
 import type { HttpBindings } from '@hono/node-server'
 import type { Context } from 'hono'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { sniffFormat } from '#datasets/media/sniff.ts'
 

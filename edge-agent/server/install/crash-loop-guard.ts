@@ -4,7 +4,7 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { writeRecord } from '#lib/files/records.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

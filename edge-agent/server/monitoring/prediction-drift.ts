@@ -1,6 +1,6 @@
 // Computes a daily index of how far each loaded version's predictions have drifted since its first day. Predictions and
 // their counts never leave the node. A day is extended until it has at least 1,000 predictions.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { writeRecord } from '#lib/files/records.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

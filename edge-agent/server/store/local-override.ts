@@ -2,7 +2,7 @@
 // model's directory. They cannot be set over HTTP, because the server's port may be unauthenticated.
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { readRecord, writeRecord } from '#lib/files/records.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

@@ -1,5 +1,5 @@
 // Records the last version of each removed model, so that removing a model cannot bypass the downgrade check.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { writeRecord } from '#lib/files/records.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

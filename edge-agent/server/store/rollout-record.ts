@@ -1,7 +1,7 @@
 // Persists the rollout state of a model's recent versions, so that a restart does not need the hub.
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { writeRecord } from '#lib/files/records.ts'

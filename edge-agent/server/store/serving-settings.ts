@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { writeRecord } from '#lib/files/records.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

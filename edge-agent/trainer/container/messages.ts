@@ -1,5 +1,5 @@
 // Validates the JSON that a trainer posts.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { MetricsReport } from '#federation/trainer/metrics.ts'
 

@@ -1,6 +1,6 @@
 // Persists how much data a round read, so that a restarted pod trains on the same samples. Also persists where the
 // held-out set begins, so that no sample is held out after it was trained on.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { writeDurably } from '#lib/files/durable.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'

@@ -4,7 +4,7 @@ import { chmod, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
 import type { Logger } from 'pino'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import {
   encodePersonalFile,

@@ -3,7 +3,7 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { Secrets } from '#federation/privacy/masking/member.ts'
 import { HeldShare, MaskingError, MemberKeys, Shares } from '#federation/privacy/masking/messages.ts'

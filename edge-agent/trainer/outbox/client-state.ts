@@ -2,7 +2,7 @@
 // only when an update is accepted. After a crash, training therefore starts from the same state.
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { computeFileDigest } from '#lib/digest.ts'

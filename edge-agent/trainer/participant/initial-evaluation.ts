@@ -1,6 +1,6 @@
 // Evaluates the parameters that round 1 starts from. The result travels with the node's first evaluation. It is a
 // separate job, so it cannot change the update, and neither its failure nor its loss stops training.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import type { InitialEvaluation } from '#federation/wire/generated/tributary.ts'
 import { writeDurably } from '#lib/files/durable.ts'

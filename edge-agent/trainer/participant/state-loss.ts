@@ -1,6 +1,6 @@
 // Detects that a node trained without the local state of its earlier rounds. The loss is persisted, because the status
 // shows only each node's newest report.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { type DataReport, LOCAL_STATE_LOST } from '#federation/wire/reports/data-report.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

@@ -2,7 +2,7 @@
 // round, in ascending rounds. With check-work.ts that makes at most maxRounds of each, whatever the hub asks for.
 import { join } from 'node:path'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { getErrorMessage } from '#lib/errors.ts'

@@ -1,7 +1,7 @@
 // Chooses the V8 heap limits of a pod's training thread.
 import type { ResourceLimits } from 'node:worker_threads'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 const TakesFiles = z.union([z.object({ image: z.object({}) }), z.object({ audio: z.object({}) })])
 

@@ -1,7 +1,7 @@
 // The updates of each node that were rejected for a fault of that node. A count outlives its rounds and the node's pod.
 // An update counts once, however often it is sent or forwarded. Each node has one file, written before it is visible.
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { NodeRejections } from '#federation/wire/generated/tributary.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

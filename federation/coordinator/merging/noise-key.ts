@@ -3,7 +3,7 @@
 // subtract the noise, so it is deleted as soon as no merge can need it.
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { computeDigest } from '#lib/digest.ts'
 import { fsyncPath } from '#lib/files/durable.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

@@ -1,6 +1,6 @@
 // A plan with `completion` only updates the hub's record of the campaign. It needs no model or training plan, so the
 // operator can also send it to a hub that has lost the campaign.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { CampaignPlan } from '../../wire/generated/tributary.ts'
 import { name, uid } from './fields.ts'
 import { parsePlan } from './plan.ts'

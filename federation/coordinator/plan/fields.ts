@@ -1,5 +1,5 @@
 // Schemas of plan fields. UIDs and node names become file names, so they must follow Kubernetes naming rules.
-import { z } from 'zod'
+import * as z from 'zod'
 import { EvaluationSettings } from '#federation/metrics/settings.ts'
 
 const MAX_NAME_LENGTH = 200

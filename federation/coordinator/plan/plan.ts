@@ -1,5 +1,5 @@
 // Validates the operator's plans. Errors name the field, its value and what is expected.
-import { z } from 'zod'
+import * as z from 'zod'
 import { StrategyConfiguration } from '../../aggregation/configuration.ts'
 import { validateUpdateCount } from '../../aggregation/preconditions.ts'
 import { createStrategy } from '../../aggregation/create-strategy.ts'

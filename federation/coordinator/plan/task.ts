@@ -1,6 +1,6 @@
 // The plan of a campaign that does not train. Such a plan is completed with neutral training settings, so that the
 // code for rounds, quorum and attempts needs no special cases.
-import { z } from 'zod'
+import * as z from 'zod'
 import { StatisticsRequest } from '#federation/statistics/request.ts'
 import { HoldoutSplit, type LocalTraining } from '../../wire/generated/tributary.ts'
 import { configuration, evaluationSettings, positiveInt } from './fields.ts'

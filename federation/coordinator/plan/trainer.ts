@@ -1,5 +1,5 @@
 // Schemas of the parts of a plan that belong to a container trainer.
-import { z } from 'zod'
+import * as z from 'zod'
 import { TrainerSettings } from '#federation/trainer/settings.ts'
 import { configuration } from './fields.ts'
 

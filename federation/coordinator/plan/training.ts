@@ -1,6 +1,6 @@
 // The training settings of a plan, for the built-in engine or for a container trainer.
 import { isDeepStrictEqual } from 'node:util'
-import { z } from 'zod'
+import * as z from 'zod'
 import { Personalization, TrainingConfiguration } from '#training/configuration.ts'
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
 import { STRATEGIES, StrategyConfiguration } from '../../aggregation/configuration.ts'

@@ -1,6 +1,6 @@
 // Validates a plan's zones, each of which has one edge controller. No node may be in two zones. Each zone must be able
 // to reach its quorum before the round ends. The strategy must be able to merge sums.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { StrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 import { name, seconds } from './fields.ts'

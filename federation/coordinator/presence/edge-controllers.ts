@@ -1,7 +1,7 @@
 // Tracks the edge controllers. Their endpoints are persisted, so training pods can be redirected immediately after a
 // restart. Connection state and reports are in memory only.
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Parent, ParticipantState, TierReport } from '#federation/wire/generated/tributary.ts'
 import type { PlannedZone } from '../plan/zones.ts'
 import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'

@@ -1,7 +1,7 @@
 // Verifies service account tokens offline against the cluster's public keys. A token stays valid until it expires, even
 // if its pod is deleted; the plan decides which pods are still authorized.
 import { createLocalJWKSet, errors, jwtVerify, type JSONWebKeySet, type JWTPayload } from 'jose'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import type { WallClock } from '#lib/clock.ts'

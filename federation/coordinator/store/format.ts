@@ -1,7 +1,7 @@
 // Checks the format version of the hub's volume. The hub would misread an older campaign's full parameters as deltas,
 // so it refuses to start on such a volume and explains the remedy.
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
 
 /** Increment when the meaning of existing records changes. Version 2: updates are deltas. */

@@ -9,7 +9,7 @@
 //
 // `members/` is deleted when the group ends. A group's sum is stored like a zone's, under the name `groups`.
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { Group, Shares, type Member } from '#federation/privacy/masking/messages.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'

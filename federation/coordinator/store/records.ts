@@ -29,7 +29,7 @@
 //   campaigns/<uid>/controllers/<zone>.json  the edge controller's endpoint and its fenced predecessors
 //
 // A round's phase is derived solely from which of these files exist.
-import { z } from 'zod'
+import * as z from 'zod'
 import { ImportEntry, VersionOrigin } from '#federation/artifact/origin.ts'
 import { VersionPrivacy } from '#federation/artifact/privacy.ts'
 import { Outlier } from './results.ts'

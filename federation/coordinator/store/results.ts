@@ -1,6 +1,6 @@
 // The nodes' evaluations, and the results that the hub stores in a round's closed.json. Each round carries the
 // campaign-wide results forward, so one write updates all of them and old rounds can be deleted.
-import { z } from 'zod'
+import * as z from 'zod'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { formatVersion } from '#lib/files/format-version.ts'

@@ -3,7 +3,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 
 import { split } from 'shamir-secret-sharing'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { digestSeed, getGroupId, getKeysContext, getThreshold, type Scope } from './group.ts'
 import { createAgreement, createSigner, deriveKey, fromText, generateSecret, getPublicKey } from './keys.ts'

@@ -1,6 +1,6 @@
 // What members of a group send each other through the hub. Binary values are base64url strings, so the same shapes
 // serve on the wire and in records.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { MAX_GROUP_MEMBERS } from '../settings.ts'
 

@@ -1,6 +1,6 @@
 // The bytes of an unfinished download, in PATH.partial, and which file they belong to, in PATH.partial.json.
 import { open, rename, rm, writeFile } from 'node:fs/promises'
-import { z } from 'zod'
+import * as z from 'zod'
 import { getFileSize, tryReadRecord } from '#lib/files/records.ts'
 
 const FileIdentity = z.object({

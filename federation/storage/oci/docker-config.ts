@@ -2,7 +2,7 @@
 // are never run.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
 import { StorageError } from '../storage-error.ts'
 

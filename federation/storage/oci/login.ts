@@ -1,5 +1,5 @@
 // Answers a registry's authentication challenge, with a password or with a token from its token service.
-import { z } from 'zod'
+import * as z from 'zod'
 import { bytesContent } from '../content.ts'
 import { type Fetch, type HttpRequest, readResponse } from '../http/client.ts'
 import { followRedirects } from '../http/redirects.ts'

@@ -1,5 +1,5 @@
 // Interprets a registry's responses. Errors never quote a body.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { HttpResponse } from '../http/client.ts'
 import { StorageError, type StorageErrorKind } from '../storage-error.ts'
 

@@ -1,5 +1,5 @@
 // Decides which part of an OCI artifact is the model. It never guesses among several.
-import { z } from 'zod'
+import * as z from 'zod'
 import { SourceError } from './source.ts'
 
 const Descriptor = z.object({

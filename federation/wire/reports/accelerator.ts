@@ -1,5 +1,5 @@
 // A node's accelerator report. It goes into the campaign's status, so its values and size are restricted.
-import { z } from 'zod'
+import * as z from 'zod'
 
 const MAX_MESSAGE_LENGTH = 512
 

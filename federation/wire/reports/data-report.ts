@@ -1,5 +1,5 @@
 // A node's data set report, and the rule for warning about dropped data.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { SKIP_REASONS, type SkipReason } from './skipped.ts'
 

@@ -1,5 +1,5 @@
 // An EdgeModel's version history. The operator sends it with every plan so that the hub can detect data loss.
-import { z } from 'zod'
+import * as z from 'zod'
 import { ImportEntry, MAX_IMPORTS } from '#federation/artifact/origin.ts'
 
 const uid = z.string().min(1).max(64)

@@ -5,7 +5,7 @@ import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:h
 import { type Agent, request } from 'node:https'
 import type { Writable } from 'node:stream'
 
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { readStreamBounded } from '#lib/files/bounded.ts'
 import { type HubEndpoint, serverIdentity } from '../endpoint.ts'

@@ -1,5 +1,5 @@
 // Validates the query parameters of a subresource request.
-import { z } from 'zod'
+import * as z from 'zod'
 import { formatFirstIssue } from '#federation/artifact/dsse.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 

@@ -2,7 +2,7 @@
 // so a request cannot reach a blob of another model.
 import { createPublicKey, type KeyObject } from 'node:crypto'
 import { open } from 'node:fs/promises'
-import { z } from 'zod'
+import * as z from 'zod'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'

@@ -2,7 +2,7 @@
 // response says which offset the hub expects, so the client continues after any failure by asking again.
 import { copyFile, link, rm } from 'node:fs/promises'
 import type { Logger } from 'pino'
-import { z } from 'zod'
+import * as z from 'zod'
 import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'

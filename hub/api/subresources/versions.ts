@@ -1,5 +1,5 @@
 // Lists a model's lineage, a page at a time.
-import { z } from 'zod'
+import * as z from 'zod'
 import { summarizePrivacy } from '#federation/artifact/privacy.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { VersionPage, VersionSummary } from '#federation/wire/subresources.ts'

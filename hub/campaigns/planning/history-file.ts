@@ -1,7 +1,7 @@
 // Keeps a campaign's node histories in one file. An attempt is added exactly once: the file names the last attempt that
 // it includes and is written before the next one opens, so after a crash the round's own records supply the rest.
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { readRecord, writeRecord } from '#lib/files/records.ts'

@@ -1,5 +1,5 @@
 // What a campaign has learned about each node, and how the end of an attempt changes that. Pure.
-import { z } from 'zod'
+import * as z from 'zod'
 
 const KEPT_TIMES = 3
 

@@ -5,7 +5,7 @@
 import { constants } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { LoggedRound } from '#crds/campaign-record/round.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
 import { fsyncPath } from '#lib/files/durable.ts'

@@ -1,5 +1,5 @@
 // Reads the tensors of a safetensors model, with their order and ties if the metadata has them in any known form.
-import { z } from 'zod'
+import * as z from 'zod'
 import { decodeSafetensors, listPieces } from '#lib/safetensors/file.ts'
 import { SafetensorsError } from '#lib/safetensors/header.ts'
 import { ModelError } from '#training/errors.ts'

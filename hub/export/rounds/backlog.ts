@@ -3,7 +3,7 @@
 // export can read it back from the bucket.
 import { join } from 'node:path'
 import type { Logger } from 'pino'
-import { z } from 'zod'
+import * as z from 'zod'
 import { LoggedRound } from '#crds/campaign-record/round.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
 import { listDirectory, readRecord, removeTree, tryReadRecord, writeRecord } from '#lib/files/records.ts'

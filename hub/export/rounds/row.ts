@@ -1,6 +1,6 @@
 // The row of one round. Every row has the same columns, so that engines which infer a schema agree on it. Names are
 // lowercase for Athena, and differ from the partition keys. Metric names are values, because users choose them.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { LoggedRound } from '#crds/campaign-record/round.ts'
 import { name, uid } from '#federation/coordinator/plan/fields.ts'
 import { ROW_FORMAT_VERSION } from './layout.ts'

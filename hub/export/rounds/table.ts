@@ -1,7 +1,7 @@
 // Appends rounds to the table in the bucket. A file is named after its first round and is never replaced, and the next
 // file begins where it ends. So the bucket itself tells how far a campaign is exported, and no round is written twice
 // after a lost response, a crash, or a restore of the hub's volume.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { LoggedRound } from '#crds/campaign-record/round.ts'
 import { bytesContent } from '#federation/storage/content.ts'
 import { parseLocation } from '#federation/storage/export-layout.ts'

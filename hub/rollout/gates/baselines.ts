@@ -1,6 +1,6 @@
 // A baseline holds the counts that a node reported for a version before a retry. Gates subtract the baseline: 0.2.0
 // agents never reset their counts, and newer agents reset them only when the new attempt arrives. Pure.
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Count } from './confidence-interval.ts'
 
 const MetricCount = z.object({ metric: z.string(), bad: z.number(), total: z.number() })

@@ -1,5 +1,5 @@
 // Rollout progress and its pure transitions. The hub persists the progress and resumes from it after a restart.
-import { z } from 'zod'
+import * as z from 'zod'
 
 const Rejection = z.object({
   version: z.int(),

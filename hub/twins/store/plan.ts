@@ -1,5 +1,5 @@
 // Validates the operator's statement of which twins a DeviceProfile may have.
-import { z } from 'zod'
+import * as z from 'zod'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { DatasetReport, TwinPlan } from '#federation/wire/generated/tributary.ts'

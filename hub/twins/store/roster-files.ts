@@ -3,7 +3,7 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
-import { z } from 'zod'
+import * as z from 'zod'
 import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
 import { STORE_LIMITS } from './node-twins.ts'
 import { ValidPlan } from './plan.ts'

@@ -1,6 +1,6 @@
 // The hub stores one completion record per namespace, name and spec. The record has the campaign's UID and, after
 // completion, its result. It derives from the status alone, so the operator can rewrite a lost record.
-import { z } from 'zod'
+import * as z from 'zod'
 import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { computeDigest } from '#lib/digest.ts'
 import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'

@@ -2,7 +2,7 @@
  * Compiles a model for evaluation alone, so it needs neither gradients nor weights that could train. The weights stay
  * inside the graph. The result has the form of a training compilation, with one unused parameter and a stub as its step.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { type Loss, readConfiguration, type TrainingConfiguration } from '../../configuration.ts'
 import { ModelError } from '../../errors.ts'

@@ -3,7 +3,7 @@
  * graph as two protobuf fields that ONNX does not define. Older pods skip those fields and run the unsharded graph.
  */
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { ModelError } from '../../errors.ts'
 import { type ElementType, TENSOR_ARRAYS } from '../../graph/graph.ts'

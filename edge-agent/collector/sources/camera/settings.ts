@@ -1,5 +1,5 @@
 // Schema of a camera's HTTP connection in TRIBUTARY_COLLECTION.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { Connection } from '../settings.ts'
 

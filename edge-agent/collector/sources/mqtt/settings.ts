@@ -1,5 +1,5 @@
 // Schema of an MQTT connection in TRIBUTARY_COLLECTION.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { Connection } from '../settings.ts'
 

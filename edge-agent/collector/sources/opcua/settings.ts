@@ -1,5 +1,5 @@
 // Schema of an OPC UA connection in TRIBUTARY_COLLECTION.
-import { z } from 'zod'
+import * as z from 'zod'
 
 import { Connection } from '../settings.ts'
 

@@ -1,5 +1,5 @@
 // Counts, filters, sorts and pages the nodes of any kind. Only the nodes of the page are described in full.
-import { z } from 'zod'
+import * as z from 'zod'
 import {
   DEFAULT_PAGE_NODES,
   MAX_PAGE_NODES,
