@@ -95,11 +95,9 @@ async function checkCampaigns(valid: readonly Checked[], others: readonly Fields
     const named = models.get(`${toManifest(object).metadata.namespace}/${spec.modelRef?.name}`) ?? []
     const model = named.find((each) => dirname(each.file) === dirname(file)) ?? named[0]
     if (!model) continue
-    const local = {
-      manifest: toManifest<EdgeModelSpec>(model.object),
-      others,
-      dirs: listModelDirs(model.file),
-    }
+    const { findLocalModel } = await import('./local-model.ts')
+    const local = await findLocalModel(toManifest(model.object), others, listModelDirs(model.file))
+    if (!local) continue
     const { listModelWarnings } = await (getContainerTrainer(spec)
       ? import('./tensors.ts')
       : import('./memory.ts'))

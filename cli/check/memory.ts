@@ -4,9 +4,7 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import { flattenUnion } from '#crds/common/unions.ts'
-import type { Fields } from '#crds/validation/schema.ts'
 import { isSafetensors } from '#lib/safetensors/header.ts'
-import { type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import { NO_GRAPH } from '#local/folder/trainers.ts'
 import { checkMemory, getPlanningLimit } from '#operator/federated-round/memory.ts'
 import { buildTrainingConfig } from '#operator/federated-round/plan.ts'
@@ -28,21 +26,14 @@ import {
   type TrainingConfigurationInput,
 } from '#training/index.ts'
 import type { Model } from '#training/onnx/read.ts'
-
-export interface LocalModel {
-  readonly manifest: Manifest<EdgeModelSpec>
-  /** Objects of other API groups, among which may be the model's ConfigMap. */
-  readonly others: readonly Fields[]
-  /** Where to look for the model's file. */
-  readonly dirs: readonly string[]
-}
+import type { LocalModel } from './local-model.ts'
 
 /** Returns nothing if the model's file is not here, or takes a table and is admitted but cannot be trained. `run` explains those cases. */
 export async function listModelWarnings(spec: FederatedRoundSpec, local: LocalModel): Promise<string[]> {
-  const { manifest, others, dirs } = local
+  const { manifest, sources } = local
   let isAdmitted = false
   try {
-    const bytes = await loadModelBytes(await readModelSources([manifest], others, dirs), manifest)
+    const bytes = await loadModelBytes(sources, manifest)
     isAdmitted = true
     if (isSafetensors(bytes)) return [NO_GRAPH]
     const model = readModel(bytes)

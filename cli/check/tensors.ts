@@ -8,22 +8,19 @@ import { admit } from '#hub/compiler/admit.ts'
 import { rejectModel } from '#hub/compiler/reject-model.ts'
 import { compileTensors } from '#hub/compiler/compile-tensors.ts'
 import { createOutputWriter } from '#hub/compiler/output.ts'
-import { readModelSources } from '#local/folder/campaign-folder.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import { loadSourceBytes } from '#simulation/model-bytes.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
 import { ModelError } from '#training/errors.ts'
-import type { LocalModel } from './memory.ts'
+import type { LocalModel } from './local-model.ts'
 
 /** Returns nothing if the model's file is not here. `run` explains that case. */
 export async function listModelWarnings(
   spec: FederatedRoundSpec,
   local: LocalModel,
 ): Promise<readonly string[]> {
-  const { manifest, others, dirs } = local
-  const bytes = await readModelSources([manifest], others, dirs)
-    .then((sources) => loadSourceBytes(sources, manifest))
-    .catch(() => undefined)
+  const { manifest, sources } = local
+  const bytes = await loadSourceBytes(sources, manifest).catch(() => undefined)
   if (!bytes) return []
   const dir = await mkdtemp(join(tmpdir(), 'tributary-check-'))
   try {

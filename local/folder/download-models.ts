@@ -6,7 +6,7 @@ import type { Fetch } from '#federation/storage/http/client.ts'
 import { downloadSource, isRemoteSource } from '#federation/storage/sources/download-source.ts'
 import { createLocalCredentials } from '#federation/storage/sources/local-credentials.ts'
 import { SourceError } from '#federation/storage/sources/source.ts'
-import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
+import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
 import { InvalidFolderError } from './errors.ts'
 import { describeMissingStandIn } from './stand-ins.ts'
@@ -44,7 +44,7 @@ async function download(
   { fetch, environment, now, signal, print }: Downloader,
 ): Promise<void> {
   const { storageUri = '', digest } = spec.source ?? {}
-  const [credentials, maximumBytes] = [createLocalCredentials(environment), DEFAULT_LIMITS.bytes]
+  const [credentials, maximumBytes] = [createLocalCredentials(environment), MAX_MODEL_BYTES]
   print(`Downloading ${toPublicUri(storageUri)}`)
   try {
     const file = await downloadSource({

@@ -9,7 +9,7 @@ import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-mod
 import { readBounded } from '#lib/files/bounded.ts'
 import type { ConfigMap } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
-import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
+import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import { InvalidFolderError } from './errors.ts'
 import {
   describeOversizedModel,
@@ -77,7 +77,7 @@ function findModelFile(model: Model, key: string, searchDirs: readonly string[])
   if (file === undefined)
     throw new InvalidFolderError([`${field}: model file not found; expected it at ${files.join(' or ')}`])
   const { size } = statSync(file)
-  if (size > DEFAULT_LIMITS.bytes) throw new InvalidFolderError([`${field}: ${describeTooLarge(file, size)}`])
+  if (size > MAX_MODEL_BYTES) throw new InvalidFolderError([`${field}: ${describeTooLarge(file, size)}`])
   return file
 }
 

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { computeFileDigest } from '#lib/digest.ts'
 import { withFileErrors } from '#lib/files/bounded.ts'
-import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
+import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 
 export const MAX_CONFIG_MAP_BYTES = 2 ** 20
 
@@ -25,7 +25,7 @@ export function findLocalDownload(
 export async function describeOversizedModel(file: string): Promise<string | undefined> {
   const { size } = statSync(file)
   if (size <= MAX_CONFIG_MAP_BYTES) return undefined
-  if (size > DEFAULT_LIMITS.bytes) return describeTooLarge(file, size)
+  if (size > MAX_MODEL_BYTES) return describeTooLarge(file, size)
   const digest = await withFileErrors(file, 'read', () => computeFileDigest(file))
   const source = `{ storageUri: "https://HOST/${basename(file)}", digest: "${digest}" }`
   const problem = `${file} has ${size} bytes, but a ConfigMap holds at most 1 MiB, so this source works only locally`
@@ -33,5 +33,5 @@ export async function describeOversizedModel(file: string): Promise<string | und
 }
 
 export function describeTooLarge(file: string, size: number): string {
-  return `${file} has ${size} bytes, but a model may have at most ${DEFAULT_LIMITS.bytes}; use a smaller model`
+  return `${file} has ${size} bytes, but a model may have at most ${MAX_MODEL_BYTES}; use a smaller model`
 }

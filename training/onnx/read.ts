@@ -11,6 +11,7 @@ import { type Graph, type Node, quote, type TensorValue, type ValueInfo } from '
 import { attachLoss, findLossGraph, type LossNames } from './loss-graph.ts'
 import { tryTensorRecord } from './tensor-record.ts'
 import { unrollLoops } from './unroll.ts'
+import { MAX_MODEL_BYTES } from './max-model-bytes.ts'
 import { DATA_KEY } from './proto/metadata.ts'
 import { ML_DOMAIN, readNode } from './proto/node-proto.ts'
 import { describeTensor, toElementType, readTensor, type TensorLimits } from './proto/tensor-proto.ts'
@@ -30,7 +31,7 @@ export interface ModelLimits extends TensorLimits {
 }
 
 export const DEFAULT_LIMITS: ModelLimits = {
-  bytes: 256 * 2 ** 20,
+  bytes: MAX_MODEL_BYTES,
   nodes: 20_000,
   initializers: 20_000,
   outputs: 64,
