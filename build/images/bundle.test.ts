@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { checkoutFolder } from '../common/paths.ts'
 import { bundle } from './bundle.ts'
 
 let dir: string
@@ -26,6 +27,19 @@ it('defers loading ONNX Runtime until a bundled module needs it', async () => {
     "process.stdout.write('loaded '); exports.Tensor = class Tensor {}",
   )
   expect([run(output), run(output, 'train')]).toEqual(['', 'loaded Tensor'])
+})
+
+it('keeps gRPC and the codecs out of a program that uses only an enum of the protocol', async () => {
+  const entry = path.join(dir, 'main.ts')
+  const protocol = path.join(checkoutFolder, 'federation/wire/generated/tributary.ts')
+  await writeFile(
+    entry,
+    `import { HoldoutSplit } from '${protocol}'\nprocess.stdout.write(HoldoutSplit.TAIL)\n`,
+  )
+  const output = path.join(dir, 'main.mjs')
+  await bundle(entry, output)
+  expect(run(output)).toBe('HOLDOUT_SPLIT_TAIL')
+  expect((await stat(output)).size).toBeLessThan(50_000)
 })
 
 function run(program: string, ...args: string[]): string {
