@@ -223,7 +223,7 @@ const rules = [
   ]),
   ...layered('hub-campaigns-layers', 'hub/campaigns', ['zones/', TOP_LEVEL_FILE]),
   ...layered('training-layers', 'training', [
-    '(choice|configuration|errors|manifest|random)\\.ts$',
+    '(choice|configuration|errors|local-ranges|manifest|random)\\.ts$',
     ...['graph/', 'onnx/', 'data/', 'tflite/', 'operators/', 'compiler/', 'runtime/', 'index\\.ts$', 'zoo/'],
   ]),
   ...layered('datasets-layers', 'datasets', [

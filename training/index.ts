@@ -45,7 +45,7 @@ export type {
   TrainRequest,
   TrainResult,
 } from './runtime/requests.ts'
-export { type SampleSource, selectSource, toSource } from './runtime/sample-source.ts'
+export { type SampleSource, toSource } from './runtime/sample-source.ts'
 export type { Samples } from './runtime/samples.ts'
 export { assertLoadable, assertServable, countParameters } from './onnx/servable.ts'
 export type { TrainerOptions } from './runtime/cpu-engine.ts'

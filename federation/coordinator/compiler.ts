@@ -1,6 +1,6 @@
 // The hub's interface to the compiler process. Large data is passed as files and never enters the hub's memory.
 import type { ColumnStatistics } from '#training/data/learned-scales.ts'
-import type { Range } from '#training/compiler/personalization.ts'
+import type { Range } from '#training/local-ranges.ts'
 
 /** Bytes, or a file that the receiver now owns. BlobStore.put() moves the file into the store. */
 export type CompilerOutput = Uint8Array | OutputFile

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import type { CompiledTraining, CompileSettings } from '#federation/coordinator/compiler.ts'
 import { collectLargeGarbage } from '#lib/process/memory.ts'
 import { compileForPod, estimateEvaluationPod, type PodModel } from '#training/compiler/memory/pod.ts'
-import { localRanges } from '#training/compiler/personalization.ts'
+import { localRanges } from '#training/local-ranges.ts'
 import { assertNoRunningStatistics, FREEZE_STATISTICS } from '#training/compiler/privacy.ts'
 import { listUnlearnedScales, withLearnedScales } from '#training/data/data.ts'
 import {

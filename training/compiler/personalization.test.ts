@@ -6,7 +6,8 @@ import { describe, expect, it } from 'vitest'
 import { Personalization, type TrainingConfigurationInput } from '../configuration.ts'
 import { readManifest, type TrainingManifest } from '../manifest.ts'
 import { readModel } from '../onnx/read.ts'
-import { clearRanges, compilePersonalized, localRanges } from './personalization.ts'
+import { clearRanges, localRanges } from '../local-ranges.ts'
+import { compilePersonalized } from './personalization.ts'
 
 const model = readModel(readFileSync(new URL('../testdata/regression.onnx', import.meta.url)))
 const configuration: TrainingConfigurationInput = {

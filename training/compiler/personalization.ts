@@ -7,7 +7,7 @@ import type { Personalization, TrainingConfigurationInput } from '../configurati
 import { ModelError } from '../errors.ts'
 import { summarizeNames, type FrameworkNames } from '../onnx/framework-names.ts'
 import { quote } from '../graph/graph.ts'
-import { elementCount, type TrainingManifest } from '../manifest.ts'
+import type { TrainingManifest } from '../manifest.ts'
 import type { Model } from '../onnx/read.ts'
 import { getFrameworkNames } from './frontend/parameters.ts'
 import { selectSource } from './labels/resolve.ts'
@@ -65,26 +65,4 @@ function withLocalParameters(
     )
   }
   return { ...manifest, parameters }
-}
-
-/** The half-open interval [start, end). */
-export interface Range {
-  readonly start: number
-  readonly end: number
-}
-
-/** Returns the ranges of the local parameters in the flat parameter vector, in ascending order. */
-export function localRanges({ parameters }: Pick<TrainingManifest, 'parameters'>): Range[] {
-  return parameters
-    .filter(({ local }) => local)
-    .map(({ offset, shape }) => ({ start: offset, end: offset + elementCount(shape) }))
-}
-
-/** Zeroes the given ranges. `start` is the offset of `values` within the full parameter vector. */
-export function clearRanges(values: Float32Array, ranges: readonly Range[], start = 0): void {
-  for (const range of ranges) {
-    const first = Math.max(0, range.start - start)
-    const end = Math.min(values.length, range.end - start)
-    if (first < end) values.fill(0, first, end)
-  }
 }

@@ -11,7 +11,8 @@ import { decodePersonalFile } from '#edge-agent/state-dir/personal-file.ts'
 import { blobFile } from '#federation/wire/blob-files.ts'
 import { TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { computeDigest } from '#lib/digest.ts'
-import { compilePersonalized, localRanges } from '#training/compiler/personalization.ts'
+import { compilePersonalized } from '#training/compiler/personalization.ts'
+import { localRanges } from '#training/local-ranges.ts'
 import {
   type Personalization,
   publishModel,

@@ -1,14 +1,9 @@
 // Chooses between CPU and GPU by running a few training steps on each, using the node's first batch. Drivers have bugs,
 // so the GPU is used only if its losses match the CPU's. Only timings and operator names leave the node.
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
-import {
-  type LocalTrainer,
-  selectSource,
-  toSource,
-  type TrainRequest,
-  TrainingDiverged,
-  type TrainingManifest,
-} from '#training/index.ts'
+import { TrainingDiverged } from '#training/errors.ts'
+import type { LocalTrainer, TrainRequest, TrainingManifest } from '#training/index.ts'
+import { selectSource, toSource } from '#training/runtime/sample-source.ts'
 import { findGpuProblem } from '#training/runtime/gpu/provider.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 

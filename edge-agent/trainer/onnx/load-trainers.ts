@@ -2,12 +2,14 @@
 import { readFile } from 'node:fs/promises'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { LocalTrainer, readManifest, type TrainingArtifacts, type TrainingManifest } from '#training/index.ts'
+import { readManifest, type TrainingManifest } from '#training/manifest.ts'
+import type { TrainingArtifacts } from '#training/runtime/engine.ts'
 import type { FeatureCache } from '#training/runtime/features/feature-cache.ts'
 import type { BackboneOptions } from '#training/runtime/features/feature-source.ts'
 import { openFrozenFile } from '#training/runtime/features/frozen-file.ts'
 import { GraphSlot, type Reloading } from '#training/runtime/features/graph-slot.ts'
 import { type GpuHold, holdGpu } from '#training/runtime/gpu/provider.ts'
+import { LocalTrainer } from '#training/runtime/local-trainer.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
 import { describeDataFreeError } from '#lib/redact-errors.ts'

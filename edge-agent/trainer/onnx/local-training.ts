@@ -1,7 +1,7 @@
 // Runs one round of local training and derives the update and the next client state. Deterministic per processor.
 import { nextClientControl, nextDynamicGradient } from '#training/runtime/client-state.ts'
 import type { Constants, LocalTrainer, TrainRequest, TrainResult, TrainingManifest } from '#training/index.ts'
-import { clearRanges, localRanges } from '#training/compiler/personalization.ts'
+import { clearRanges, localRanges } from '#training/local-ranges.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import {

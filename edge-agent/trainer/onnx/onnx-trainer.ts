@@ -5,13 +5,9 @@ import { basename } from 'node:path'
 
 import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
 import type { Summary } from '#federation/survey/summary.ts'
-import {
-  type Progress,
-  type SampleSource,
-  TrainingDiverged,
-  type TrainingManifest,
-  BufferPool,
-} from '#training/index.ts'
+import { TrainingDiverged } from '#training/errors.ts'
+import type { Progress, SampleSource, TrainingManifest } from '#training/index.ts'
+import { BufferPool } from '#training/runtime/buffer-pool.ts'
 import { FeatureCache, type FeatureCacheSettings } from '#training/runtime/features/feature-cache.ts'
 import { newBatch } from '#training/runtime/samples.ts'
 

@@ -1,7 +1,7 @@
 // A node can keep some parameters to itself (LocalParameters) or train a whole personal model (Ditto). Both start from
 // the global model. Both are part of the client state, so they change only when an update is accepted.
 import type { LocalTrainer, TrainRequest, TrainingManifest } from '#training/index.ts'
-import { localRanges } from '#training/compiler/personalization.ts'
+import { localRanges } from '#training/local-ranges.ts'
 
 import { LOCAL_PARAMETERS, PERSONAL_MODEL } from './state-keys.ts'
 

@@ -1,6 +1,6 @@
 // Masks node-local parameters with zeros in every update, so the global model keeps their initial values.
 import type { OpenReader } from '#federation/aggregation/reader.ts'
-import { clearRanges, type Range } from '#training/compiler/personalization.ts'
+import { clearRanges, type Range } from '#training/local-ranges.ts'
 
 interface Counts {
   readonly parameterCount: number

@@ -1,7 +1,7 @@
 // Rebases a stale update's running state (such as BatchNorm statistics) onto the current parameters. The merged value
 // then lies between the current value and the nodes' values. Otherwise, a variance could turn negative.
 import type { OpenReader } from '#federation/aggregation/reader.ts'
-import type { Range } from '#training/compiler/personalization.ts'
+import type { Range } from '#training/local-ranges.ts'
 
 export interface Bases {
   /** The update was trained from the parameters in `from`. It is merged into the parameters in `into`. */
