@@ -159,7 +159,7 @@ const rules = [
   rule(
     'operator-uses-hub-only-at-startup',
     'The two share an entry point; otherwise the operator calls the hub over gRPC.',
-    { ...under('operator'), pathNot: `^operator/main\\.ts$|${TEST}` },
+    { ...under('operator'), pathNot: `^operator/(main|program)\\.ts$|${TEST}` },
     under('hub'),
   ),
   rule(
