@@ -39,3 +39,23 @@ export const dropUnusedGrpc: Plugin = {
     })
   },
 }
+
+const NO_CLIENTS = `
+  function refuse() { throw new Error('the API clients of @kubernetes/client-node are not bundled') }
+  export { refuse as Agent, refuse as ProxyAgent, refuse as createConfiguration, refuse as ServerConfiguration }`
+
+/**
+ * Tributary has its own Kubernetes client and uses only the package's KubeConfig. That class imports undici and all
+ * generated clients, 1.5 MB, for methods that only those clients need.
+ */
+export const dropKubernetesClients: Plugin = {
+  name: 'drop-kubernetes-clients',
+  setup: (builder) => {
+    builder.onResolve({ filter: /^(undici|\.\/gen\/index\.js)$/ }, ({ importer }) =>
+      importer.endsWith('/@kubernetes/client-node/dist/config.js')
+        ? { path: 'clients', namespace: 'dropped' }
+        : undefined,
+    )
+    builder.onLoad({ filter: /^/, namespace: 'dropped' }, () => ({ contents: NO_CLIENTS }))
+  },
+}

@@ -42,6 +42,29 @@ it('keeps gRPC and the codecs out of a program that uses only an enum of the pro
   expect((await stat(output)).size).toBeLessThan(50_000)
 })
 
+it("applies a kubeconfig's credentials without the package's own clients", async () => {
+  const kubeconfig = path.join(dir, 'kubeconfig')
+  const settings = {
+    clusters: [{ name: 'a', cluster: { server: 'https://127.0.0.1:1' } }],
+    users: [{ name: 'a', user: { token: 'secret' } }],
+    contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
+    'current-context': 'a',
+  }
+  await writeFile(kubeconfig, JSON.stringify(settings))
+  const entry = path.join(dir, 'main.ts')
+  await writeFile(
+    entry,
+    `import { loadKubeConfig } from '${path.join(checkoutFolder, 'operator/kube/kube-config.ts')}'
+    const options = {}
+    await loadKubeConfig(process.argv[2]).applyToHTTPSOptions(options)
+    process.stdout.write(options.headers.Authorization)`,
+  )
+  const output = path.join(dir, 'main.mjs')
+  await bundle(entry, output)
+  expect(run(output, kubeconfig)).toBe('Bearer secret')
+  expect((await stat(output)).size).toBeLessThan(400_000)
+})
+
 function run(program: string, ...args: string[]): string {
   return execFileSync(process.execPath, [program, ...args], { encoding: 'utf8' })
 }

@@ -6,7 +6,7 @@ import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { SHIPPED_FILES } from '../../examples/shipped-files.ts'
 import { checkoutFolder } from '../common/paths.ts'
 import { buildAssets } from '../dashboard/assets.ts'
-import { dropUnusedGrpc, requireOnUse } from './bundle-packages.ts'
+import { dropKubernetesClients, dropUnusedGrpc, requireOnUse } from './bundle-packages.ts'
 import { bundlePartsSeparately } from './bundle-parts.ts'
 
 export const images = ['operator', 'edge-agent'] as const
@@ -39,7 +39,7 @@ export async function bundleTogether(entries: Readonly<Record<string, string>>, 
       format: 'esm',
       target: 'node24',
       banner: { js: requireBanner },
-      plugins: [parts, requireOnUse, dropUnusedGrpc],
+      plugins: [parts, requireOnUse, dropUnusedGrpc, dropKubernetesClients],
       // A dependency of node-opcua optionally uses proper-lockfile. Tributary does not need it.
       external: ['sharp', 'proper-lockfile'],
       legalComments: 'none',

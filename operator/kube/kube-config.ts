@@ -1,4 +1,5 @@
-import { KubeConfig } from '@kubernetes/client-node'
+// The package's index would add its WebSocket and tar clients to the bundles.
+import { KubeConfig } from '@kubernetes/client-node/dist/config.js'
 
 /** Loads a kubeconfig file or, without one, the pod's service account. Throws if it cannot be read. */
 export function loadKubeConfig(file?: string): KubeConfig {
