@@ -58,6 +58,8 @@ export interface BaselineInput {
 const NAME = 'baseline'
 /** Limits memory use: each thread has its own copy of all tables. */
 const MAX_THREADS = 4
+/** The model's bytes times the rows that it sees: for example, 10 kB and 10,000 rows over all rounds. */
+const BRIEF_WORK = 1e8
 const INSTANT = {
   secondsPerStep: 0,
   link: { downBytesPerSecond: Infinity, upBytesPerSecond: Infinity, latencySeconds: 0 },
@@ -75,7 +77,7 @@ export async function* simulateBaselines(
   await using scratch = await createScratchDir(estimateModelCopies(spec, tables.size), model.length)
   const scratchDir = scratch.path
   const compiler = startModelCompiler({ folder: scratchDir, ...(entry && { entry }) })
-  const threads = Math.min(MAX_THREADS, availableParallelism(), baselines.length)
+  const threads = isBrief(input) ? 1 : Math.min(MAX_THREADS, availableParallelism(), baselines.length)
   const pool = new TrainerPool(
     {
       entry: entry ?? new URL('./engine/thread.ts', import.meta.url),
@@ -106,6 +108,16 @@ export async function* simulateBaselines(
     await pool.close()
     await compiler.close()
   }
+}
+
+/** Whether all baselines together take less time than a further thread takes to start. */
+function isBrief({ spec, model, tables }: BaselineInput): boolean {
+  const all = [...tables.values()]
+  const rows = all.reduce((sum, table) => sum + table.rows, 0)
+  return (
+    model.length * rows * (spec.rounds ?? 1) * (spec.training?.epochs ?? 1) < BRIEF_WORK &&
+    !all.some((table) => 'folders' in table)
+  )
 }
 
 /** The test set is not split, so it needs no times. */
