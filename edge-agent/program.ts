@@ -1,6 +1,7 @@
 // Implements the edge commands with lazy imports. Training pods run `train`, edge controllers run `aggregate`, and
 // collectors run `collect`. An agent's two pods run `serve` and `fetch`; `agent` runs both in one process.
 import { mkdir } from 'node:fs/promises'
+import { flushCompileCache } from 'node:module'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 
@@ -203,6 +204,8 @@ async function agent(flags: ServeFlags & FetchFlags, context: Context): Promise<
   const settings = readSettings(AgentSettings, context.environment)
   const hub = createHubEndpoint(settings, flags.tokenFile, context)
   const { runAgent } = await import('./fetcher/single-process.ts')
+  // In a local run, the training pods start next and load much of the same code.
+  flushCompileCache()
   const fetching = { hub, random: context.random, powerSupplyDir: settings.TRIBUTARY_POWER_SUPPLY_DIR }
   return await runAgent({ ...readServerOptions(flags, context), ...fetching })
 }
