@@ -1,6 +1,5 @@
 // Extracts reasons, metrics and flags from the sources. Dashboards, alerts and scripts depend on these names.
-import { existsSync } from 'node:fs'
-import { readFile, readdir } from 'node:fs/promises'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** Each list is sorted. */
@@ -19,14 +18,11 @@ const METRIC = /'(tributary_[a-z_]+)'/g
 const FLAG = /(?:(?<=')(?=--[a-z-]+ [<[])|(?<=ption\(\s*')(?=--[a-z-]+'))(--[a-z-]+)/g
 const IN_DOCUMENTATION = /`([A-Z][a-z]+[A-Za-z]*)`/g
 
-export async function extractNames(sources: string): Promise<Names> {
-  const code = await readAllFiles(
-    SOURCE_DIRS.map((folder) => join(sources, folder)).filter(existsSync),
-    isProduct,
-  )
+export function extractNames(sources: string): Names {
+  const code = readAllFiles(SOURCE_DIRS.map((folder) => join(sources, folder)).filter(existsSync), isProduct)
   const documentation = new Set(
     findUniqueMatches(
-      await readAllFiles([join(sources, 'docs')], (path) =>
+      readAllFiles([join(sources, 'docs')], (path) =>
         /(^|\/)docs\/((guides|reference|concepts)\/)?[a-z-]+\.md$/.test(path),
       ),
       IN_DOCUMENTATION,
@@ -43,12 +39,12 @@ function isProduct(path: string): boolean {
   return path.endsWith('.ts') && !/\.test\.ts$|\/(testing|testdata|generated|zoo)\//.test(path)
 }
 
-async function readAllFiles(folders: readonly string[], include: (path: string) => boolean): Promise<string> {
+function readAllFiles(folders: readonly string[], include: (path: string) => boolean): string {
   const texts: string[] = []
   for (const folder of folders) {
-    for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+    for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
       const path = join(entry.parentPath, entry.name)
-      if (entry.isFile() && include(path)) texts.push(await readFile(path, 'utf8'))
+      if (entry.isFile() && include(path)) texts.push(readFileSync(path, 'utf8'))
     }
   }
   return texts.join('\n')

@@ -8,6 +8,9 @@ import { findFieldNames, sampleMatches, sampleValues } from './samples.ts'
 
 const MIN_ACCEPTED = 30
 
+/** Releases share most fields, so a rule is compared only once for equal ones. */
+const lossesByRule = new Map<string, string[]>()
+
 export function checkPattern(before: Schema, after: Schema): string[] {
   const { pattern } = after
   if (pattern === undefined || pattern === before.pattern) return []
@@ -28,16 +31,38 @@ export function checkRules(before: Schema, after: Schema): string[] {
       // Ignore unchanged rules: they refer to other fields, which the samples do not contain.
       const related = replaced.filter((old) => replaced.length === 1 || shareFields(old, rule))
       const fields = findFieldNames([rule, ...related])
-      const accepted = sampleChanges(before, [rule, ...related]).filter(createCheck(before, related, fields))
-      if (accepted.length < MIN_ACCEPTED)
-        return [`too few accepted values were found to test the rule ${rule}`]
-      const isAccepted = createCheck(after, [rule], fields)
-      const lost = accepted.filter((change) => !isAccepted(change))
-      if (lost.length === 0) return []
-      return [
-        `the rule ${rule} rejects ${formatShortest(lost.map(({ value }) => value))}, which was accepted`,
-      ]
+      const named = [before, after].map((schema) => pickFields(schema, fields))
+      const key = JSON.stringify([rule, related, named])
+      const losses = lossesByRule.get(key) ?? compareRule(rule, related, before, after)
+      lossesByRule.set(key, losses)
+      return losses
     })
+}
+
+function compareRule(rule: string, related: readonly string[], before: Schema, after: Schema): string[] {
+  const fields = findFieldNames([rule, ...related])
+  const accepted = sampleChanges(before, [rule, ...related]).filter(createCheck(before, related, fields))
+  if (accepted.length < MIN_ACCEPTED) return [`too few accepted values were found to test the rule ${rule}`]
+  const isAccepted = createCheck(after, [rule], fields)
+  const lost = accepted.filter((change) => !isAccepted(change))
+  if (lost.length === 0) return []
+  return [`the rule ${rule} rejects ${formatShortest(lost.map(({ value }) => value))}, which was accepted`]
+}
+
+/** The part of a schema on which the comparison of a rule depends: the named fields, with the rules of scalars. */
+function pickFields(schema: Schema, fields: ReadonlySet<string>): unknown {
+  const { properties, items, additionalProperties } = schema
+  if (!properties && !items && !isFields(additionalProperties)) return schema
+  const named = Object.entries(properties ?? {}).filter(([name]) => fields.has(name))
+  return {
+    ...schema,
+    'x-kubernetes-validations': [],
+    properties: named.map(([name, field]) => [name, pickFields(field, fields)]),
+    items: items && pickFields(items, fields),
+    additionalProperties: isFields(additionalProperties)
+      ? pickFields(additionalProperties, fields)
+      : additionalProperties,
+  }
 }
 
 /** Whether the rule holds whenever a field is absent that the release lacks and that has no default. */
@@ -76,9 +101,17 @@ function createCheck(
     'x-kubernetes-validations': rules.map((rule) => ({ rule, message: '' })),
   }
   const isTransition = rules.some((rule) => rule.includes('oldSelf'))
-  return ({ value, stored }) => {
+  // Most rules name few fields with few values, so most samples are repeats.
+  const verdicts = new Map<string, boolean>()
+  const check = ({ value, stored }: Change): boolean => {
     const oldSelf = isTransition ? pruneAndDefault(only, stored, '', []) : undefined
     return validateRules(only, pruneAndDefault(only, value, '', []), oldSelf).next().done === true
+  }
+  return (change) => {
+    const key = JSON.stringify(isTransition ? change : change.value)
+    const verdict = verdicts.get(key) ?? check(change)
+    verdicts.set(key, verdict)
+    return verdict
   }
 }
 

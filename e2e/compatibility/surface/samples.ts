@@ -32,9 +32,16 @@ export function findFieldNames(rules: readonly string[]): ReadonlySet<string> {
   return extractHints(rules).words
 }
 
+/** By pattern. Building one can take as long as drawing all samples from it. */
+const matchArbitraries = new Map<string, fc.Arbitrary<string>>()
+
 function arbitraryMatch(pattern: string): fc.Arbitrary<string> {
   const sizes = ['xsmall', 'small', 'medium'] as const
-  return fc.oneof(...sizes.map((size) => fc.stringMatching(new RegExp(pattern), { size })))
+  const arbitrary =
+    matchArbitraries.get(pattern) ??
+    fc.oneof(...sizes.map((size) => fc.stringMatching(new RegExp(pattern), { size })))
+  matchArbitraries.set(pattern, arbitrary)
+  return arbitrary
 }
 
 function extractHints(rules: readonly string[]): Hints {
@@ -62,7 +69,8 @@ function arbitraryValue(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
   if (schema.type === 'object') return arbitraryObject(schema, hints)
   // A parent's rules only see values that pass the field's own validation.
   const candidates = fc.sample(arbitraryScalar(schema, hints), { seed: SEED, numRuns: SAMPLES })
-  const valid = candidates.filter((value) => isValid(schema, value))
+  const invalid = new Set([...new Set(candidates)].filter((value) => !isValid(schema, value)))
+  const valid = candidates.filter((value) => !invalid.has(value))
   return fc.constantFrom(...(valid.length > 0 ? valid : candidates))
 }
 

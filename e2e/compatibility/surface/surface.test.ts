@@ -11,7 +11,7 @@ import { type Surface, readSurface } from './surface.ts'
 let present: Surface
 beforeAll(async () => {
   present = await readSurface(PRESENT)
-}, 60_000)
+})
 
 /** Returns the removed names, so that a failure lists only those. */
 const missing = (before: readonly string[], now: readonly string[]): string[] =>

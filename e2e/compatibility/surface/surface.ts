@@ -44,7 +44,7 @@ export async function readSurface(sources: string): Promise<Surface> {
   return {
     kinds: Object.fromEntries(definitions.map((each) => [each.spec.names.plural, toKind(each)])),
     values: withoutProse(values) as Schema,
-    names: await extractNames(sources),
+    names: extractNames(sources),
   }
 }
 
