@@ -7,6 +7,8 @@ import { withLockWaiting } from '#build/common/lock.ts'
 import { cacheFolder, checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 
+import { INSTALL_TIMEOUT_MS, installPackages } from './packages.ts'
+
 /** The first release (0.1.0), which is the oldest version to upgrade from. */
 export const RELEASED = '9a42cf6'
 
@@ -26,8 +28,6 @@ export const PRESENT = checkoutFolder
 
 /** Contains one directory per recorded release. */
 export const RECORDED = join(import.meta.dirname, 'recorded')
-
-const INSTALL_TIMEOUT_MS = 600_000
 
 /** A shallow clone may lack the commit. */
 export async function hasCommit(commit: string): Promise<boolean> {
@@ -56,9 +56,9 @@ async function buildCommit(commit: string, folder: string): Promise<void> {
   await run('tar', ['-xf', join(tempDir, 'sources.tar'), '-C', tempDir])
   await rm(join(tempDir, 'sources.tar'))
   await installPackages(tempDir)
-  await run(process.execPath, [findPath(tempDir, 'build/images/bundle.ts', 'e2e/images/bundle.ts')], {
-    cwd: tempDir,
-  })
+  const bundler = findPath(tempDir, 'build/images/bundle.ts', 'e2e/images/bundle.ts')
+  const script = `import { bundleImages } from './${bundler}'; await bundleImages()`
+  await run(process.execPath, ['--input-type=module', '--eval', script], { cwd: tempDir })
   await rename(tempDir, folder)
 }
 
@@ -74,15 +74,6 @@ export async function importFrom<Module>(sources: string, path: string): Promise
 
 export async function readFileAt(commit: string, path: string): Promise<string> {
   return await git('show', `${commit}:${path}`)
-}
-
-async function installPackages(folder: string): Promise<void> {
-  // Run npm in the extracted directory, so that it reads the commit's own .npmrc.
-  await run('npm', ['ci', '--loglevel=error', '--prefix', folder], {
-    cwd: folder,
-    environment: { ONNXRUNTIME_NODE_INSTALL: 'skip' },
-    timeoutMs: INSTALL_TIMEOUT_MS,
-  })
 }
 
 async function git(...args: readonly string[]): Promise<string> {

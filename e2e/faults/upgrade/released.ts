@@ -3,6 +3,7 @@ import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { type Progress, step } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
+import { installAllPackages } from '#e2e/compatibility/packages.ts'
 import { RELEASED, ensureSources } from '#e2e/compatibility/release.ts'
 import { images } from '#build/images/bundle.ts'
 import { installRelease } from '#e2e/product/install.ts'
@@ -18,6 +19,8 @@ const BUILD_TIMEOUT_MS = 20 * 60_000
 export async function installReleased(cluster: Cluster, progress: Progress): Promise<void> {
   const sources = await ensureSources(RELEASED)
   await step(progress, `images of release ${RELEASED}`, async () => {
+    // The images contain Node.js and the kernels, whose packages are development dependencies.
+    await installAllPackages(sources)
     await run(process.execPath, ['e2e/images/build.ts'], { cwd: sources, timeoutMs: BUILD_TIMEOUT_MS })
     for (const image of images) {
       await cluster.loadImage(path.join(sources, '.tributary', 'images', `${image}.tar`))
