@@ -31,7 +31,7 @@ export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefi
   'untidy/test.txt': 'try a lower learning rate\n',
 }
 
-const FIRST_TOOL = 'federation/cli/main.ts'
+export const FIRST_TOOL = 'federation/cli/main.ts'
 const TOOL = 'cli/main.ts'
 const EDGE = 'edge-agent/main.ts'
 const TRAINING = '--out out --loss SoftmaxCrossEntropy --optimizer Adam'
