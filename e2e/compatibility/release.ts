@@ -9,12 +9,20 @@ import { run } from '#build/common/run.ts'
 
 import { INSTALL_TIMEOUT_MS, installPackages } from './packages.ts'
 
-/** The first release (0.1.0), which is the oldest version to upgrade from. */
-export const RELEASED = '9a42cf6'
+/** 0.1.0, the oldest version to upgrade from. Only `make faults` runs its programs. */
+export const FIRST_RELEASE = '9a42cf6'
+/** 0.2.0, the last release without privacy, tasks, container trainers and media. */
+export const BEFORE_PRIVACY = '4c8f96b'
+/** 0.3.0. */
+export const WITH_PRIVACY = 'bb4b2210'
 
-/** Every release that must stay compatible, oldest first: 0.1.0 and 0.2.0. */
-export const RELEASES = [RELEASED, '4c8f96b'] as const
+/** Every release that must stay compatible, oldest first. Commits identify them, because two of them report 0.2.0. */
+export const RELEASES = [FIRST_RELEASE, BEFORE_PRIVACY, WITH_PRIVACY] as const
 export type Release = (typeof RELEASES)[number]
+
+export function isBefore(release: Release, other: Release): boolean {
+  return RELEASES.indexOf(release) < RELEASES.indexOf(other)
+}
 
 export function parseRelease(argument: string | undefined): Release {
   const release = RELEASES.find((each) => each === argument)

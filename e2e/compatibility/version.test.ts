@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 
 import packageDescription from '../../package.json' with { type: 'json' }
-import { PRESENT } from './release.ts'
+import { PRESENT, RELEASES } from './release.ts'
 
 const changelog = readFileSync(join(PRESENT, 'CHANGELOG.md'), 'utf8')
 const released = [...changelog.matchAll(/^## (\S+) \(commit `(\w+)`\)$/gm)].map(([, version, commit]) => ({
@@ -22,4 +22,8 @@ it('lists the working version first in the changelog, and then only releases wit
     `${packageDescription.version} (unreleased)`,
     ...released.map(({ version, commit }) => `${version} (commit \`${commit}\`)`),
   ])
+})
+
+it('tests compatibility with every release in the changelog', () => {
+  expect(released.map(({ commit }) => commit).toReversed()).toEqual(RELEASES)
 })

@@ -1,4 +1,5 @@
-// Runs the corpus on every release and records the outcomes: `node e2e/compatibility/behaviour/main.ts [kind...]`.
+// Records the releases' outcomes for the corpus: `node e2e/compatibility/behaviour/main.ts [commit...] [kind...]`.
+// The default is all releases and all kinds.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
@@ -7,13 +8,14 @@ import { Observer } from './observe/corpus.ts'
 import { KINDS, type Outcomes, recordingPath } from './outcome.ts'
 
 const named = process.argv.slice(2)
-const kinds = KINDS.filter((kind) => named.length === 0 || named.includes(kind))
-if (kinds.length < named.length)
-  throw new Error(`expected some of ${KINDS.join(', ')}; got ${named.join(', ')}`)
+const releases = RELEASES.filter((release) => named.includes(release))
+const kinds = KINDS.filter((kind) => named.includes(kind))
+if (releases.length + kinds.length < named.length)
+  throw new Error(`expected some of ${[...RELEASES, ...KINDS].join(', ')}; got ${named.join(', ')}`)
 
-for (const release of RELEASES) {
+for (const release of releases.length > 0 ? releases : RELEASES) {
   await using observer = new Observer(await ensureSources(release))
-  for (const kind of kinds) {
+  for (const kind of kinds.length > 0 ? kinds : KINDS) {
     const outcomes = await observer.observe(kind)
     const path = recordingPath(release, kind)
     await mkdir(dirname(path), { recursive: true })

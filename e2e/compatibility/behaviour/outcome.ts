@@ -37,7 +37,8 @@ export function findRegressions(kind: Kind, released: Outcome, present: Outcome)
   return compare(released.result, present.result, 'result', TOLERANCE[kind])
 }
 
-function compare(before: unknown, now: unknown, path: string, tolerance: number): string[] {
+/** Describes each value of `before` that `now` lacks. */
+export function compare(before: unknown, now: unknown, path: string, tolerance: number): string[] {
   if (Array.isArray(before) && Array.isArray(now) && before.length === now.length) {
     return before.flatMap((item, index) => compare(item, now[index], `${path}[${index}]`, tolerance))
   }

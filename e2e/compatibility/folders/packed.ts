@@ -1,12 +1,12 @@
 // Losslessly packs a directory tree into one JSON value. JSON files stay readable; other files are compressed.
-import { mkdir, readFile, readdir, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, readdir, readlink, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 
 /** `record` is JSON with a trailing newline, `json` is JSON without one, and `deflated` is base64. */
 type PackedFile = { record: unknown } | { json: unknown } | { deflated: string }
-/** Keyed by relative path. An empty directory has a trailing slash and the value null. */
-export type Packed = Record<string, PackedFile | null>
+/** Keyed by relative path. An empty directory has a trailing slash and the value null. `link` is a symlink. */
+export type Packed = Record<string, PackedFile | { link: string } | null>
 
 export async function pack(folder: string): Promise<Packed> {
   const packed: Packed = {}
@@ -15,6 +15,7 @@ export async function pack(folder: string): Promise<Packed> {
   for (const { entry, path } of paths.sort((a, b) => (a.path < b.path ? -1 : 1))) {
     const name = path.slice(folder.length + 1)
     if (entry.isFile()) packed[name] = packFile(await readFile(path))
+    else if (entry.isSymbolicLink()) packed[name] = { link: await readlink(path) }
     else if ((await readdir(path)).length === 0) packed[`${name}/`] = null
   }
   return packed
@@ -24,7 +25,7 @@ export async function unpack(packed: Packed, folder: string): Promise<void> {
   for (const [name, file] of Object.entries(packed)) {
     const path = join(folder, name)
     await mkdir(file ? dirname(path) : path, { recursive: true })
-    if (file) await writeFile(path, unpackFile(file))
+    if (file) await ('link' in file ? symlink(file.link, path) : writeFile(path, unpackFile(file)))
   }
 }
 

@@ -6,15 +6,16 @@ import { join } from 'node:path'
 
 import { describe, expect, it } from 'vitest'
 
-import { type Packed, unpack } from '../folders/packed.ts'
-import { PRESENT, RECORDED, importFrom } from '../release.ts'
-import { FORMATS, type Load } from './formats.ts'
+import { unpack } from '../folders/packed.ts'
+import { BEFORE_PRIVACY, PRESENT, importFrom } from '../release.ts'
+import type { Load } from './format.ts'
+import { EARLIER_FORMATS } from './formats/earlier.ts'
+import { readRecording } from './recording.ts'
 
-type Recording = Record<string, { files: Packed; found: unknown } | undefined>
 type Mark = (text: string, version: number) => string
 
 const load: Load = async (path) => await importFrom(PRESENT, path)
-const recording = JSON.parse(await readFile(join(RECORDED, '4c8f96b', 'stored.json'), 'utf8')) as Recording
+const recording = await readRecording(BEFORE_PRIVACY)
 
 const inFirstObject: Mark = (text, version) => text.replace('{', `{"formatVersion":${version},`)
 
@@ -40,7 +41,7 @@ describe.each<[format: string, file: string, mark: Mark]>([
     await unpack(recording[format]?.files ?? {}, folder.path)
     const path = join(folder.path, file)
     await writeFile(path, mark(await readFile(path, 'latin1'), version), 'latin1')
-    return await FORMATS[format]?.read(load, folder.path)
+    return await EARLIER_FORMATS[format]?.read(load, folder.path)
   }
 
   it('is readable with format version 1', async () => {

@@ -1,4 +1,4 @@
-// Formats that no release has written yet. Today's readers must not misread a later version of them.
+// Formats that 0.3.0 added. Today's readers must not misread a later version of them.
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
 // Reads a release's public API: CRD schemas, chart values and names. Excludes stored and wire formats.
+import { globSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -33,13 +34,10 @@ interface Definition {
   }
 }
 
-const KINDS = ['deviceprofiles', 'edgemodels', 'federatedrounds']
-
 export async function readSurface(sources: string): Promise<Surface> {
   const read = async (path: string): Promise<string> => await readFile(join(sources, path), 'utf8')
-  const definitions = await Promise.all(
-    KINDS.map(async (plural) => parse(await read(`crds/yaml/tributary.dev_${plural}.yaml`)) as Definition),
-  )
+  const files = globSync('crds/yaml/tributary.dev_*.yaml', { cwd: sources }).sort()
+  const definitions = await Promise.all(files.map(async (file) => parse(await read(file)) as Definition))
   const values = JSON.parse(await read('charts/tributary/values.schema.json')) as Schema
   return {
     kinds: Object.fromEntries(definitions.map((each) => [each.spec.names.plural, toKind(each)])),

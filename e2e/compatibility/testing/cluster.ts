@@ -5,8 +5,13 @@ import { join } from 'node:path'
 
 import { type TestIssuer, testIssuer } from '#federation/coordinator/testing/issuer.ts'
 import { type TestCertificate, testCertificate } from '#federation/wire/testing/certificate.ts'
+import { createControlClient, type HubClient } from '#operator/hub-client/hub-client.ts'
 
 import { type ClusterApi, startClusterApi } from './api-server.ts'
+
+export const SYSTEM = 'tributary-system'
+/** The limit of a call or a wait. The tests do not retry, so the operator's 10 s would fail on a stalled machine. */
+export const TIMEOUT_MS = 300_000
 
 const MODEL_FILE = new URL('../../../training/testdata/regression.onnx', import.meta.url)
 
@@ -32,4 +37,13 @@ export async function startCluster(secrets: string): Promise<Cluster> {
   const api = await startClusterApi(join(secrets, 'kubeconfig'), issuer)
   api.addModel('model', await readFile(MODEL_FILE))
   return { secrets, issuer, certificate, api, signingKey: publicKey }
+}
+
+/** Always uses the current client code, regardless of the hub's release. */
+export function connectAsOperator({ issuer, certificate }: Cluster, port: number): HubClient {
+  const pod = { node: 'cloud', pod: 'operator', namespace: SYSTEM, serviceAccount: 'tributary-operator' }
+  const readToken = async (): Promise<string> => await issuer.token(pod)
+  const endpoint = { host: '127.0.0.1', port, authority: certificate.authority, readToken }
+  const options = { endpoint, random: () => 0, onStreamError: () => undefined, timeoutMs: TIMEOUT_MS }
+  return createControlClient(options, () => Date.now())
 }

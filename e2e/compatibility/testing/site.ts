@@ -1,5 +1,6 @@
 // A single-machine installation without Kubernetes. Each program may come from any release.
 // State directories: hub/, zone-<zone>/, node-<node>/data, node-<node>/work, agent/
+import { randomUUID } from 'node:crypto'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +17,7 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { blobPath } from '#federation/wire/protocol.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
-import { createControlClient, type HubClient } from '#operator/hub-client/hub-client.ts'
+import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import { http } from '#hub/testing/clients.ts'
 
 import {
@@ -29,16 +30,15 @@ import {
   zonePod,
 } from './campaign.ts'
 import { clockAt } from './clock-at.ts'
-import { type Cluster, startCluster } from './cluster.ts'
+import { type Cluster, connectAsOperator, startCluster, SYSTEM, TIMEOUT_MS } from './cluster.ts'
 import { isPortOpen } from './is-port-open.ts'
 import { type Decisions, computeDecisions } from './operator.ts'
 import { Program, type ProgramStart } from './program.ts'
 
-const SYSTEM = 'tributary-system'
 const AGENT_POD = { node: 'edge-a', pod: 'agent', namespace: SYSTEM, serviceAccount: 'tributary-agent' }
 const trainingPod = (node: string) => ({ node, pod: nodePod(node) })
-const POLL_MS = 50
-const TIMEOUT_MS = 300_000
+/** Each poll costs processor time in the test and in the hub, so a long wait polls less often. */
+const POLL_MS = { first: 25, last: 400 }
 
 interface Job {
   readonly campaign: string
@@ -62,6 +62,8 @@ export class Site {
   readonly folder: string
   /** Public key for the versions that this site's hub signs. */
   readonly signingKey: string
+  /** The campaign that pods and controllers join. */
+  campaignUid = CAMPAIGN
   readonly #parts: Parts
   /** Recreated whenever the hub starts, because the old client would wait out a long reconnect backoff. */
   #operator: HubClient
@@ -72,7 +74,7 @@ export class Site {
     this.#parts = parts
     this.folder = parts.folder
     this.signingKey = parts.signingKey
-    this.#operator = this.#createHubClient()
+    this.#operator = connectAsOperator(this.#parts, this.#parts.port)
   }
 
   /** @param unixMs the time at which the programs' clocks start; defaults to the real time */
@@ -87,6 +89,17 @@ export class Site {
 
   async killAll(): Promise<void> {
     await Promise.all([...this.#programs.values()].map(async (program) => await program.kill()))
+  }
+
+  /** Removes the campaign with its pods and controllers, so that the next test can use the same hub and agent. */
+  async replaceCampaign(): Promise<void> {
+    for (const [place, program] of this.#programs) {
+      if (place === 'hub' || place === 'agent') continue
+      await program.kill()
+      await rm(join(this.folder, place), { recursive: true, force: true })
+    }
+    await this.#operator.deleteCampaign(this.campaignUid, { orphaned: false })
+    this.campaignUid = randomUUID()
   }
 
   async close(): Promise<void> {
@@ -115,7 +128,7 @@ export class Site {
     await this.until(async () => !program.isRunning || (await isPortOpen(port)), 'the hub to listen')
     if (!program.isRunning && preloads.length === 0) throw new Error(`the hub exited:\n${program.logTail}`)
     this.#operator.close()
-    this.#operator = this.#createHubClient()
+    this.#operator = connectAsOperator(this.#parts, this.#parts.port)
     return program
   }
 
@@ -126,7 +139,7 @@ export class Site {
       args: ['aggregate', '--token-file', token, '--state-folder', join(this.folder, `zone-${zone}`)],
       environment: {
         ...this.#hubEnvironment(),
-        TRIBUTARY_CAMPAIGN: CAMPAIGN,
+        TRIBUTARY_CAMPAIGN: this.campaignUid,
         TRIBUTARY_TIER: zone,
         TRIBUTARY_NODE_ADDRESS: '127.0.0.1',
         TRIBUTARY_PORT: '0',
@@ -136,7 +149,7 @@ export class Site {
 
   async startPod(sources: string, node: NodeName, preloads: readonly URL[] = []): Promise<Program> {
     const job = {
-      campaign: CAMPAIGN,
+      campaign: this.campaignUid,
       csv: generateSamples(node),
       labelColumns: ['target', 'other'],
       preloads,
@@ -191,7 +204,7 @@ export class Site {
   }
 
   async campaign(): Promise<CampaignState> {
-    return await this.#operator.getCampaign(CAMPAIGN)
+    return await this.#operator.getCampaign(this.campaignUid)
   }
 
   /** @param rollout the EdgeModel's rollout spec; if unset, all nodes get a new version at once */
@@ -220,7 +233,7 @@ export class Site {
   }
 
   async publish(round: number): Promise<ModelVersion> {
-    return await this.#operator.publishVersion({ modelUid: MODEL, campaign: CAMPAIGN, round })
+    return await this.#operator.publishVersion({ modelUid: MODEL, campaign: this.campaignUid, round })
   }
 
   async waitForAgent(version: number): Promise<void> {
@@ -261,21 +274,11 @@ export class Site {
   /** @param what completes "waiting for ..." in the timeout error */
   async until(condition: () => Promise<boolean> | boolean, what: string): Promise<void> {
     const end = performance.now() + TIMEOUT_MS
-    while (!(await condition())) {
+    for (let pollMs = POLL_MS.first; !(await condition()); pollMs = Math.min(1.25 * pollMs, POLL_MS.last)) {
       if (performance.now() > end)
         throw new Error(`timed out after ${TIMEOUT_MS / 1000} s waiting for ${what}\n${this.#logTails()}`)
-      await sleep(POLL_MS)
+      await sleep(pollMs)
     }
-  }
-
-  /** Always uses the current client code, regardless of the hub's release. */
-  #createHubClient(): HubClient {
-    const { port, certificate } = this.#parts
-    const readToken = async (): Promise<string> => await this.#operatorToken()
-    const endpoint = { host: '127.0.0.1', port, authority: certificate.authority, readToken }
-    // Unlike the operator, the tests do not retry a call, so the default of 10 s fails on a stalled machine.
-    const options = { endpoint, random: () => 0, onStreamError: () => undefined, timeoutMs: TIMEOUT_MS }
-    return createControlClient(options, () => Date.now())
   }
 
   #logTails(): string {
@@ -293,11 +296,6 @@ export class Site {
   #hubEnvironment(): Record<string, string> {
     const { port, certificate } = this.#parts
     return { TRIBUTARY_HUB_ADDRESS: `127.0.0.1:${port}`, TRIBUTARY_HUB_CA: certificate.authority }
-  }
-
-  async #operatorToken(): Promise<string> {
-    const pod = { node: 'cloud', pod: 'operator', namespace: SYSTEM, serviceAccount: 'tributary-operator' }
-    return await this.#parts.issuer.token(pod)
   }
 
   async #writeTokenFile(name: string, pod: Parameters<TestIssuer['token']>[0]): Promise<string> {

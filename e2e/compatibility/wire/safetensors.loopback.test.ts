@@ -7,16 +7,18 @@ import { expect, it, onTestFinished } from 'vitest'
 import { publishWeights } from '#edge-agent/testing/published-models.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
-import { ensureSources, hasCommit, PRESENT, RELEASES } from '../release.ts'
+import { BEFORE_PRIVACY, ensureSources, hasCommit, PRESENT } from '../release.ts'
 import { Site } from '../testing/site.ts'
 
-const [, RELEASE] = RELEASES
-
-it.skipIf(!(await hasCommit(RELEASE)))(
+it.skipIf(!(await hasCommit(BEFORE_PRIVACY)))(
   'reports an agent of 0.2.0 as outdated; once upgraded, it provides the version and restores it to an empty hub',
   { timeout: 15 * 60_000 },
   async () => {
-    const [released, site, port] = await Promise.all([ensureSources(RELEASE), Site.open(), findStablePort()])
+    const [released, site, port] = await Promise.all([
+      ensureSources(BEFORE_PRIVACY),
+      Site.open(),
+      findStablePort(),
+    ])
     onTestFinished(async () => await site.close())
     const { model } = publishWeights(1)
     const hub = await site.startHub(PRESENT)

@@ -4,21 +4,21 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { type Progress, step } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
 import { installAllPackages } from '#e2e/compatibility/packages.ts'
-import { RELEASED, ensureSources } from '#e2e/compatibility/release.ts'
+import { FIRST_RELEASE, ensureSources } from '#e2e/compatibility/release.ts'
 import { images } from '#build/images/bundle.ts'
 import { installRelease } from '#e2e/product/install.ts'
 import { imagesUp } from '#e2e/product/up.ts'
 
 /** The image tag that the release's build uses. Its images are retagged so they differ from the current ones. */
 const BUILD_TAG = 'dev'
-const RELEASED_TAG = `release-${RELEASED}`
+const RELEASED_TAG = `release-${FIRST_RELEASE}`
 
 const BUILD_TIMEOUT_MS = 20 * 60_000
 
 /** Also loads the current images, for the later upgrade. */
 export async function installReleased(cluster: Cluster, progress: Progress): Promise<void> {
-  const sources = await ensureSources(RELEASED)
-  await step(progress, `images of release ${RELEASED}`, async () => {
+  const sources = await ensureSources(FIRST_RELEASE)
+  await step(progress, `images of release ${FIRST_RELEASE}`, async () => {
     // The images contain Node.js and the kernels, whose packages are development dependencies.
     await installAllPackages(sources)
     await run(process.execPath, ['e2e/images/build.ts'], { cwd: sources, timeoutMs: BUILD_TIMEOUT_MS })
@@ -28,7 +28,7 @@ export async function installReleased(cluster: Cluster, progress: Progress): Pro
     }
   })
   await imagesUp(cluster, progress)
-  await step(progress, `helm install: release ${RELEASED}`, async () => {
+  await step(progress, `helm install: release ${FIRST_RELEASE}`, async () => {
     const chart = path.join(sources, 'charts', 'tributary')
     await installRelease(cluster, { chart, tag: RELEASED_TAG })
   })

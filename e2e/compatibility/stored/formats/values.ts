@@ -1,0 +1,35 @@
+// Values that the samples of several formats of 0.3.0 contain.
+import type { VersionPrivacy } from '#federation/artifact/privacy.ts'
+
+import { FILE } from '../format.ts'
+
+export const CAMPAIGN = 'f0000000-0000-4000-8000-000000000001'
+export const MODEL_UID = 'e0000000-0000-4000-8000-000000000001'
+export const METRICS = { loss: 0.25, accuracy: 0.75 }
+
+/** A reference to a file, in records that do not validate the digest. */
+export const blob = (digest: string, size = 8): typeof FILE => ({ digest, size })
+
+export const ORIGIN = {
+  type: 'Source',
+  uri: 's3://models/traffic.onnx',
+  digest: FILE.digest,
+  sourceId: '0123456789abcdef',
+} as const
+
+export const IMPORTS = [{ sourceId: 'fedcba9876543210', digest: FILE.digest, version: 1, duplicate: true }]
+
+export const PRIVACY: VersionPrivacy = {
+  formatVersion: 1,
+  guarantees: [
+    { dataset: 'roads', protects: 'Rows', epsilon: 2.5, delta: 1e-6, rounds: 4, curve: [0.1, 0.2] },
+  ],
+  unprotected: [{ model: 'city/traffic', version: 1, reason: 'Imported' }],
+  metricError: 0.01,
+}
+
+export const STATISTICS = {
+  values: { confusion: { length: 4, indices: [0, 3], values: [6, 4] } },
+  withheld: 'TooFewSamples',
+  ratios: { values: { iou: { sum: 3, count: 4 } } },
+}
