@@ -1,21 +1,21 @@
 // Errors that are safe to return to clients. Any other error is logged, and the client gets a generic message.
-import type { status } from '@grpc/grpc-js'
+import { status } from '@grpc/grpc-js'
 import { isDiskFull } from '#lib/files/disk-errors.ts'
 import { ModelRejectedError } from './compiler.ts'
 
 const CODES = {
-  invalid: { grpc: 'INVALID_ARGUMENT', http: 400 },
-  unauthenticated: { grpc: 'UNAUTHENTICATED', http: 401 },
-  forbidden: { grpc: 'PERMISSION_DENIED', http: 403 },
-  missing: { grpc: 'NOT_FOUND', http: 404 },
-  method: { grpc: 'UNIMPLEMENTED', http: 405 },
-  conflict: { grpc: 'FAILED_PRECONDITION', http: 409 },
-  gone: { grpc: 'FAILED_PRECONDITION', http: 410 },
-  tooLarge: { grpc: 'RESOURCE_EXHAUSTED', http: 413 },
-  range: { grpc: 'OUT_OF_RANGE', http: 416 },
-  refused: { grpc: 'FAILED_PRECONDITION', http: 422 },
-  unavailable: { grpc: 'UNAVAILABLE', http: 503 },
-  diskFull: { grpc: 'RESOURCE_EXHAUSTED', http: 507 },
+  invalid: { grpc: status.INVALID_ARGUMENT, http: 400 },
+  unauthenticated: { grpc: status.UNAUTHENTICATED, http: 401 },
+  forbidden: { grpc: status.PERMISSION_DENIED, http: 403 },
+  missing: { grpc: status.NOT_FOUND, http: 404 },
+  method: { grpc: status.UNIMPLEMENTED, http: 405 },
+  conflict: { grpc: status.FAILED_PRECONDITION, http: 409 },
+  gone: { grpc: status.FAILED_PRECONDITION, http: 410 },
+  tooLarge: { grpc: status.RESOURCE_EXHAUSTED, http: 413 },
+  range: { grpc: status.OUT_OF_RANGE, http: 416 },
+  refused: { grpc: status.FAILED_PRECONDITION, http: 422 },
+  unavailable: { grpc: status.UNAVAILABLE, http: 503 },
+  diskFull: { grpc: status.RESOURCE_EXHAUSTED, http: 507 },
 } as const
 
 export type ErrorKind = keyof typeof CODES
@@ -34,8 +34,7 @@ export class RequestError extends Error {
     this.headers = headers
   }
 
-  /** A name instead of the number, so that a simulation does not load gRPC. */
-  get grpcStatus(): keyof typeof status {
+  get grpcCode(): status {
     return CODES[this.kind].grpc
   }
 

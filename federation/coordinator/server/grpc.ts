@@ -1,5 +1,5 @@
 // Authentication and error handling shared by the gRPC services.
-import { Metadata, type sendUnaryData, type ServerUnaryCall, type ServiceError, status } from '@grpc/grpc-js'
+import { Metadata, type sendUnaryData, type ServerUnaryCall, type ServiceError } from '@grpc/grpc-js'
 import type { Readable } from 'node:stream'
 import type { Logger } from 'pino'
 import { REASON_TRAILER } from '#federation/wire/protocol.ts'
@@ -19,7 +19,7 @@ export function toServiceError(
   const requestError = toRequestError(error, self)
   const metadata = new Metadata()
   metadata.set(REASON_TRAILER, requestError.reason)
-  return { code: status[requestError.grpcStatus], details: requestError.message, metadata }
+  return { code: requestError.grpcCode, details: requestError.message, metadata }
 }
 
 export interface CallContext {
