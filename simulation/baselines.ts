@@ -18,6 +18,7 @@ import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import type { CompiledModel } from '#training/index.ts'
 import { joinFrozenFile } from '#training/runtime/features/frozen-file.ts'
+import { isBrief } from './brief-work.ts'
 import { compileCampaign } from './compile.ts'
 import { simulateCampaign, type RunPlan } from './engine/engine.ts'
 import { TrainerPool } from './engine/trainer-pool.ts'
@@ -58,8 +59,6 @@ export interface BaselineInput {
 const NAME = 'baseline'
 /** Limits memory use: each thread has its own copy of all tables. */
 const MAX_THREADS = 4
-/** The model's bytes times the rows that it sees: for example, 10 kB and 10,000 rows over all rounds. */
-const BRIEF_WORK = 1e8
 const INSTANT = {
   secondsPerStep: 0,
   link: { downBytesPerSecond: Infinity, upBytesPerSecond: Infinity, latencySeconds: 0 },
@@ -77,7 +76,10 @@ export async function* simulateBaselines(
   await using scratch = await createScratchDir(estimateModelCopies(spec, tables.size), model.length)
   const scratchDir = scratch.path
   const compiler = startModelCompiler({ folder: scratchDir, ...(entry && { entry }) })
-  const threads = isBrief(input) ? 1 : Math.min(MAX_THREADS, availableParallelism(), baselines.length)
+  const devices = new Map([...tables].map(([name, table]) => [name, { table }]))
+  const threads = isBrief([spec], model.length, [...devices.values()])
+    ? 1
+    : Math.min(MAX_THREADS, availableParallelism(), baselines.length)
   const pool = new TrainerPool(
     {
       entry: entry ?? new URL('./engine/thread.ts', import.meta.url),
@@ -85,7 +87,7 @@ export async function* simulateBaselines(
       threads,
       scratchDir,
     },
-    new Map([...tables].map(([name, table]) => [name, { table }])),
+    devices,
     test,
   )
   const shared = { modelBytes: model, seed: 1, pool, compiler, kernels: loadKernels().kernels, signal }
@@ -108,16 +110,6 @@ export async function* simulateBaselines(
     await pool.close()
     await compiler.close()
   }
-}
-
-/** Whether all baselines together take less time than a further thread takes to start. */
-function isBrief({ spec, model, tables }: BaselineInput): boolean {
-  const all = [...tables.values()]
-  const rows = all.reduce((sum, table) => sum + table.rows, 0)
-  return (
-    model.length * rows * (spec.rounds ?? 1) * (spec.training?.epochs ?? 1) < BRIEF_WORK &&
-    !all.some((table) => 'folders' in table)
-  )
 }
 
 /** The test set is not split, so it needs no times. */

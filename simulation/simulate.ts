@@ -12,6 +12,7 @@ import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { FinishedRound } from './engine/simulation-run.ts'
 import { TrainerPool, type TrainerPoolOptions } from './engine/trainer-pool.ts'
+import { isBrief } from './brief-work.ts'
 import { getCandidates } from './candidates.ts'
 import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import type { SimulationInput } from './input.ts'
@@ -22,6 +23,8 @@ import { type DeviceData, type SharedData, getReport } from './fleet/tables.ts'
 
 export interface SimulationOptions {
   readonly pool: TrainerPoolOptions
+  /** Whether a brief simulation uses only one of the pool's threads. */
+  readonly savesThreads?: boolean
   /** `folder` receives the compiler's output. */
   readonly startCompiler: (folder: string) => ModelCompiler
   readonly log: Logger
@@ -37,13 +40,12 @@ export interface SimulationOptions {
 
 /** Rejects with the signal's reason if aborted, or with a FleetError if the data does not fit the fleet. */
 export async function simulate(prepared: SimulationInput, options: SimulationOptions): Promise<RunResult[]> {
-  const { fleet, campaign, models } = prepared
+  const { fleet, campaign } = prepared
   const { log, signal, startCompiler, onRound, onObservation, onWarning, buildsModel } = options
-  const largest = Math.max(0, ...[...models.values()].map(({ length }) => length))
   const copies = Math.max(
     ...campaign.rounds.map(({ spec }) => estimateModelCopies(spec, campaign.nodes.length)),
   )
-  await using scratch = await createScratchDir(copies, largest)
+  await using scratch = await createScratchDir(copies, getLargestModelBytes(prepared))
   const compiler = startCompiler(scratch.path)
   const pools = new TrainerPoolCache(prepared, options, scratch.path)
   const { seed, startTime } = fleet
@@ -72,6 +74,10 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
     await pools.close()
     await compiler.close()
   }
+}
+
+function getLargestModelBytes({ models }: SimulationInput): number {
+  return Math.max(0, ...[...models.values()].map(({ length }) => length))
 }
 
 /** Returns the data whose warnings are printed at the start. A device reports on a folder of its own when it reads it. */
@@ -118,11 +124,18 @@ class TrainerPoolCache {
       const test = await raceAbort(this.#readTestSet(round, [...candidates.values()][0]?.dataset), signal)
       for (const warning of [...collectDataWarnings([...data.values()]), ...(test?.warnings ?? [])])
         this.#options.onWarning?.(warning)
-      const pool = new TrainerPool({ ...this.#options.pool, scratchDir: this.#scratchDir }, data, test?.table)
+      const pool = new TrainerPool(this.#choosePool(data), data, test?.table)
       this.#last = { dataset, data, test, pool }
     }
     const { data, pool, test } = this.#last
     return { pool, test, devices: buildDevices(this.#prepared, candidates, data) }
+  }
+
+  #choosePool(data: LoadedPool['data']): ConstructorParameters<typeof TrainerPool>[0] {
+    const { pool, savesThreads } = this.#options
+    const specs = this.#prepared.campaign.rounds.map(({ spec }) => spec)
+    const needsOne = savesThreads && isBrief(specs, getLargestModelBytes(this.#prepared), [...data.values()])
+    return { ...pool, ...(needsOne && { threads: 1 }), scratchDir: this.#scratchDir }
   }
 
   async #readTestSet(round: Round, dataset: NodeDataset | undefined): Promise<TestSet | undefined> {

@@ -140,6 +140,7 @@ async function simulateWithProgress(
   try {
     return await simulate(prepared, {
       pool: { entry, shardEntry: entry, threads },
+      savesThreads: true,
       startCompiler: (compilerDir) => startModelCompiler({ entry, folder: compilerDir }),
       log,
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
