@@ -11,6 +11,9 @@ import type { RecordCache } from '#lib/cache/record-cache.ts'
 import { type ListedFiles, reopenFolders } from '../fleet/listed-files.ts'
 import type { DeviceData } from '../fleet/tables.ts'
 
+/** A thread keeps up to this many bytes of its devices' rows. It copies the rows of further devices for each job. */
+const MAX_KEPT_BYTES = 32 * 1024 * 1024
+
 /** Forgets which files were trained on. Otherwise a campaign's split would depend on the campaigns before it. */
 class SimulatedStore extends FileStore {
   override saveTrained(): Promise<void> {
@@ -23,6 +26,8 @@ export class DeviceReader {
   readonly #cache: RecordCache | undefined
   readonly #files = new Map<ListedFiles, EncodedFiles>()
   readonly #stores = new Map<string, FileStore>()
+  readonly #tables = new Map<string, Table>()
+  #keptBytes = 0
 
   constructor(data: ReadonlyMap<string, DeviceData>, cache: RecordCache | undefined) {
     this.#data = data
@@ -34,11 +39,23 @@ export class DeviceReader {
     if (!data) throw new Error(`unknown device ${device}`)
     if ('reason' in data) throw new TrainingFailure(data.reason, data.message)
     const { table, rows } = data
-    if (!('folders' in table)) return rows ? selectSamples(table, rows) : table
+    if (!('folders' in table)) return rows ? this.#select(device, table, rows) : table
     const files = this.#files.get(table) ?? (await reopenFolders(table))
     this.#files.set(table, files)
     const store = this.#stores.get(device) ?? new SimulatedStore({ cache: this.#cache, sharesCache: true })
     this.#stores.set(device, store)
     return new FileSet(rows ? selectFiles(files, rows) : files, table.folders[0], { store })
+  }
+
+  #select(device: string, table: Table, rows: Uint32Array): Table {
+    const kept = this.#tables.get(device)
+    if (kept) return kept
+    const selected = selectSamples(table, rows)
+    // Windows share the features of the whole table.
+    const bytes = (selected.starts ?? selected.features).byteLength + selected.labels.byteLength
+    if (this.#keptBytes + bytes > MAX_KEPT_BYTES) return selected
+    this.#keptBytes += bytes
+    this.#tables.set(device, selected)
+    return selected
   }
 }

@@ -196,7 +196,10 @@ export class SimulationRun {
   async #reportRounds(): Promise<void> {
     const { hub, traffic, evaluateOnTestSet, onRound } = this.#parts
     const campaign = hub.campaign()
-    if (!campaign) return
+    // The state describes every node in every retained round, so build it only if there is a round to report.
+    const isNew = ({ closed, number }: Round): boolean =>
+      closed !== undefined && number > this.#lastReportedRound
+    if (!campaign || ![...campaign.rounds.values()].some(isNew)) return
     const { history } = await hub.client.getCampaign(campaign.uid)
     for (const round of history.filter(({ round }) => round > this.#lastReportedRound).reverse()) {
       this.#lastReportedRound = round.round

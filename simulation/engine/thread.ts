@@ -30,5 +30,6 @@ if (parentPort && settings?.role === 'devices') {
   serveJobs(
     parentPort,
     new OnnxTrainer({ shardEntry, featureCache, readData: (device = '') => reader.read(device) }),
+    { reportsProgress: false },
   )
 }

@@ -15,7 +15,7 @@ import { createDataReader, locateCache } from './data-reader.ts'
 
 const PROGRESS_INTERVAL_MS = 1000
 
-export function serveJobs(port: MessagePort, trainer: OnnxTrainer): void {
+export function serveJobs(port: MessagePort, trainer: OnnxTrainer, { reportsProgress = true } = {}): void {
   serveRequests<Job, ThreadReply, TrainerProgress>(port, {
     // A canceled job stops only at its next optimizer step, and the next job waits for that.
     async handle(job, signal, report) {
@@ -23,7 +23,8 @@ export function serveJobs(port: MessagePort, trainer: OnnxTrainer): void {
       if (job.kind === 'statistics')
         return { kind: 'evaluated', result: await trainer.computeStatistics(job) }
       if (job.kind === 'evaluate') return { kind: 'evaluated', result: await trainer.evaluate(job, signal) }
-      return { kind: 'trained', result: await trainer.train(job, throttle(report), signal) }
+      const onProgress = reportsProgress ? throttle(report) : () => undefined
+      return { kind: 'trained', result: await trainer.train(job, onProgress, signal) }
     },
     toFailure: (error) => toTrainingFailure(error, redactError),
   })
