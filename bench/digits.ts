@@ -53,6 +53,16 @@ export function selectRows({ all }: Digits, rows: readonly number[]): Samples {
   return { x, y: Int32Array.from(rows, (row) => all.y[row] ?? 0), count: rows.length }
 }
 
+export function toCsv(digits: Digits, rows: readonly number[]): string {
+  const { x, y } = selectRows(digits, rows)
+  const header = [...Array.from({ length: PIXELS }, (_, pixel) => `p${pixel}`), 'label']
+  const lines = rows.map((_, row) => {
+    const pixels = Array.from(x.subarray(row * PIXELS, (row + 1) * PIXELS), (grey) => Number(grey.toFixed(3)))
+    return [...pixels, y[row]].join(',')
+  })
+  return [header.join(','), ...lines, ''].join('\n')
+}
+
 function readAll(): Samples {
   const lines = readLines(FILE, 'no header')
   const x = new Float32Array(lines.length * PIXELS)

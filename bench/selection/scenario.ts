@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { API_VERSION } from '#crds/common/names.ts'
 
-import { readDigits, selectRows, type Digits } from '../digits.ts'
+import { readDigits, toCsv } from '../digits.ts'
 import { denseModel } from '../models.ts'
 
 export const DEVICES = 100
@@ -84,14 +84,4 @@ function buildManifests(seed: number, declaresLinks: boolean): object[] {
   )
   const model = build('EdgeModel', 'digits', { source: { storageUri: 'configmap://digits/model.onnx' } })
   return [...profiles, model, ...rounds]
-}
-
-function toCsv(digits: Digits, rows: readonly number[]): string {
-  const { x, y } = selectRows(digits, rows)
-  const header = [...Array.from({ length: PIXELS }, (_, pixel) => `p${pixel}`), 'label']
-  const lines = rows.map((_, row) => {
-    const pixels = Array.from(x.subarray(row * PIXELS, (row + 1) * PIXELS), (grey) => Number(grey.toFixed(3)))
-    return [...pixels, y[row]].join(',')
-  })
-  return [header.join(','), ...lines, ''].join('\n')
 }
