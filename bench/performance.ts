@@ -60,6 +60,14 @@ export const PERFORMANCE: Page = {
         'figure favors Tributary:** it includes Flower’s first round but not Tributary’s. Elapsed time ' +
         'excludes both.',
     },
+    'campaign-cost': {
+      text:
+        'CPU time of the installed npm package, with all its processes, best of up to three runs. `run` trains two nodes on 160 rows ' +
+        'for eight steps each, and `check` reads 14 manifests. `simulate` trains a 784-32-10 network on 100 nodes with 40 digits ' +
+        'each, in four steps a round. A round is a tenth of the difference between 11 rounds and one; the start is the rest ' +
+        'of that one round, and includes reading 5,000 digits from CSV. The PyTorch loop trains, averages and evaluates as ' +
+        'much, on one thread. **The loop is faster,** because it has no operator or hub, and does not hash, validate or store updates.',
+    },
     masking: {
       text:
         'One group of 25 nodes with a threshold of 17, against `SecAggPlusWorkflow` and `secaggplus_mod` with 25 shares and the ' +

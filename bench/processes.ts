@@ -43,6 +43,11 @@ export function readCpuSeconds(root: number, argument: string): number {
   return findProcesses(root, argument).reduce((sum, { seconds }) => sum + seconds, 0)
 }
 
+/** The IDs of the processes that descend from `root` at this moment. */
+export function listDescendants(root: number): number[] {
+  return listProcessTree([root]).flatMap(({ pid }) => (pid === root ? [] : [pid]))
+}
+
 function findProcesses(root: number, argument: string): Stat[] {
   return listProcessTree([root]).filter(({ pid }) =>
     read(`/proc/${pid}/cmdline`).split('\0').includes(argument),

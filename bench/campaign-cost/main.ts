@@ -1,0 +1,138 @@
+// Compares the processor time of `run`, `check` and `simulate` in the installed package with that of two releases, and a
+// simulated round with a plain PyTorch loop.
+// node bench/campaign-cost/main.ts [--repeats 3] [--out FILE]
+import { mkdtempDisposable, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+
+import { z } from 'zod'
+
+import { run } from '#build/common/run.ts'
+import { formatWithUnit, report, row, type Row } from '#build/report/rows.ts'
+import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { BEFORE_PRIVACY, WITH_PRIVACY } from '#e2e/compatibility/release.ts'
+
+import { installPackage } from './packages.ts'
+import { SIMULATION, writeManifests, writeRun, writeSimulation } from './scenarios.ts'
+import { countProcesses, measureUsage, type Usage } from './usage.ts'
+
+const PACKAGES = { today: undefined, '0.3.0': WITH_PRIVACY, '0.2.0': BEFORE_PRIVACY }
+type Package = keyof typeof PACKAGES
+type Figures = Record<Package, number>
+const NAMES = Object.keys(PACKAGES) as Package[]
+
+const PeerResult = z.object({ seconds: z.number(), accuracy: z.number(), torch: z.string() })
+
+const { values: options } = parseArgs({
+  options: { repeats: { type: 'string', default: '3' }, out: { type: 'string' } },
+})
+const repeats = z.coerce.number().int().positive().parse(options.repeats)
+const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
+await using dir = await mkdtempDisposable(join(tmpdir(), 'tributary-bench-cost-'))
+const at = (name: string): string => join(dir.path, name)
+const installed = await forEachPackage((name) => installPackage(at(name), PACKAGES[name]))
+
+const rows = [...(await measureRun()), ...(await measureCheck())]
+const simulated = await measureSimulation()
+const peer = await measurePeer()
+report({
+  rows: [
+    ...rows,
+    compare('start of simulate', simulated.start, { unit: 's', against: '0.3.0', goal: 2 }),
+    compare('a simulated round', simulated.round, { unit: 's', against: '0.3.0', goal: 2 }),
+    row({
+      name: 'a simulated round against a plain PyTorch loop',
+      value: peer.seconds / simulated.round.today,
+      // Half the time of 0.3.0.
+      goal: peer.seconds / (simulated.round['0.3.0'] / 2),
+      note: `${formatWithUnit(simulated.round.today, 's')} against ${formatWithUnit(peer.seconds, 's')}; the loop reaches a test accuracy of ${peer.accuracy.toFixed(2)}`,
+    }),
+  ],
+  versions: { torch: peer.torch },
+})
+
+async function measureRun(): Promise<Row[]> {
+  await writeRun(at('run'))
+  const args = ['run', at('run')]
+  // This run also fills the caches.
+  const processes = await forEachPackage((name) => countProcesses(toCommand(name, args)))
+  const { seconds } = await measure(() => args)
+  return [
+    compare('run', seconds, { unit: 's', against: '0.3.0', goal: 2 }),
+    row({
+      name: 'processes of run',
+      value: processes.today,
+      ...{ unit: 'processes', direction: 'atMost', goal: processes['0.3.0'] },
+      note: `0.3.0 starts ${processes['0.3.0']}, and 0.2.0 starts ${processes['0.2.0']}`,
+    }),
+  ]
+}
+
+async function measureCheck(): Promise<Row[]> {
+  const files = await writeManifests(at('check'), BEFORE_PRIVACY)
+  const { seconds, megabytes } = await measure(() => ['check', ...files])
+  return [
+    compare('check', seconds, { unit: 's', against: '0.2.0', goal: 1 }),
+    compare('peak memory of check', megabytes, { unit: 'MB', against: '0.2.0', goal: 1 }),
+  ]
+}
+
+/** Derives both figures from a campaign of one round and a longer one. */
+async function measureSimulation(): Promise<{ start: Figures; round: Figures }> {
+  const simulate = async (rounds: number): Promise<Figures> => {
+    const folder = at(`simulate-${rounds}`)
+    await writeSimulation(folder, rounds)
+    return (await measure((name) => ['simulate', folder, '--csv', at(`${name}.csv`)])).seconds
+  }
+  const [short, long] = [await simulate(1), await simulate(SIMULATION.rounds)]
+  const results = await forEachPackage((name) => readFile(at(`${name}.csv`), 'utf8'))
+  if (results.today !== results['0.3.0']) throw new Error('the simulated results differ from those of 0.3.0')
+  const round = await forEachPackage((name) => (long[name] - short[name]) / (SIMULATION.rounds - 1))
+  return { start: await forEachPackage((name) => short[name] - round[name]), round }
+}
+
+async function measurePeer(): Promise<z.infer<typeof PeerResult>> {
+  const script = new URL('peer.py', import.meta.url).pathname
+  const args = [script, at(`simulate-${SIMULATION.rounds}`), JSON.stringify(SIMULATION)]
+  const results = []
+  for (let repeat = 0; repeat < repeats; repeat++)
+    results.push(PeerResult.parse(JSON.parse(await run(python, args, { timeoutMs: 20 * 60_000 }))))
+  return results.reduce((best, other) => (other.seconds < best.seconds ? other : best))
+}
+
+/** Returns each package's lowest figures. The packages take turns, so that a change of load affects them all. */
+async function measure(getArguments: (name: Package) => string[]): Promise<Record<keyof Usage, Figures>> {
+  const turns: Record<Package, Usage>[] = []
+  for (let repeat = 0; repeat < repeats; repeat++)
+    turns.push(await forEachPackage((name) => measureUsage(python, toCommand(name, getArguments(name)))))
+  const findLowest = (figure: keyof Usage): Promise<Figures> =>
+    forEachPackage((name) => Math.min(...turns.map((turn) => turn[name][figure])))
+  return { seconds: await findLowest('seconds'), megabytes: await findLowest('megabytes') }
+}
+
+function toCommand(name: Package, args: readonly string[]): string[] {
+  return [process.execPath, installed[name], ...args]
+}
+
+async function forEachPackage<Value>(
+  get: (name: Package) => Value | Promise<Value>,
+): Promise<Record<Package, Value>> {
+  const entries: [Package, Value][] = []
+  for (const name of NAMES) entries.push([name, await get(name)])
+  return Object.fromEntries(entries) as Record<Package, Value>
+}
+
+function compare(
+  name: string,
+  figures: Figures,
+  { unit, against, goal }: { unit: string; against: '0.3.0' | '0.2.0'; goal: number },
+): Row {
+  const format = (each: Package): string => formatWithUnit(figures[each], unit)
+  return row({
+    name: `${name} against ${against}`,
+    value: figures[against] / figures.today,
+    goal,
+    note: `${format('today')} against ${format('0.3.0')} in 0.3.0 and ${format('0.2.0')} in 0.2.0`,
+  })
+}
