@@ -1,15 +1,19 @@
 import { expect, it } from 'vitest'
-import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { followCampaign } from './follow-campaign.ts'
+import { type Campaign, followCampaign } from './follow-campaign.ts'
 
-const inPhase = (phase: string, metadata = {}): string => JSON.stringify({ metadata, status: { phase } })
+const inPhase = (phase: 'Training' | 'Completed' | 'Failed', metadata = {}): Campaign => ({
+  metadata,
+  status: { phase },
+})
 
-/** @param outputs the stdout of successive kubectl calls */
-async function follow(...outputs: string[]): Promise<unknown[]> {
-  const kubectl: Cluster['kubectl'] = () => Promise.resolve(outputs.shift() ?? '')
+/** @param outputs the results of successive reads */
+async function follow(...outputs: (Campaign | undefined)[]): Promise<unknown[]> {
   const phases: unknown[] = []
-  const ref = { namespace: 'city', name: 'traffic' }
-  await followCampaign({ kubectl } as Cluster, ref, ({ phase }) => phases.push(phase))
+  await followCampaign(
+    'traffic',
+    async () => outputs.shift(),
+    ({ phase }) => phases.push(phase),
+  )
   return phases
 }
 
@@ -18,7 +22,7 @@ it('reports each status until the campaign completes', async () => {
 })
 
 it.each([
-  { state: 'no longer exists', output: '', want: 'was deleted' },
+  { state: 'no longer exists', output: undefined, want: 'was deleted' },
   {
     state: 'is being deleted',
     output: inPhase('Training', { deletionTimestamp: 'now' }),

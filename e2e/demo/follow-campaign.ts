@@ -1,28 +1,26 @@
 // Polls the demo's campaign until it completes. Throws if the campaign fails or is deleted.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { describeStatus, type Ref } from '../product/campaign-status.ts'
-import { getObject } from '#e2e/product/install.ts'
+import { describeStatus } from '../product/campaign-status.ts'
 
 const TIMEOUT_MS = 20 * 60_000
 
-interface Campaign {
+export interface Campaign {
   metadata: { deletionTimestamp?: string }
   status?: FederatedRoundStatus
 }
 
 export async function followCampaign(
-  cluster: Cluster,
-  ref: Ref,
+  name: string,
+  read: () => Promise<Campaign | undefined>,
   onStatus: (status: FederatedRoundStatus) => void,
 ): Promise<void> {
-  const what = `FederatedRound ${ref.name}`
+  const what = `FederatedRound ${name}`
   // waitFor retries on exceptions, so terminal failures are returned instead of thrown.
   const { failure } = await waitFor<{ failure?: string }>(
     { what: `${what} to complete`, timeoutMs: TIMEOUT_MS, intervalMs: 500 },
     async () => {
-      const campaign = await getObject<Campaign>(cluster, 'federatedrounds', ref)
+      const campaign = await read()
       if (!campaign || campaign.metadata.deletionTimestamp)
         return { failure: 'was deleted while the demo waited for it; run the demo again' }
       const { status } = campaign

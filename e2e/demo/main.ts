@@ -12,13 +12,13 @@ import { waitForRollout } from '../product/campaign-status.ts'
 import { applyManifests, applyModelFile, copyDataToNodes } from '#e2e/product/example.ts'
 import type { ExampleName, LabelledSample } from '#e2e/product/example.ts'
 import { predictClasses } from '#e2e/product/inference.ts'
-import { edgeNodes, namespaceManifest } from '#e2e/product/install.ts'
+import { edgeNodes, getObject, namespaceManifest } from '#e2e/product/install.ts'
 import { clusterUp, productUp } from '#e2e/product/up.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { compare, showComparison } from '../../examples/compare.ts'
 import { openExample } from '../../examples/campaign.ts'
 import { renderPlot, formatTable } from '../../examples/plot.ts'
-import { followCampaign } from './follow-campaign.ts'
+import { type Campaign, followCampaign } from './follow-campaign.ts'
 
 /** Number of test samples sent to each agent. */
 const TEST_SAMPLES = 200
@@ -85,7 +85,8 @@ async function watchCampaign(cluster: Cluster, example: ExampleName): Promise<nu
   const accuracies: number[] = []
   let last = ''
   const ref = { namespace: example, name: example }
-  await followCampaign(cluster, ref, (status) => {
+  const read = () => getObject<Campaign>(cluster, 'federatedrounds', ref)
+  await followCampaign(example, read, (status) => {
     for (const { round, metrics } of status.history ?? [])
       accuracies[round - 1] = metrics['accuracy'] ?? Number.NaN
     const line = formatWatchLine(example, status)
