@@ -37,8 +37,8 @@ describe('a campaign in an isolated network namespace', () => {
   it.each(PROGRAMS)(
     '$name connects only to $peers and creates no files outside its directories',
     ({ name, peers }) => {
-      // The test is only meaningful if ONNX Runtime was loaded. The operator and the fetcher never load it.
-      const loadedOnnxRuntime = name !== 'operator' && name !== 'fetcher'
+      // The test is only meaningful if ONNX Runtime was loaded. These three programs never load it.
+      const loadedOnnxRuntime = !['operator', 'fetcher', 'edge controller'].includes(name)
       expect(reports[name]).toEqual({ peers, loadedOnnxRuntime, made: [] })
     },
   )
