@@ -4,6 +4,7 @@ import { globSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
+import { callApi } from '#e2e/cluster/call-api.ts'
 import { KINDS } from './definition.ts'
 import { largestRecord, recordManifest } from './testing/records.ts'
 import { DeviceProfileSpec } from './device-profile/device-profile.ts'
@@ -132,9 +133,12 @@ describe('the CRDs on an API server', () => {
 
   describe('reject', () => {
     it.each(INVALID_MANIFESTS)('$name', async ({ manifest, says }) => {
-      const stderr = await captureRejection(kubectl(['create', '--filename=-', '--dry-run=server'], manifest))
-      expect(stderr).toBeDefined()
-      for (const words of says) expect(stderr).toContain(words)
+      const { plural } = KINDS.find(({ kind }) => kind === manifest.kind)!
+      // `kubectl create --dry-run=server` sends this request.
+      const path = `/apis/${manifest.apiVersion}/namespaces/default/${plural}?dryRun=All&fieldValidation=Strict`
+      const attempt = callApi(server.kubeconfig, path, manifest)
+      await expect(attempt).rejects.toThrow()
+      for (const words of says) await expect(attempt).rejects.toThrow(words)
     })
   })
 

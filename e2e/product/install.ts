@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { API_VERSION } from '#crds/common/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { readApi } from '#e2e/cluster/read-api.ts'
+import { callApi } from '#e2e/cluster/call-api.ts'
 import { checkoutFolder } from '#build/common/paths.ts'
 import { run, tryRun } from '#build/common/run.ts'
 import { toolPath } from '#build/tools/tools.ts'
@@ -147,7 +147,7 @@ export function getObject<T>(
   plural: string,
   { namespace, name }: { namespace: string; name: string },
 ): Promise<T | undefined> {
-  return readApi<T>(cluster.kubeconfig, `/apis/${API_VERSION}/namespaces/${namespace}/${plural}/${name}`)
+  return callApi<T>(cluster.kubeconfig, `/apis/${API_VERSION}/namespaces/${namespace}/${plural}/${name}`)
 }
 
 export async function listObjects<T>(cluster: Cluster, resource: string, ...flags: string[]): Promise<T[]> {

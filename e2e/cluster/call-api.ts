@@ -1,8 +1,8 @@
-// Reads from the API server with an administrator's kubeconfig. Polls use this function instead of kubectl, whose
-// start costs more processor time than the pods that a test waits for.
+// Calls the API server with an administrator's kubeconfig. Polls and large tables of cases use this instead of kubectl,
+// whose start costs far more processor time than the request.
 import { readFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
-import { get } from 'node:https'
+import { request } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { parse } from 'yaml'
 
@@ -14,21 +14,24 @@ interface Kubeconfig {
   users: [{ user: Record<'client-certificate-data' | 'client-key-data', string> }]
 }
 
-/** Returns undefined if the object does not exist. */
-export async function readApi<T>(kubeconfig: string, path: string): Promise<T | undefined> {
+/** Creates `object` if it is given. Otherwise reads, and returns undefined if nothing is there. */
+export async function callApi<T>(kubeconfig: string, path: string, object?: object): Promise<T | undefined> {
   const { clusters, users } = parse(await readFile(kubeconfig, 'utf8')) as Kubeconfig
   const [[{ cluster }], [{ user }]] = [clusters, users]
   const options = {
     ca: Buffer.from(cluster['certificate-authority-data'], 'base64'),
     cert: Buffer.from(user['client-certificate-data'], 'base64'),
     key: Buffer.from(user['client-key-data'], 'base64'),
+    method: object ? 'POST' : 'GET',
+    headers: { 'content-type': 'application/json' },
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get(new URL(path, cluster.server), options, resolve).on('error', reject)
+    request(new URL(path, cluster.server), options, resolve).on('error', reject).end(JSON.stringify(object))
   })
+  const { statusCode = 0 } = response
   const body = await text(response)
-  if (response.statusCode === 404) return undefined
-  if (response.statusCode !== 200) throw new Error(`GET ${path}: status ${response.statusCode}: ${body}`)
+  if (statusCode === 404 && !object) return undefined
+  if (statusCode >= 300) throw new Error((JSON.parse(body) as { message: string }).message)
   return JSON.parse(body) as T
 }
