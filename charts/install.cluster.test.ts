@@ -60,13 +60,10 @@ describe('rendered chart', () => {
       values: { service: { type: 'LoadBalancer' }, persistence: { type: 'EmptyDir' } },
     },
   ])('is accepted by the API server ($name)', async ({ values }) => {
-    for (const object of await renderChart({ hub: { address: ADDRESS, ...values } })) {
-      const output = await kubectl(
-        ['apply', '--server-side', '--dry-run=server', '--validate=strict', '--filename=-'],
-        object,
-      )
-      expect(output).toContain('serverside-applied')
-    }
+    const items = await renderChart({ hub: { address: ADDRESS, ...values } })
+    const apply = ['apply', '--server-side', '--dry-run=server', '--validate=strict', '--filename=-']
+    const output = await kubectl(apply, { apiVersion: 'v1', kind: 'List', items })
+    expect(output.match(/serverside-applied/g)).toHaveLength(items.length)
   })
 
   it("enables monitoring only with the Prometheus Operator's CRDs, which accept its objects", async () => {
