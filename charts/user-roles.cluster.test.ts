@@ -1,6 +1,7 @@
 // Checks on a real API server which permissions the default Kubernetes roles grant on Tributary's kinds.
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
+import { shareApiServer } from '#crds/testing/shared-api-server.ts'
+import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { renderChart } from './testing/helm.ts'
 
@@ -8,7 +9,7 @@ let server: ApiServer
 let kubectl: Kubectl
 
 beforeAll(async () => {
-  server = await startApiServer()
+  server = await shareApiServer()
   kubectl = createKubectl(server)
   const items = (await renderChart()).filter(({ kind }) => kind === 'ClusterRole')
   await kubectl(['apply', '--filename=-'], { apiVersion: 'v1', kind: 'List', items })

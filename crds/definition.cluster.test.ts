@@ -3,7 +3,8 @@
 import { globSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
+import { shareApiServer } from './testing/shared-api-server.ts'
+import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { callApi } from '#e2e/cluster/call-api.ts'
 import { KINDS } from './definition.ts'
 import { largestRecord, recordManifest } from './testing/records.ts'
@@ -12,7 +13,7 @@ import { EdgeModelSpec } from './edge-model/edge-model.ts'
 import { FederatedRoundSpec } from './federated-round/federated-round.ts'
 import { GROUP } from './common/names.ts'
 import { VALID_CHANGES, INVALID_CHANGES, type Change } from './testing/changes.ts'
-import { installCrds, createKubectl, captureRejection, type Kubectl } from './testing/cluster.ts'
+import { createKubectl, captureRejection, type Kubectl } from './testing/cluster.ts'
 import {
   profileWithSensor,
   minimalModel,
@@ -43,9 +44,8 @@ describe('the CRDs on an API server', () => {
   let kubectl: Kubectl
 
   beforeAll(async () => {
-    server = await startApiServer()
+    server = await shareApiServer()
     kubectl = createKubectl(server)
-    await installCrds(kubectl)
     await kubectl(['create', 'namespace', 'examples'])
   })
 

@@ -2,11 +2,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { buildRecord } from '#crds/campaign-record/build.ts'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
-import { createKubectl, installCrds } from '#crds/testing/cluster.ts'
+import { createKubectl } from '#crds/testing/cluster.ts'
 import { containerRound, minimalRound } from '#crds/testing/manifests.ts'
 import { endedWith, FIRST_ROUND_MS, loggedRound, range, recordedCampaign } from '#crds/testing/records.ts'
 import { createCampaignStatus } from '#dashboard/server/testing/objects.ts'
-import { type ApiServer, startApiServer } from '#e2e/cluster/api-server.ts'
+import { shareApiServer } from '#crds/testing/shared-api-server.ts'
+import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { startMlflowServer, type TestMlflowServer } from '#e2e/mlflow/server.ts'
 import { createSend, type Send } from '#federation/storage/http/client.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
@@ -65,8 +66,7 @@ describe('the command', () => {
   const records = { apiVersion: 'v1', kind: 'List', items }
 
   beforeAll(async () => {
-    server = await startApiServer()
-    await installCrds(createKubectl(server))
+    server = await shareApiServer()
     await createKubectl(server)(['create', '--filename=-'], {
       ...records,
       items: [...items, minimalRound({}, 'new')],

@@ -1,8 +1,9 @@
 // Checks that the CLI's tables match `kubectl get` for the same object, and tests the exit status of `watch`.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { installCrds, createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
+import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
-import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
+import { shareApiServer } from '#crds/testing/shared-api-server.ts'
+import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
 import { formatTable } from './table.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
@@ -25,9 +26,8 @@ describe('CLI output against a real API server', () => {
   let kubectl: Kubectl
 
   beforeAll(async () => {
-    server = await startApiServer()
+    server = await shareApiServer()
     kubectl = createKubectl(server)
-    await installCrds(kubectl)
     for (const manifest of manifests) await kubectl(['apply', '--filename=-'], manifest)
   }, 300_000)
   afterAll(() => server.stop())

@@ -1,8 +1,9 @@
 // Runs the rollout commands against a real API server. The hub's real planner evaluates the spec that they write.
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { installCrds, createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
+import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel } from '#crds/testing/manifests.ts'
-import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
+import { shareApiServer } from '#crds/testing/shared-api-server.ts'
+import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { buildRolloutStatus, evaluateStagedRollout } from '#operator/edge-model/staged-rollout.ts'
 import { TestHub } from '#hub/rollout/testing/test-hub.ts'
 import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
@@ -20,9 +21,8 @@ let kubectl: Kubectl
 const hub = new TestHub(NODES, {})
 
 beforeAll(async () => {
-  server = await startApiServer()
+  server = await shareApiServer()
   kubectl = createKubectl(server)
-  await installCrds(kubectl)
   await kubectl(['apply', '--filename=-'], MODEL)
 }, 300_000)
 afterAll(() => server.stop())

@@ -23,6 +23,7 @@ export interface ApiServer {
   /** Path of the administrator's kubeconfig (group system:masters). */
   readonly kubeconfig: string
   readonly url: string
+  readonly etcdUrl: string
   readonly host: string
   readonly port: number
   /** PEM-encoded CA certificate. */
@@ -85,6 +86,7 @@ async function start(options: ApiServerOptions): Promise<ApiServer> {
   return {
     kubeconfig: await kubeconfigs.write('admin', credentials.admin),
     url,
+    etcdUrl: `http://127.0.0.1:${String(etcdPort)}`,
     host: '127.0.0.1',
     port,
     ca: certificate,

@@ -29,6 +29,8 @@ export class BoundProcess {
       closeSync(log)
     }
     this.#child.on('error', () => undefined)
+    // A server that test files share is no leftover of the file that started it.
+    this.#child.unref()
   }
 
   async kill(): Promise<void> {
@@ -39,6 +41,7 @@ export class BoundProcess {
         resolve()
       })
     })
+    child.ref()
     child.kill('SIGKILL')
     await exited
   }

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { ADDRESS, renderChart } from '#charts/testing/helm.ts'
-import { createKubectl, installCrds, type Kubectl } from '#crds/testing/cluster.ts'
+import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import {
   type CampaignPage,
@@ -41,7 +41,6 @@ beforeAll(async () => {
   const chart = await renderChart({ hub: { address: ADDRESS }, crds: { install: false } })
   const items = chart.filter(({ kind }) => kind === 'ClusterRole')
   await kubectl(['create', '--filename=-'], { apiVersion: 'v1', kind: 'List', items })
-  await installCrds(kubectl)
   other = await createObjects()
 })
 afterAll(() => cluster.stop())

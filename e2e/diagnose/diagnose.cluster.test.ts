@@ -8,9 +8,10 @@ import { run } from '#build/common/run.ts'
 import { toolPath } from '#build/tools/tools.ts'
 import { renderChart } from '#charts/testing/helm.ts'
 import { GROUP } from '#crds/common/names.ts'
-import { createKubectl, installCrds, type Kubectl } from '#crds/testing/cluster.ts'
+import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalRound } from '#crds/testing/manifests.ts'
-import { type ApiServer, startApiServer } from '#e2e/cluster/api-server.ts'
+import { shareApiServer } from '#crds/testing/shared-api-server.ts'
+import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import type { Comparison } from '#insights/comparison/comparison.ts'
 import { campaign, condition, metadata, record, rounds } from '#insights/testing/objects.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
@@ -68,10 +69,9 @@ async function renewLease(agoMs: number): Promise<void> {
 }
 
 beforeAll(async () => {
-  server = await startApiServer()
+  server = await shareApiServer()
   kubectl = createKubectl(server)
   reader = new ClusterReader({ kubeconfig: server.kubeconfig, requestTimeout: 60 })
-  await installCrds(kubectl)
   for (const name of ['plant', 'city', 'fl']) await create(namespaces, '', { metadata: { name } })
   // No controller aggregates roles here, so the viewer is bound to the parts of `view`.
   const roles = (await renderChart()).filter(

@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { installCrds, createKubectl } from '#crds/testing/cluster.ts'
-import { startApiServer } from '#e2e/cluster/api-server.ts'
+import { shareApiServer } from '#crds/testing/shared-api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
@@ -20,8 +19,7 @@ describe('API contract against a real API server', () => {
   let namespaceCount = 0
 
   beforeAll(async () => {
-    server = await startApiServer()
-    await installCrds(createKubectl(server))
+    server = await shareApiServer()
     client = createKubeClient(loadKubeConfig(server.kubeconfig), { metrics: createHarness().metrics })
   })
   afterAll(async () => {

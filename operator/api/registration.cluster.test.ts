@@ -1,7 +1,8 @@
 // Checks that an APIService which the API server cannot reach does not stay. cli/cluster tests the other cases.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { createKubectl } from '#crds/testing/cluster.ts'
-import { type ApiServer, startApiServer } from '#e2e/cluster/api-server.ts'
+import { shareApiServer } from '#crds/testing/shared-api-server.ts'
+import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { API_SERVICE_NAME } from '#federation/wire/subresources.ts'
 import { createKubeClient } from '../kube/client.ts'
 import { loadKubeConfig } from '../kube/kube-config.ts'
@@ -13,7 +14,7 @@ import { addReadyOperatorPod } from './testing/pods.ts'
 let server: ApiServer
 
 beforeAll(async () => {
-  server = await startApiServer()
+  server = await shareApiServer()
 })
 afterAll(() => server.stop())
 

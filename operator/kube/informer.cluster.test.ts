@@ -1,6 +1,7 @@
 import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { startApiServer } from '#e2e/cluster/api-server.ts'
 import type { Change } from './cache.ts'
 import { createKubeClient } from './client.ts'
 import type { KubeClient } from './client.ts'
@@ -31,7 +32,7 @@ describe('informer through a fault-injecting proxy', () => {
   const informers: Informer<ConfigMap>[] = []
 
   beforeAll(async () => {
-    cluster = await startFaultyCluster(30_000)
+    cluster = await startFaultyCluster(30_000, startApiServer)
   })
   beforeEach(async () => {
     namespace = await cluster.namespace()

@@ -1,7 +1,7 @@
 // A real kube-apiserver behind a fault-injecting proxy, for this layer's cluster tests.
 
 import { KubeConfig } from '@kubernetes/client-node'
-import { startApiServer } from '#e2e/cluster/api-server.ts'
+import { shareApiServer } from '#crds/testing/shared-api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { createKubeClient } from '../client.ts'
 import type { KubeClient } from '../client.ts'
@@ -22,8 +22,11 @@ export interface FaultyCluster {
   stop(): Promise<void>
 }
 
-export async function startFaultyCluster(timeoutMs = 2_000): Promise<FaultyCluster> {
-  const server = await startApiServer()
+export async function startFaultyCluster(
+  timeoutMs = 2_000,
+  getServer = shareApiServer,
+): Promise<FaultyCluster> {
+  const server = await getServer()
   const kubeConfig = new KubeConfig()
   kubeConfig.loadFromFile(server.kubeconfig)
   const proxy = await startFaultProxy(kubeConfig)
