@@ -20,6 +20,9 @@ const BUNDLES = './build/test-runner/bundles.ts'
 /** Generous poll timeout: a loaded machine can stall for many seconds, which must not fail a test. */
 const LONG_POLL = { timeout: seconds(90) }
 
+// Kubernetes, Helm and esbuild are Go programs. They need a third less processor time if they collect garbage less often.
+process.env['GOGC'] ??= '400'
+
 const COMMON = {
   // Node.js loads the sources itself. Vite's runner slows every call across modules, and bypasses the compile cache.
   experimental: { viteModuleRunner: false, nodeLoader: false },
@@ -32,6 +35,11 @@ const COMMON = {
 }
 
 const SHARED_WORKERS = { isolate: false, setupFiles: ['./build/test-runner/leftovers.ts', ...SETUP] }
+
+const CLUSTER = { ...COMMON, globalSetup: BUNDLES, testTimeout: minutes(3), hookTimeout: minutes(5) }
+
+/** These files fail if a request of the product times out, so they run alone, after all others. */
+const EXCLUSIVE = ['bench/fleet/fleet.cluster.test.ts', 'e2e/faults/reconcilers/reconcilers.cluster.test.ts']
 
 export default defineConfig({
   test: {
@@ -78,15 +86,14 @@ export default defineConfig({
       },
       {
         test: {
-          ...COMMON,
+          ...CLUSTER,
           ...SHARED_WORKERS,
           name: 'cluster',
           include: suffixed('cluster'),
-          globalSetup: BUNDLES,
-          testTimeout: minutes(3),
-          hookTimeout: minutes(5),
+          exclude: [...EXCLUDED, ...EXCLUSIVE],
         },
       },
+      { test: { ...CLUSTER, name: 'exclusive', include: EXCLUSIVE, fileParallelism: false } },
       {
         test: {
           ...COMMON,
