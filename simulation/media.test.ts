@@ -6,7 +6,6 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { SampleSet } from '#datasets/sample-set.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
 import { getCandidates } from './candidates.ts'
 import { compileCampaign } from './compile.ts'
@@ -30,6 +29,8 @@ import {
   writeFiles,
   writeMediaFolder,
 } from './testing/media-folder.ts'
+import { THREAD_ENTRY } from './testing/entry.ts'
+import { startTestCompiler } from '#hub/testing/compiler.ts'
 
 const DIRICHLET = 'devices: 3\ndata: { split: { type: Dirichlet, alpha: 0.5 } }'
 const SQUARED_ERROR = {
@@ -61,8 +62,8 @@ async function load() {
 async function run() {
   const warnings: string[] = []
   const [result] = await simulate(await prepareSimulation(folder), {
-    pool: { entry: new URL('./engine/thread.ts', import.meta.url), threads: 1 },
-    startCompiler: (own) => startModelCompiler({ folder: own }),
+    pool: { entry: THREAD_ENTRY, threads: 1 },
+    startCompiler: (own) => startTestCompiler({ folder: own }),
     log: pino({ level: 'silent' }),
     onRound: () => undefined,
     onWarning: (warning) => warnings.push(warning),

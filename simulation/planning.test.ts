@@ -12,6 +12,7 @@ import { formatResultsTable } from './report/report.ts'
 import { simulate } from './simulate.ts'
 import { startCompiler } from './testing/compiler-cache.ts'
 import { writeTestFolder, type TestFolder } from './testing/folder.ts'
+import { THREAD_ENTRY } from './testing/entry.ts'
 
 const HOUR = 3600
 const DATASETS = [{ name: 'digits', hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }]
@@ -33,7 +34,7 @@ async function run(parts: Omit<TestFolder, 'data'>, link?: object): Promise<RunR
   )
   await writeFile(join(dir.path, 'remote.json'), JSON.stringify(remote))
   return await simulate(await prepareSimulation(dir.path), {
-    pool: { entry: new URL('./engine/thread.ts', import.meta.url), threads: 1 },
+    pool: { entry: THREAD_ENTRY, threads: 1 },
     ...{ startCompiler, log: pino({ level: 'silent' }), onRound: () => undefined },
     signal: new AbortController().signal,
   })

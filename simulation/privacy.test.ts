@@ -10,8 +10,8 @@ import { formatPrivacy } from './report/privacy.ts'
 import { simulate } from './simulate.ts'
 import { startCompiler } from './testing/compiler-cache.ts'
 import { type TestFolder, writeTestFolder } from './testing/folder.ts'
+import { THREAD_ENTRY } from './testing/entry.ts'
 
-const THREAD = new URL('./engine/thread.ts', import.meta.url)
 const CLAIM = { epsilon: 8, delta: 1e-5, maxRounds: 3 }
 const CLIPPING = { clipping: { type: 'Fixed', fixed: { maximumNorm: 0.05 } } }
 const NODES = { rounds: 2, aggregation: CLIPPING, privacy: { guarantee: { type: 'Nodes', ...CLAIM } } }
@@ -34,7 +34,7 @@ async function run(rounds: TestFolder['rounds'], fleet = '', threads = 1) {
   })
   const input = addComparisons(await prepareSimulation(folder))
   const runs = await simulate(input, {
-    pool: { entry: THREAD, threads },
+    pool: { entry: THREAD_ENTRY, threads },
     ...{ startCompiler, log: pino({ level: 'silent' }), onRound: () => undefined },
     signal: new AbortController().signal,
   })

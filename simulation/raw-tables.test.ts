@@ -3,11 +3,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { prepareSimulation } from './prepare.ts'
 import type { RunResult } from './engine/engine.ts'
 import { simulate } from './simulate.ts'
 import { writeTestFolder } from './testing/folder.ts'
+import { THREAD_ENTRY } from './testing/entry.ts'
+import { startTestCompiler } from '#hub/testing/compiler.ts'
 
 const NAMES = ['temperature', 'pressure', 'flow']
 
@@ -51,8 +52,8 @@ function toSpreadsheetExport(rows: string[][]): Buffer {
 
 async function runSimulation(): Promise<RunResult | undefined> {
   const [outcome] = await simulate(await prepareSimulation(folder), {
-    pool: { entry: new URL('./engine/thread.ts', import.meta.url), threads: 2 },
-    startCompiler: (own) => startModelCompiler({ folder: own }),
+    pool: { entry: THREAD_ENTRY, threads: 2 },
+    startCompiler: (own) => startTestCompiler({ folder: own }),
     log: pino({ level: 'silent' }),
     onRound: () => undefined,
     signal: new AbortController().signal,

@@ -9,8 +9,7 @@ import type { RunResult } from './engine/engine.ts'
 import { simulate } from './simulate.ts'
 import { startCompiler } from './testing/compiler-cache.ts'
 import { writeTestFolder } from './testing/folder.ts'
-
-const THREAD = new URL('./engine/thread.ts', import.meta.url)
+import { THREAD_ENTRY } from './testing/entry.ts'
 
 let folder: string
 beforeEach(async () => {
@@ -20,7 +19,7 @@ afterEach(() => rm(folder, { recursive: true }))
 
 async function runSimulation(threads: number): Promise<RunResult[]> {
   return simulate(await prepareSimulation(folder), {
-    pool: { entry: THREAD, threads },
+    pool: { entry: THREAD_ENTRY, threads },
     startCompiler,
     log: pino({ level: 'silent' }),
     onRound: () => undefined,

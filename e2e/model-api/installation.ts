@@ -14,7 +14,6 @@ import {
 } from '#charts/testing/helm.ts'
 import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { type ApiServer, startApiServer } from '#e2e/cluster/api-server.ts'
-import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import type { HubOptions } from '#hub/options.ts'
 import { operatorToken } from '#hub/testing/fakes.ts'
 import { startTestHub, type TestHub } from '#hub/testing/harness.ts'
@@ -24,6 +23,7 @@ import { parseOperatorEnvironment } from '#operator/settings.ts'
 import { type RunningOperator, startOperator } from '#operator/start.ts'
 import { Registry } from 'prom-client'
 import { createProgram } from '#cli/program.ts'
+import { startTestCompiler } from '#hub/testing/compiler.ts'
 
 const SOURCE_URI = 'configmap://digits-model/model.onnx'
 export const SOURCE_FILE = new URL('../../examples/digits/model.onnx', import.meta.url)
@@ -77,7 +77,7 @@ async function startHub(kubectl: Kubectl, port: number): Promise<TestHub> {
     tls: { certificate: atob(data['tls.crt']), key: atob(data['tls.key']) },
     // A hub closes its compiler, so each start needs a new one.
     get compiler() {
-      return startModelCompiler()
+      return startTestCompiler()
     },
   }
   const hub = await startTestHub(options)

@@ -18,6 +18,7 @@ import { createKubeClient } from '#operator/kube/client.ts'
 import { loadKubeConfig } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { ManualClock } from '#operator/kube/testing/manual-clock.ts'
+import { COMPILER_ENTRY } from '#hub/testing/compiler.ts'
 
 const CITY = '/v1/namespaces/city'
 const ACCOUNTS = ['reader', 'limited', 'stranger', 'revoked']
@@ -107,7 +108,7 @@ beforeAll(async () => {
   const refuse = (): never => expect.unreachable('the hub has nothing to download or export')
   hub = await startHub(environment, {
     ...{ clock, random: Math.random, registry: new Registry(), log: pino({ enabled: false }) },
-    ...{ compilerEntry: new URL('../../operator/main.ts', import.meta.url), fetch: refuse, send: refuse },
+    ...{ compilerEntry: COMPILER_ENTRY, fetch: refuse, send: refuse },
   })
   // An account of another namespace, without any role for it, fetches the CA.
   const ca = await kubectl([

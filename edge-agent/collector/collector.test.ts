@@ -9,6 +9,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { Collector } from './collector.ts'
 import { makeSensor } from './testing/sensors.ts'
+import { ENTRY } from '../testing/edge-process.ts'
 
 const NOON = Date.UTC(2026, 11, 22, 12)
 
@@ -27,7 +28,7 @@ async function collect(second: number, value: number): Promise<void> {
     sensors: [makeSensor({ stepSeconds: 60, properties: [{ name: 'cars', aggregate: 'Sum' }] })],
     node: 'edge-a',
     folder,
-    threadEntry: new URL('store/thread.ts', import.meta.url),
+    threadEntry: ENTRY,
     log: pino({ level: 'silent' }),
   })
   collector.resume(nowMs)
@@ -86,7 +87,7 @@ it.each([
         sensors: [
           makeSensor({ properties: [{ name: 'set', carryForwardSeconds: 60, ...fields }, { name: 'cars' }] }),
         ],
-        ...{ node: 'edge-a', folder, threadEntry: new URL('store/thread.ts', import.meta.url) },
+        ...{ node: 'edge-a', folder, threadEntry: ENTRY },
         log: pino({}, { write: (line) => lines.push(JSON.parse(line)) }),
         onRow: ({ values }) => rows.push(values),
       })

@@ -9,6 +9,7 @@ import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import { PredictionDrift } from './monitoring/prediction-drift.ts'
 import { withServer } from './lifecycle.ts'
+import { ENTRY } from '../testing/edge-process.ts'
 
 it('keeps the drift counts of an installed model that fails to load', async () => {
   const stateFolder = await mkdtemp(join(tmpdir(), 'tributary-serving-'))
@@ -29,7 +30,7 @@ it('keeps the drift counts of an installed model that fails to load', async () =
       host: '127.0.0.1',
       port: 0,
       keys: [],
-      threadEntry: new URL('runtime/worker.ts', import.meta.url),
+      threadEntry: ENTRY,
     },
     ...{ softwareVersion: 'test', log: pino({ level: 'silent' }), signal: new AbortController().signal },
   }

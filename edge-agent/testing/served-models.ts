@@ -7,13 +7,12 @@ import { AgentMetrics } from '../server/monitoring/metrics.ts'
 import { ModelThread } from '../server/runtime/model-thread.ts'
 import { createInferenceApi } from '../server/http/api.ts'
 import { publish } from './published-models.ts'
+import { ENTRY } from './edge-process.ts'
 
 export interface JsonResponse {
   readonly status: number
   readonly body: unknown
 }
-
-const ENTRY = new URL('../server/runtime/worker.ts', import.meta.url)
 
 export class ServedModels {
   readonly #catalog = new Catalog()

@@ -13,9 +13,9 @@ import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { ServedModels } from '#edge-agent/testing/served-models.ts'
 import type { CompilerOutput } from '#federation/coordinator/compiler.ts'
 import { TensorDescriptor } from '#federation/trainer/descriptor.ts'
-import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { decodeModel } from '#training/onnx/read.ts'
 import { prepare } from './scenes.ts'
+import { startTestCompiler } from '#hub/testing/compiler.ts'
 
 const CONFIG_MAP_LIMIT = 1024 * 1024
 const MODEL = join(import.meta.dirname, 'model.onnx')
@@ -24,7 +24,7 @@ const readSpec = (kind: string): unknown =>
   (parse(readText(import.meta.dirname, `manifests/${kind}.yaml`)) as { spec: unknown }).spec
 
 const dir = mkdtempSync(join(tmpdir(), 'detection-'))
-const compiler = startModelCompiler({ folder: dir })
+const compiler = startTestCompiler({ folder: dir })
 const served = new ServedModels()
 const { nodes, test } = await prepare({ nodes: ['a'], outDir: join(dir, 'data'), seed: 1 })
 afterAll(async () => {

@@ -18,11 +18,11 @@ import { readManifest, type TrainingManifest } from '#training/index.ts'
 import { QuarantinedError } from '#lib/process/crash-journal.ts'
 import { int } from '#training/graph/graph.ts'
 import { MLP, modelBytes, node, weight, x } from '#training/testdata/models.ts'
-import { startModelCompiler } from './compiler.ts'
+import { startTestCompiler } from '../testing/compiler.ts'
 
 const MIB = 1024 * 1024
 const dir = await mkdtemp(join(tmpdir(), 'compiler-'))
-const compiler = startModelCompiler({ folder: dir })
+const compiler = startTestCompiler({ folder: dir })
 afterAll(async () => {
   await compiler.close()
   await rm(dir, { recursive: true })
@@ -212,7 +212,7 @@ describe('model compiler', () => {
       node('Add', ['product', 'sum'], 'y'),
     ]
     const model = await writeTemp(modelBytes({ nodes, initializers: { sides, w: weight(3, 2) } }))
-    const lowMemory = startModelCompiler({ folder: dir, memoryBytes: () => 300 * MIB })
+    const lowMemory = startTestCompiler({ folder: dir, memoryBytes: () => 300 * MIB })
     await expect(lowMemory.compile(model, { configuration })).rejects.toMatchObject({
       reason: 'TrainingNotPossible',
       message:
@@ -235,7 +235,7 @@ describe('model compiler', () => {
 
   it('reclaims space and succeeds when the disk is full', async () => {
     const disk = await SmallDisk.mount()
-    const onSmallDisk = startModelCompiler({ folder: disk.path })
+    const onSmallDisk = startTestCompiler({ folder: disk.path })
     try {
       await disk.fillLeaving(0)
       registerReclaimer(async () => disk.removeBallast())
@@ -248,14 +248,14 @@ describe('model compiler', () => {
 
   it('retries a job whose worker was killed, since another process may have used up the memory', async () => {
     const entry = new URL('../testing/killed-once.ts', import.meta.url)
-    const onFullMachine = startModelCompiler({ folder: dir, entry })
+    const onFullMachine = startTestCompiler({ folder: dir, entry })
     expect(await onFullMachine.admit(join(dir, 'mark'))).toEqual({ parameterCount: 1 })
     await onFullMachine.close()
   })
 
   it('rejects a job that has crashed the hub twice', async () => {
     const journal = { run: async () => Promise.reject(new QuarantinedError(2)) }
-    const hub = startModelCompiler({ folder: dir, journal, memoryBytes: () => 300 * MIB })
+    const hub = startTestCompiler({ folder: dir, journal, memoryBytes: () => 300 * MIB })
     await expect(hub.admit(mlp)).rejects.toMatchObject({
       reason: 'ModelNotServable',
       message:
@@ -267,7 +267,7 @@ describe('model compiler', () => {
   })
 
   it('kills a job that times out', async () => {
-    const shortTimeout = startModelCompiler({ timeoutMs: 1 })
+    const shortTimeout = startTestCompiler({ timeoutMs: 1 })
     await expect(shortTimeout.admit(mlp)).rejects.toMatchObject({
       name: 'ModelRefused',
       message: expect.stringMatching(

@@ -14,10 +14,10 @@ import { descriptionIn } from '#training/data/data-description.ts'
 import { applyDataSettings } from '#training/data/data.ts'
 import { MLP, modelBytes, node, someNumbers, weight } from '#training/testdata/models.ts'
 import { recordedFile } from '#training/testing/recorded.ts'
-import { startModelCompiler } from './compiler.ts'
+import { startTestCompiler } from '../testing/compiler.ts'
 
 const dir = await mkdtemp(join(tmpdir(), 'container-trainer-'))
-const compiler = startModelCompiler({ folder: dir })
+const compiler = startTestCompiler({ folder: dir })
 afterAll(async () => {
   await compiler.close()
   await rm(dir, { recursive: true })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { applyDataSettings, withLearnedScales } from '#training/data/data.ts'
 import { MLP, modelBytes } from '#training/testdata/models.ts'
-import { startModelCompiler } from './compiler.ts'
+import { startTestCompiler } from '../testing/compiler.ts'
 
 it('warns of an Evaluation task whose version has not learned its scales', async () => {
   await using dir = await mkdtempDisposable(join(tmpdir(), 'unlearned-'))
@@ -12,7 +12,7 @@ it('warns of an Evaluation task whose version has not learned its scales', async
   const data = JSON.stringify({ columns })
   const first = applyDataSettings(modelBytes(MLP), data)
   const statistics = columns.map(() => ({ count: 50, mean: 4, deviation: 2, missing: 0 }))
-  const compiler = startModelCompiler({ folder: dir.path })
+  const compiler = startTestCompiler({ folder: dir.path })
   const listWarnings = async (model: Uint8Array): Promise<readonly string[] | undefined> => {
     const path = join(dir.path, 'model.onnx')
     await writeFile(path, model)

@@ -1,13 +1,13 @@
 // A compiler for tests that all use the same model.
 import { readFile } from 'node:fs/promises'
 import type { CompiledTraining, ModelCompiler } from '#federation/coordinator/compiler.ts'
-import { startModelCompiler } from '#hub/compiler/compiler.ts'
+import { startTestCompiler } from '#hub/testing/compiler.ts'
 
 /** Caches compiled graphs by training configuration across tests. */
 const compiled = new Map<string, Promise<CompiledTraining>>()
 
 export function startCompiler(own: string): ModelCompiler {
-  const compiler = startModelCompiler({ folder: own })
+  const compiler = startTestCompiler({ folder: own })
   return {
     ...compiler,
     compile: async (model, settings, signal) => {

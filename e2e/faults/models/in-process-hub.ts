@@ -12,10 +12,11 @@ import {
   ModelState_Phase,
   RoundState_Phase,
 } from '#federation/wire/generated/tributary.ts'
-import { type ModelCompilerOptions, startModelCompiler } from '#hub/compiler/compiler.ts'
+import { type ModelCompilerOptions } from '#hub/compiler/compiler.ts'
 import { call, patch, type TestParticipant } from '#hub/testing/clients.ts'
 import { operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { modelPlan, Scenario, until } from '#hub/testing/scenario.ts'
+import { startTestCompiler } from '#hub/testing/compiler.ts'
 
 export interface Verdict {
   readonly name: string
@@ -33,7 +34,7 @@ export async function tryModels(
   limits: ModelCompilerOptions,
 ): Promise<Verdict[]> {
   const fixture = await Scenario.start({
-    compiler: startModelCompiler(limits),
+    compiler: startTestCompiler(limits),
     modelSource: {
       load: ({ storageUri }) => createReadStream(join(folder, storageUri.replace('configmap://model/', ''))),
     },

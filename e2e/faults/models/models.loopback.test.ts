@@ -2,15 +2,15 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { MODEL_FILES, textModel } from './files.ts'
 import { tryModels } from './in-process-hub.ts'
+import { startTestCompiler } from '#hub/testing/compiler.ts'
 
 const MIB = 1024 * 1024
 
 it('compiles and publishes a 50 MB model within a 300 MiB memory limit', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'models-'))
-  const compiler = startModelCompiler({ folder, memoryBytes: () => 300 * MIB })
+  const compiler = startTestCompiler({ folder, memoryBytes: () => 300 * MIB })
   try {
     const model = join(folder, 'model.onnx')
     await writeFile(model, textModel(50))

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Row } from '../row.ts'
 import { readState } from './state.ts'
 import { Store, RowBuffer } from './store.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
 const row = (timeMs: number): Row => ({ sensor: 'a', device: 'd', timeMs, values: [timeMs] })
 
@@ -21,7 +22,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true })
 })
 
-function createStore(dir: string, entry = new URL('thread.ts', import.meta.url)): Store {
+function createStore(dir: string, entry = ENTRY): Store {
   const settings = { columns: ['speed'], isStepped: false, retentionMs: 1000, maximumBytes: 2 ** 20 }
   const databases = ['a', 'b'].map((name) => ({ ...settings, file: join(dir, `${name}.sqlite`) }))
   store = new Store(entry, databases)

@@ -12,6 +12,7 @@ import { AgentMetrics } from '../monitoring/metrics.ts'
 import { InferenceError, ModelThread } from '../runtime/model-thread.ts'
 import { createInferenceApi } from './api.ts'
 import { ModelRejectedError } from '../store/rejections.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
 const LIMIT = 100_000
 
@@ -26,7 +27,7 @@ async function serve(
   { version, model: given }: { version: number; model?: Uint8Array },
 ): Promise<void> {
   const { manifest, model } = publish({ namespace, name, version, ...(given && { model: given }) })
-  const thread = await ModelThread.load(new URL('../runtime/worker.ts', import.meta.url), model)
+  const thread = await ModelThread.load(ENTRY, model)
   catalog.activate({ manifest, manifestDigest: '', thread })
 }
 

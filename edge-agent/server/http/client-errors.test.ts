@@ -16,6 +16,7 @@ import { AgentMetrics } from '../monitoring/metrics.ts'
 import { DEFAULT_LIMITS, ModelThread } from '../runtime/model-thread.ts'
 import { createInferenceApi } from './api.ts'
 import { RequestBudget } from './request-budget.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
 const catalog = new Catalog()
 const heap = () => ({ limitBytes: Infinity, usedBytes: 0 })
@@ -38,7 +39,7 @@ beforeAll(async () => {
   }
   for (const [name, model] of Object.entries(models)) {
     const { manifest } = publish({ name, model })
-    const thread = await ModelThread.load(new URL('../runtime/worker.ts', import.meta.url), model, {
+    const thread = await ModelThread.load(ENTRY, model, {
       ...DEFAULT_LIMITS,
       profileFolder,
     })

@@ -18,6 +18,7 @@ import { selfSignedCertificate, type TestCertificate } from '#federation/wire/te
 import { BearerTokens } from './bearer-tokens.ts'
 import { openPort } from './listener.ts'
 import { withServer } from '../lifecycle.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
 const log = pino({ level: 'silent' })
 const host = '127.0.0.1'
@@ -80,7 +81,7 @@ it('requires tokens on the model routes and reloads the Secrets without a restar
       keys: [],
     },
     ...{
-      threadEntry: new URL('../runtime/worker.ts', import.meta.url),
+      threadEntry: ENTRY,
       softwareVersion: '',
       signal: new AbortController().signal,
     },

@@ -29,8 +29,8 @@ import { ModelThread } from '../runtime/model-thread.ts'
 import { applyDelta } from '../runtime/delta-process.ts'
 import { restoreModels, reloadDeadModels } from './restore.ts'
 import { ShadowTrials } from './shadow-trials.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
-const ENTRY = new URL('../runtime/worker.ts', import.meta.url)
 const TRAFFIC = { namespace: 'city', name: 'traffic' }
 const never = new AbortController().signal
 

@@ -18,6 +18,7 @@ import { applyOverride } from '../store/local-override.ts'
 import type { DesiredState } from '../sync-protocol.ts'
 import { syncOnce } from '../sync-server.ts'
 import type { ServerContext } from './shadow-models.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
 const never = new AbortController().signal
 const RULES = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0, confirm: false }
@@ -42,7 +43,7 @@ afterEach(async () => {
 async function withAgent(work: (agent: ServerContext) => Promise<void> | void, keys = [KEYS.publicKey]) {
   const options = {
     ...{ stateFolder, keys, host: '127.0.0.1', port: 0, softwareVersion: 'test', signal: never },
-    ...{ threadEntry: new URL('../runtime/worker.ts', import.meta.url), log: pino({ level: 'silent' }) },
+    ...{ threadEntry: ENTRY, log: pino({ level: 'silent' }) },
     onListening: (port: number) => (address = `http://127.0.0.1:${port}`),
   }
   await withServer(options, async (agent) => await work(agent))

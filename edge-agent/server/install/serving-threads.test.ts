@@ -15,6 +15,7 @@ import type { InstallerContext } from './install-version.ts'
 import { installModels } from './install.ts'
 import { restoreModels } from './restore.ts'
 import { ShadowTrials } from './shadow-trials.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
 const { wanted, envelope, model } = publish()
 const never = new AbortController().signal
@@ -40,8 +41,7 @@ function start(): InstallerContext {
   const skip = async () => await Promise.resolve()
   const load = async (bytes: Uint8Array, threads?: number) => {
     if (!canLoad) throw new Error('out of memory')
-    const entry = new URL('../runtime/worker.ts', import.meta.url)
-    const thread = await ModelThread.load(entry, bytes, { ...DEFAULT_LIMITS, threads })
+    const thread = await ModelThread.load(ENTRY, bytes, { ...DEFAULT_LIMITS, threads })
     loaded.push(thread)
     return thread
   }

@@ -23,6 +23,7 @@ import { restoreModels } from './restore.ts'
 import { ShadowRunner } from '../monitoring/shadow-runner.ts'
 import { ShadowTrials } from './shadow-trials.ts'
 import { type ServerContext, installAndCompare } from './shadow-models.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
 const MODEL = { namespace: 'city', name: 'traffic' }
 const versions = [1, 2, 3].map((version) =>
@@ -72,7 +73,7 @@ function start(memoryLeft = 1e9): ServerContext & InstallerContext {
       smokeTest: async () => await Promise.resolve(),
       rebuild: async () => Promise.resolve(),
       load: async (bytes) => {
-        const thread = await ModelThread.load(new URL('../runtime/worker.ts', import.meta.url), bytes)
+        const thread = await ModelThread.load(ENTRY, bytes)
         threads.push(thread)
         return thread
       },

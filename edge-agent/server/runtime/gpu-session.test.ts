@@ -5,9 +5,9 @@ import { filled, modelBytes, node, x } from '#training/testdata/models.ts'
 import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
 
 import { DEFAULT_LIMITS, ModelThread } from './model-thread.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
-const load = async (model: Uint8Array) =>
-  ModelThread.load(new URL('./worker.ts', import.meta.url), model, DEFAULT_LIMITS, true)
+const load = async (model: Uint8Array) => ModelThread.load(ENTRY, model, DEFAULT_LIMITS, true)
 
 async function infer(thread: ModelThread, row: readonly number[]): Promise<unknown> {
   const [output] = await thread.run(

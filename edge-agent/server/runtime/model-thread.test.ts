@@ -5,9 +5,10 @@ import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { scalingModel, slowModel } from '../../testing/published-models.ts'
 import { DEFAULT_LIMITS, type InferenceError, ModelThread } from './model-thread.ts'
+import { ENTRY } from '../../testing/edge-process.ts'
 
 it('completes a request that was still uploading when the thread was retired', async () => {
-  const thread = await ModelThread.load(new URL('./worker.ts', import.meta.url), scalingModel(2))
+  const thread = await ModelThread.load(ENTRY, scalingModel(2))
   const arrival = Promise.withResolvers<undefined>()
   const inference = thread.inUse(async () => {
     await arrival.promise
@@ -30,7 +31,7 @@ const getOutcome = async (running: Promise<unknown>) =>
 
 it('never runs queued requests that timed out or were aborted', async () => {
   const limits = { ...DEFAULT_LIMITS, inferenceMs: 1 }
-  const thread = await ModelThread.load(new URL('./worker.ts', import.meta.url), slowModel(1500), limits)
+  const thread = await ModelThread.load(ENTRY, slowModel(1500), limits)
   const finished = Promise.withResolvers<undefined>()
   let computed = 0
   thread.observe(() => {
@@ -73,7 +74,7 @@ it('detects a hard-coded batch size, and rejects a model that fails with every b
   const load = async (...shape: number[]) => {
     const initializers = { s: int64Tensor(shape) }
     const model = modelBytes({ nodes: [node('Reshape', ['x', 's'], 'y')], initializers, inputs: [x('n', 2)] })
-    return await ModelThread.load(new URL('./worker.ts', import.meta.url), model)
+    return await ModelThread.load(ENTRY, model)
   }
   const thread = await load(32, 2)
   const data = Float32Array.from({ length: 64 }, (_, index) => index)
