@@ -21,6 +21,7 @@ const BUNDLES = './build/test-runner/bundles.ts'
 const LONG_POLL = { timeout: seconds(90) }
 
 // Kubernetes, Helm and esbuild are Go programs. They need a third less processor time if they collect garbage less often.
+// eslint-disable-next-line tributary/no-restricted-syntax -- the global setup and all workers inherit it
 process.env['GOGC'] ??= '400'
 
 const COMMON = {
