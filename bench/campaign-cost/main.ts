@@ -93,7 +93,7 @@ async function measureSimulation(): Promise<{ start: Figures; round: Figures }> 
 }
 
 async function measurePeer(): Promise<z.infer<typeof PeerResult>> {
-  const script = new URL('peer.py', import.meta.url).pathname
+  const script = new URL('pytorch_loop.py', import.meta.url).pathname
   const args = [script, at(`simulate-${SIMULATION.rounds}`), JSON.stringify(SIMULATION)]
   const results = []
   for (let repeat = 0; repeat < repeats; repeat++)

@@ -8,7 +8,7 @@ import { readFileAt } from '#e2e/compatibility/release.ts'
 import { readDigits, toCsv } from '../digits.ts'
 import { denseModel } from '../models.ts'
 
-/** Each node trains on 36 of its 40 digits, which takes four steps. peer.py reads these settings too. */
+/** Each node trains on 36 of its 40 digits, which takes four steps. pytorch_loop.py reads these settings too. */
 export const SIMULATION = {
   nodes: 100,
   rounds: 11,
