@@ -35,9 +35,12 @@ const COMMON = {
   maxWorkers: availableParallelism() + 1,
 }
 
+/** For suites that run beside the e2e cluster. At nice 5 a process still gets a third of the normal share. */
+const LOW_PRIORITY = createPool(5)
+
 const SHARED_WORKERS = { isolate: false, setupFiles: ['./build/test-runner/leftovers.ts', ...SETUP] }
 
-const CLUSTER = { ...COMMON, globalSetup: BUNDLES, testTimeout: minutes(3), hookTimeout: minutes(5) }
+const CLUSTER = { ...COMMON, globalSetup: BUNDLES, testTimeout: minutes(6), hookTimeout: minutes(6) }
 
 /** These files fail if a request of the product times out, so they run alone, after all others. */
 const EXCLUSIVE = ['bench/fleet/fleet.cluster.test.ts', 'e2e/faults/reconcilers/reconcilers.cluster.test.ts']
@@ -56,8 +59,7 @@ export default defineConfig({
           env: { ...COMPILE_CACHE_ENV, ...SOFTWARE_GPU },
           // Test files share a worker process, because reloading modules for each file dominated the run time.
           isolate: false,
-          // At nice 5 a process still gets a third of the normal share, so tests stall while the e2e cluster trains.
-          pool: createPool(5),
+          pool: LOW_PRIORITY,
           testTimeout: minutes(6),
           hookTimeout: minutes(6),
           expect: { poll: LONG_POLL },
@@ -90,6 +92,7 @@ export default defineConfig({
           ...CLUSTER,
           ...SHARED_WORKERS,
           name: 'cluster',
+          pool: LOW_PRIORITY,
           include: suffixed('cluster'),
           exclude: [...EXCLUDED, ...EXCLUSIVE],
         },

@@ -12,13 +12,13 @@ const GPU_DRIVER = 'e2e/gpu/main.ts'
 const BROWSER = 'e2e/browser/main.ts'
 
 /**
- * The e2e tests take longest and often wait. The unit tests fill those gaps, because a busy cluster cannot make them
- * fail. The loopback tests have real deadlines, so they come last, when the cluster is usually gone.
+ * The e2e tests take longest and often wait. The unit and cluster tests fill those gaps at a lower priority.
+ * The loopback tests have real deadlines, so they come last, when the cluster is usually gone.
  */
 export const SUITES: readonly Suite[] = [
   { name: 'e2e', setUp: ['e2e/cluster/main.ts tools', BROWSER] },
-  { name: 'cluster', setUp: ['e2e/cluster/main.ts tools --for apiserver', 'e2e/prometheus/main.ts'] },
   { name: 'unit', setUp: [PYTHON, BROKER, GPU_DRIVER] },
+  { name: 'cluster', setUp: ['e2e/cluster/main.ts tools --for apiserver', 'e2e/prometheus/main.ts'] },
   { name: 'loopback', setUp: [PYTHON, BROKER, GPU_DRIVER, BROWSER] },
 ]
 

@@ -25,7 +25,7 @@ import { type RoundObject, waitForCompletion, waitForRollout, waitForRound } fro
 import { apply, waitForProfile } from './device-scenario.ts'
 import { NAMESPACE, cloudNode, edgeNodes, hubVolume, listObjects, namespaceManifest } from './install.ts'
 
-const TIMEOUT_MS = 120_000
+const TIMEOUT_MS = 300_000
 const NODES = 2
 const OBJECTS = 'deviceprofiles,edgemodels,federatedrounds,events,pods,daemonsets,configmaps'
 

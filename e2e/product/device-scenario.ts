@@ -51,7 +51,7 @@ export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<Dev
     const round = await readManifest('traffic', 'federated-round')
     // Class weights trade accuracy for recall, and the test compares the accuracy with that of unweighted training.
     await apply(cluster, ref, withSpec(round, { training: { classWeights: undefined } }))
-    const completed = await waitForCompletion(cluster, ref, 5 * MINUTE_MS)
+    const completed = await waitForCompletion(cluster, ref, 10 * MINUTE_MS)
     await waitForRollout(cluster, ref, 2 * MINUTE_MS, 'v2')
     await apply(cluster, ref, withSignals(profile, broker.address))
     return {
@@ -145,7 +145,7 @@ export async function waitForProfile(
   reason: string,
   devices = 0,
 ): Promise<DeviceProfileStatus | undefined> {
-  return await waitFor({ what: `DeviceProfile: ${reason}`, timeoutMs: 2 * MINUTE_MS }, async () => {
+  return await waitFor({ what: `DeviceProfile: ${reason}`, timeoutMs: 5 * MINUTE_MS }, async () => {
     const found = await getObject<{ status?: DeviceProfileStatus }>(cluster, 'deviceprofiles', ref)
     const condition = found?.status?.conditions?.find(({ type }) => type === 'Collecting')
     if (condition?.reason === reason && found?.status?.devices === devices) return found.status
