@@ -74,9 +74,10 @@ describe('revisionHistoryLimit', () => {
     await fleet.finishCampaign()
     await importVersions(3, 4)
     await fleet.waitUntilServing(4)
-    await update({ revisionHistoryLimit: 0, ...rollout({ version: 1 }) })
-    await fleet.waitUntilServing(1)
-    await expectStored(4, 1)
+    // Versions above a pin wait for their rollout, so they are kept once the pin is in effect. Only the latest is here.
+    await update({ revisionHistoryLimit: 0, ...rollout({ version: 3 }) })
+    await fleet.waitUntilServing(3)
+    await expectStored(4, 3)
   })
 })
 
