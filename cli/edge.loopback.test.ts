@@ -11,12 +11,11 @@ import { LOCAL, ScriptedCampaign, rowsAsCsv } from '#edge-agent/testing/scripted
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { SIGNING } from '#edge-agent/testing/published-models.ts'
 import { ScriptedDistribution, probeServedVersion } from '#edge-agent/testing/scripted-distribution.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
+import { CLI_ENTRY } from './testing/entry.ts'
 
 const PARENT = new URL('../lib/process/testing/parent.ts', import.meta.url)
-const TOOL = resolveEntry(new URL('./main.ts', import.meta.url))
-const program = [fileURLToPath(PARENT), fileURLToPath(TOOL), 'edge']
+const program = [fileURLToPath(PARENT), fileURLToPath(CLI_ENTRY), 'edge']
 
 let folder: string
 let parent: EdgeProcess

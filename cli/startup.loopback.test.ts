@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { CHILD_ARGUMENT } from '#lib/process/role.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { writeCampaign } from './testing/campaign-folder.ts'
+import { CLI_ENTRY } from './testing/entry.ts'
 
-const CLI = resolveEntry(new URL('main.ts', import.meta.url))
+const CLI = CLI_ENTRY
 
 let dir: string
 beforeEach(() => {

@@ -2,15 +2,12 @@ import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { AllowedTrainer, explainNotAllowed } from '#operator/federated-round/allowed-trainers.ts'
 import { writeTrainerCampaign } from '../testing/trainer-folder.ts'
-
-const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
 let folder: string
 beforeEach(() => {
@@ -19,7 +16,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }))
 
 async function check(): Promise<{ warnings: string[]; chartValues: string }> {
-  const { stdout } = await promisify(execFile)(process.execPath, [TOOL, 'check', '--json', folder])
+  const { stdout } = await promisify(execFile)(process.execPath, [CLI_PROGRAM, 'check', '--json', folder])
   return JSON.parse(stdout) as { warnings: string[]; chartValues: string }
 }
 

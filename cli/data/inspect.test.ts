@@ -3,13 +3,12 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { API_VERSION } from '#crds/common/names.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
 import type { Inspection } from './inspect-device.ts'
 import { type InspectFlags, inspectFolder } from './inspect-folder.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
 let folder: string
 beforeEach(() => {
@@ -146,7 +145,7 @@ describe('data inspect without a model file or FederatedRound', () => {
 describe('data inspect on a complete campaign folder', () => {
   it('runs from the command line and reports the same holdout split as training', () => {
     writeCampaign(folder)
-    const tool = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
+    const tool = CLI_PROGRAM
     const output = execFileSync(process.execPath, [tool, 'data', 'inspect', folder, '--json', '--samples=0'])
     const device = { samples: 41, heldOut: 8, classes: null, error: null, examples: [] }
     expect(JSON.parse(output.toString())).toMatchObject({ devices: [device, device], notes: [] })

@@ -3,22 +3,19 @@ import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { ensureClientsPython } from '#e2e/clients/python.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
 import { writeExample } from './new.ts'
-
-const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
 it('trains the Flower example to a useful accuracy', async () => {
   const python = await ensureClientsPython()
   const folder = mkdtempSync(join(tmpdir(), 'tributary-flower-'))
   await writeExample({ example: 'flower', folder, devices: ['a', 'b'], seed: 1 })
   const env = { PATH: `${dirname(python)}:/usr/bin:/bin`, PYTHONPATH: join(folder, 'tributary-fl/src') }
-  const run = new ProcessGroup([TOOL, 'run', '.', '--allow-trainer', '--out', 'out'], folder, env)
+  const run = new ProcessGroup([CLI_PROGRAM, 'run', '.', '--allow-trainer', '--out', 'out'], folder, env)
   onTestFinished(() => {
     run.killAll()
     rmSync(folder, { recursive: true })

@@ -2,17 +2,15 @@ import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { minimalProfile } from '#crds/testing/manifests.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { EVALUATION, linearModel, REGRESSION, STATISTICS, train, writeJob } from '../testing/job-folder.ts'
 import { writeTrainerCampaign } from '../testing/trainer-folder.ts'
 import { planCampaigns } from './campaigns.ts'
 import { formatPlans } from './format.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
 /** 200 × 100 weights and 100 biases. */
 const PARAMETER_BYTES = 80_400
 const training = (others: object = {}) => train('MeanSquaredError', 0.1, others)
@@ -92,7 +90,7 @@ it('rejects the link of a sensor with advice', async () => {
 
 it('prints the other campaigns as JSON and exits with 2 if one cannot be estimated', async () => {
   write({ good: training(), bad: training({ frozenParameters: ['nothing'] }) }, { technology: 'NBIoT' })
-  const run = promisify(execFile)(process.execPath, [TOOL, 'plan', '--json', folder])
+  const run = promisify(execFile)(process.execPath, [CLI_PROGRAM, 'plan', '--json', folder])
   const { code, stdout } = (await run.catch((error: unknown) => error)) as { code?: number; stdout: string }
   expect(code).toBe(2)
   expect(JSON.parse(stdout)).toMatchObject({

@@ -2,16 +2,14 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
 const NO_DRIVER = { VK_ICD_FILENAMES: '/none.json' }
 
 function start(device: string, environment = {}, spec = {}): { run: ProcessGroup; folder: string } {
@@ -28,7 +26,7 @@ function start(device: string, environment = {}, spec = {}): { run: ProcessGroup
     personalization: { type: 'Ditto', ditto: { lambda: 1 } },
     ...spec,
   })
-  const run = new ProcessGroup([TOOL, 'run', 'campaign', '--out=kept'], folder, {
+  const run = new ProcessGroup([CLI_PROGRAM, 'run', 'campaign', '--out=kept'], folder, {
     TMPDIR: folder,
     ...environment,
   })

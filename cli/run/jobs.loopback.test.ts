@@ -2,15 +2,13 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { x } from '#training/testdata/models.ts'
 import { ANOMALIES, EVALUATION, RARE_CLASS, REGRESSION, STATISTICS } from '../testing/job-folder.ts'
 import { generateRows, noise, toCsv, toJsonLines, train, writeJob, type Job } from '../testing/job-folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
 const serving = { nodeSelector: {} }
 
 let folder: string
@@ -26,7 +24,7 @@ afterEach(() => {
 const read = (path: string): string => readFileSync(join(folder, path), 'utf8')
 
 async function runToCompletion(...flags: string[]): Promise<string> {
-  run = new ProcessGroup([TOOL, 'run', join(folder, 'job'), ...flags], folder, { TMPDIR: folder })
+  run = new ProcessGroup([CLI_PROGRAM, 'run', join(folder, 'job'), ...flags], folder, { TMPDIR: folder })
   expect(await run.ended, run.errors + run.output).toBe(0)
   return run.output
 }

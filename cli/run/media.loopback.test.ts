@@ -1,14 +1,11 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished } from 'vitest'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { MASKS, TRAINING, writeFiles, writeMediaFolder } from '#simulation/testing/media-folder.ts'
 import { filled } from '#training/testdata/models.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
-
-const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
 it('trains a model above 1 MiB on images with masks, and sends the test files to the agent', async () => {
   const root = mkdtempSync(join(tmpdir(), 'tributary-test-'))
@@ -22,7 +19,7 @@ it('trains a model above 1 MiB on images with masks, and sends the test files to
   writeMediaFolder(folder, { ...MASKS, model, modelSpec }, { round })
   rmSync(join(folder, 'data/b'), { recursive: true })
   writeFiles(folder, { 'data/a/images/alone.png': 'x', 'test/images/0.png': 'x' })
-  const run = new ProcessGroup([TOOL, 'run', folder], root, { TMPDIR: root })
+  const run = new ProcessGroup([CLI_PROGRAM, 'run', folder], root, { TMPDIR: root })
   onTestFinished(() => {
     run.killAll()
     rmSync(root, { recursive: true })

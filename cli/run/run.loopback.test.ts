@@ -2,16 +2,14 @@
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { int } from '#training/graph/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 import { predict } from './inference.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
 /** 127.0.0.1 in the notation of /proc/net/tcp. */
 const LOOPBACK = '0100007F'
 
@@ -26,7 +24,9 @@ afterEach(() => {
 })
 
 const start = (...flags: string[]): ProcessGroup =>
-  (run = new ProcessGroup([TOOL, 'run', join(folder, 'campaign'), ...flags], folder, { TMPDIR: folder }))
+  (run = new ProcessGroup([CLI_PROGRAM, 'run', join(folder, 'campaign'), ...flags], folder, {
+    TMPDIR: folder,
+  }))
 
 describe('tributary run', () => {
   it('trains a campaign, queries every agent and saves the results to --out', async () => {

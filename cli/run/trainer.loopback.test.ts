@@ -2,14 +2,12 @@
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { decodeSafetensors } from '#lib/safetensors/file.ts'
 import { isRunning, ProcessGroup } from '../testing/process-group.ts'
 import { writeTrainerCampaign, type TrainerOverrides } from '../testing/trainer-folder.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
 const PATIENCE = { timeout: 120_000 }
 
 let folder: string
@@ -27,7 +25,10 @@ function start(
   { flags = ['--allow-trainer'], TMPDIR = folder } = {},
 ): ProcessGroup {
   writeTrainerCampaign(join(folder, 'job'), overrides)
-  run = new ProcessGroup([TOOL, 'run', 'job', '--out=out', ...flags], folder, { TMPDIR, OWN: 'inherited' })
+  run = new ProcessGroup([CLI_PROGRAM, 'run', 'job', '--out=out', ...flags], folder, {
+    TMPDIR,
+    OWN: 'inherited',
+  })
   return run
 }
 

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { describe, expect, it } from 'vitest'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import { prepareSimulation } from '#simulation/prepare.ts'
@@ -16,8 +15,8 @@ import { node, weight, x } from '#training/testdata/models.ts'
 import { ANOMALIES, EVALUATION, RARE_CLASS, REGRESSION, STATISTICS } from '../testing/job-folder.ts'
 import { generateRows, linearModel, noise, toCsv, train, writeJob, type Job } from '../testing/job-folder.ts'
 import { formatSummary } from './summary.ts'
+import { CLI_ENTRY } from '../testing/entry.ts'
 
-const ENTRY = resolveEntry(new URL('../main.ts', import.meta.url))
 const REGRESSION_TEST = { 'test.csv': toCsv(generateRows(REGRESSION.row, 2000, 30)) }
 
 async function simulateJob(job: Job): Promise<{ runs: RunResult[]; output: string; warnings: string[] }> {
@@ -25,8 +24,8 @@ async function simulateJob(job: Job): Promise<{ runs: RunResult[]; output: strin
   writeJob(dir.path, job)
   const warnings: string[] = []
   const runs = await simulate(await prepareSimulation(dir.path), {
-    pool: { entry: ENTRY, shardEntry: ENTRY, threads: 1 },
-    startCompiler: (folder) => startModelCompiler({ entry: ENTRY, folder }),
+    pool: { entry: CLI_ENTRY, shardEntry: CLI_ENTRY, threads: 1 },
+    startCompiler: (folder) => startModelCompiler({ entry: CLI_ENTRY, folder }),
     log: pino({ level: 'silent' }),
     onRound: () => undefined,
     onWarning: (warning) => warnings.push(warning),

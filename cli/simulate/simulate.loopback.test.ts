@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { ResultRecord } from '#federation/coordinator/store/records.ts'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
@@ -15,8 +14,8 @@ import { simulate } from '#simulation/simulate.ts'
 import { writeTestFolder } from '#simulation/testing/folder.ts'
 import { startLocalCampaign } from '../run/local-campaign.ts'
 import { waitForOutcome } from '../run/outcome.ts'
+import { CLI_ENTRY } from '../testing/entry.ts'
 
-const ENTRY = resolveEntry(new URL('../main.ts', import.meta.url))
 const ROUNDS = 3
 
 let folder: string
@@ -33,9 +32,9 @@ async function trainWithProcesses(signal: AbortSignal): Promise<Record<string, s
   const clock = createClock({ now: () => Date.now(), monotonic: () => performance.now() })
   const { PATH = '', NODE_COMPILE_CACHE = '' } = process.env
   const campaign = await startLocalCampaign(await readCampaignFolder(folder), root, {
-    ...{ clock, random: Math.random, log: pino({ level: 'silent' }), entry: ENTRY },
+    ...{ clock, random: Math.random, log: pino({ level: 'silent' }), entry: CLI_ENTRY },
     fetch: () => Promise.reject(new Error('unexpected fetch')),
-    program: [process.execPath, fileURLToPath(ENTRY), 'edge'],
+    program: [process.execPath, fileURLToPath(CLI_ENTRY), 'edge'],
     environment: { PATH, NODE_COMPILE_CACHE },
     userEnvironment: {},
   })
@@ -58,8 +57,8 @@ async function trainWithProcesses(signal: AbortSignal): Promise<Record<string, s
 
 async function trainInSimulation(signal: AbortSignal): Promise<Record<string, string>> {
   const runs = await simulate(await prepareSimulation(folder), {
-    pool: { entry: ENTRY, shardEntry: ENTRY, threads: 2 },
-    startCompiler: (own) => startModelCompiler({ entry: ENTRY, folder: own }),
+    pool: { entry: CLI_ENTRY, shardEntry: CLI_ENTRY, threads: 2 },
+    startCompiler: (own) => startModelCompiler({ entry: CLI_ENTRY, folder: own }),
     log: pino({ level: 'silent' }),
     onRound: () => undefined,
     signal,

@@ -2,13 +2,11 @@
 import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { writeTestFolder } from '#simulation/testing/folder.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
+import { CLI_PROGRAM } from '../testing/entry.ts'
 
-const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
 const FLEET = 'devices: 6'
 
 let folder: string
@@ -22,7 +20,7 @@ afterEach(() => {
 })
 
 const start = (...flags: string[]): ProcessGroup =>
-  (tool = new ProcessGroup([TOOL, 'simulate', folder, ...flags], folder))
+  (tool = new ProcessGroup([CLI_PROGRAM, 'simulate', folder, ...flags], folder))
 
 describe('tributary simulate', () => {
   it('compares campaigns and writes the --csv, --plot and --out files', async () => {

@@ -13,11 +13,11 @@ import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { createClock } from '#lib/clock.ts'
-import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
 import { type CampaignFolder, readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'
+import { CLI_ENTRY } from '#cli/testing/entry.ts'
 
-const ENTRY = resolveEntry(new URL('../../cli/main.ts', import.meta.url))
 const MODEL = 'lights'
 const TIMEOUT_MS = 15 * 60_000
 const PREDICTION_TIMEOUT_MS = 60_000
@@ -47,7 +47,7 @@ export async function runMixedFleet(options: FleetOptions): Promise<FleetOutcome
   const { PATH = '' } = process.env
   const campaign = await startLocalCampaign(await writeFolder(options), dir, {
     clock: createClock({ now: () => Date.now(), monotonic: () => performance.now() }),
-    ...{ random: Math.random, log: pino({ level: 'fatal' }), entry: ENTRY },
+    ...{ random: Math.random, log: pino({ level: 'fatal' }), entry: CLI_ENTRY },
     fetch: () => Promise.reject(new Error('fetch is disabled in this test')),
     program: [await writeDispatcher(options)],
     environment: { PATH, ...COMPILE_CACHE_ENV },
@@ -93,7 +93,7 @@ async function writeDispatcher({ dir, arm64 }: FleetOptions): Promise<string> {
   const lines = [
     '#!/bin/sh',
     `case "$*" in *'${dir}/devices/arm64/'*) ${start(arm64)} ;; esac`,
-    start([process.execPath, fileURLToPath(ENTRY), 'edge']),
+    start([process.execPath, fileURLToPath(CLI_ENTRY), 'edge']),
   ]
   const script = path.join(dir, 'edge')
   await writeFile(script, `${lines.join('\n')}\n`, { mode: 0o755 })

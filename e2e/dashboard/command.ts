@@ -1,9 +1,8 @@
 // Runs a command that serves the dashboard, as a user would.
-import { fileURLToPath } from 'node:url'
 import { ProcessGroup } from '#cli/testing/process-group.ts'
 import { DashboardClient, findUrl } from '#dashboard/server/testing/client.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
 export interface DashboardCommand extends Disposable {
   readonly process: ProcessGroup
@@ -15,7 +14,7 @@ export function startTributary(
   args: readonly string[],
   environment: Record<string, string> = {},
 ): ProcessGroup {
-  const program = fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))
+  const program = CLI_PROGRAM
   return new ProcessGroup([program, ...args], '/', environment)
 }
 

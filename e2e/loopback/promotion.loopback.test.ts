@@ -11,15 +11,15 @@ import { writeCampaign } from '#cli/testing/campaign-folder.ts'
 import { EdgeModelSpec, type EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { Rollout } from '#crds/edge-model/rollout.ts'
 import { createClock } from '#lib/clock.ts'
-import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { configMaps } from '#operator/kube/resources.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'
 import { readModel } from '#training/index.ts'
 import { writeModel } from '#training/onnx/write.ts'
 import { node, weight } from '#training/testdata/models.ts'
+import { CLI_ENTRY } from '#cli/testing/entry.ts'
 
-const ENTRY = resolveEntry(new URL('../../cli/main.ts', import.meta.url))
 const STAGING = { namespace: 'default', name: 'forecast' }
 const PRODUCTION = { namespace: 'production', name: 'live' }
 const SAMPLES = Array.from({ length: 16 }, (_, row) => [row / 16, 0.5, -0.25, 1])
@@ -58,9 +58,9 @@ beforeEach(async () => {
   const { PATH = '' } = process.env
   campaign = await startLocalCampaign(both, join(root, 'state'), {
     clock: createClock({ now: () => Date.now(), monotonic: () => performance.now() }),
-    ...{ random: Math.random, log: pino({ level: 'silent' }), entry: ENTRY },
+    ...{ random: Math.random, log: pino({ level: 'silent' }), entry: CLI_ENTRY },
     fetch: () => Promise.reject(new Error('unexpected fetch')),
-    program: [process.execPath, fileURLToPath(ENTRY), 'edge'],
+    program: [process.execPath, fileURLToPath(CLI_ENTRY), 'edge'],
     environment: { PATH, ...COMPILE_CACHE_ENV },
     userEnvironment: {},
   })

@@ -3,7 +3,6 @@
 import { cp, mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { connectAsync } from 'mqtt'
 import { expect, it, onTestFinished } from 'vitest'
 import { ProcessGroup } from '#cli/testing/process-group.ts'
@@ -17,7 +16,6 @@ import {
 } from '#edge-agent/testing/collector-process.ts'
 import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { buildCollectorConfig } from '#operator/device-profile/collector-config.ts'
 import { aProfile } from '#operator/testing/builders.ts'
 import {
@@ -30,8 +28,8 @@ import {
   startLampSite,
 } from './camera-site.ts'
 import type { Manifest } from './example.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
-const TOOL = fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))
 const NODE = 'edge-a'
 const CAMPAIGN = buildCampaign('frames', {}, { rounds: 2, completion: { minUpdates: 1 } })
 
@@ -79,7 +77,7 @@ async function trainAndServe(
   await writeFiles(path.join(folder, 'manifests'), Object.fromEntries(manifests))
   await writeFiles(folder, { 'model.onnx': LAMP_MODEL })
   await cp(path.join(dir, 'readings'), path.join(folder, 'data', NODE), { recursive: true })
-  const run = new ProcessGroup([TOOL, 'run', folder, '--serve', '--out=out'], dir, { TMPDIR: dir })
+  const run = new ProcessGroup([CLI_PROGRAM, 'run', folder, '--serve', '--out=out'], dir, { TMPDIR: dir })
   onTestFinished(() => {
     run.killAll()
   })

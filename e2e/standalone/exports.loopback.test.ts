@@ -2,17 +2,16 @@
 import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { checkoutFolder } from '#build/common/paths.ts'
 import { silentProgress } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 import { stageArchive } from '#build/release/archive/archive.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { exportToBucket, exportToRegistry } from './exports.ts'
 import { createRootFileSystem } from './root-file-system.ts'
 import { followVersions } from './scenario.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
 const EXPECTED = {
   load: { failures: [], versions: [1, 2, 3, 2] },
@@ -43,10 +42,7 @@ it('follows a registry from a root file system with only glibc and BusyBox', asy
 
 it('follows a bucket', async () => {
   await using exported = await exportToBucket()
-  const program = [
-    process.execPath,
-    fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url))),
-  ]
+  const program = [process.execPath, CLI_PROGRAM]
   const data = join(dir, 'data')
   expect(await followVersions({ program, dir: data, deviceDir: data }, exported)).toMatchObject(EXPECTED)
 })

@@ -6,15 +6,15 @@ import { type IncomingMessage, request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { beforeEach, expect, it } from 'vitest'
 import { publish, type Published, scalingModel, SIGNING } from '#edge-agent/testing/published-models.ts'
-import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
 import { readFixture } from '#training/tflite/testing/fixtures.ts'
 import { Device } from './device.ts'
 import { runInMountNamespace } from './root-file-system.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
-const CLI = [process.execPath, fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))]
+const CLI = [process.execPath, CLI_PROGRAM]
 
 let dir: string
 let file: string

@@ -6,16 +6,14 @@ import { once } from 'node:events'
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { fromBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { run } from '#build/common/run.ts'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
 const PAGE = readFileSync(new URL('../../docs/tutorial.md', import.meta.url), 'utf8')
 const PYTHON = process.env['TUTORIAL_PYTHON']
-const TOOL = fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))
 /** Shapes of `model.state_dict()` in the page's net.py. */
 const STATE_DICT = { '0.weight': [16, 2], '0.bias': [16], '2.weight': [2, 16], '2.bias': [2] }
 
@@ -24,7 +22,9 @@ let server: { child: ChildProcess; closed: Promise<unknown> } | undefined
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'tributary-tutorial-'))
-  writeFileSync(join(directory, 'tributary'), '#!/bin/sh\nexec "$NODE" "$TOOL" "$@"\n', { mode: 0o755 })
+  writeFileSync(join(directory, 'tributary'), '#!/bin/sh\nexec "$NODE" "$CLI_PROGRAM" "$@"\n', {
+    mode: 0o755,
+  })
   writeFileSync(join(directory, 'python'), '#!/bin/sh\nexec "$TUTORIAL_PYTHON" "$@"\n', { mode: 0o755 })
 })
 
@@ -40,7 +40,7 @@ function getEnvironment(): Record<string, string> {
   return {
     PATH: `${directory}:${process.env['PATH'] ?? ''}`,
     NODE: process.execPath,
-    TOOL,
+    CLI_PROGRAM,
     TMPDIR: directory,
   }
 }

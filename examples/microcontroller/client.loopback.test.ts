@@ -7,7 +7,6 @@ import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 
 import { connectAsync, type MqttClient } from 'mqtt'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -22,7 +21,7 @@ import { publishTflite } from '#edge-agent/testing/tflite-versions.ts'
 import { extractTflite } from '#federation/artifact/tflite-form.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { computeDigest } from '#lib/digest.ts'
-import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
 import { constantTensor } from '#training/tflite/file/model.ts'
 import { readTflite } from '#training/tflite/file/read.ts'
 import { writeTflite } from '#training/tflite/file/write.ts'
@@ -30,8 +29,9 @@ import { withTfliteForm } from '#training/tflite/form.ts'
 import { toOnnx } from '#training/tflite/import.ts'
 import { readFixture } from '#training/tflite/testing/fixtures.ts'
 import { isSupported } from '#training/tflite/translate.ts'
+import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
-const CLI = [process.execPath, fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))]
+const CLI = [process.execPath, CLI_PROGRAM]
 const WAIT = { timeout: 120_000 }
 const SAMPLE = [0.5, -1, 2, 0.25]
 const cnn = readFixture('cnn')

@@ -8,15 +8,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { json } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { connectAsync } from 'mqtt'
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
-import { resolveEntry } from '#lib/process/testing/bundles.ts'
 import { switchNode } from '../../node/node.ts'
 import { writeCampaign } from '../../testing/campaign-folder.ts'
 import { isRunning, ProcessGroup } from '../../testing/process-group.ts'
+import { CLI_PROGRAM } from '../../testing/entry.ts'
 
-const TOOL = fileURLToPath(resolveEntry(new URL('../../main.ts', import.meta.url)))
 const COLUMNS = ['a', 'b', 'c', 'd', 'target', 'other']
 const PRINT_ENVIRONMENT = `console.log(JSON.stringify([process.pid, ...['MQTT_URL', 'TWINS_URL', 'TWINS_CA_FILE', 'TWINS_TOKEN_FILE'].map((name) => process.env[name])])); setInterval(() => {}, 1000)`
 
@@ -75,7 +73,7 @@ function writePlant(address: string): void {
 }
 
 const start = (...flags: string[]): ProcessGroup =>
-  new ProcessGroup([TOOL, 'run', folder, ...flags], temp, { TMPDIR: temp })
+  new ProcessGroup([CLI_PROGRAM, 'run', folder, ...flags], temp, { TMPDIR: temp })
 const readData = () =>
   readdirSync(join(folder, 'data/a')).map((name) => [
     name,

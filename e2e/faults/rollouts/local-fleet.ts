@@ -10,12 +10,12 @@ import { type LocalCampaign, startLocalCampaign } from '#cli/run/local-campaign.
 import { writeCampaign } from '#cli/testing/campaign-folder.ts'
 import { Rollout } from '#crds/edge-model/rollout.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
 import { createClock } from '#lib/clock.ts'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'
+import { CLI_ENTRY } from '#cli/testing/entry.ts'
 
-const ENTRY = resolveEntry(new URL('../../../cli/main.ts', import.meta.url))
 const TIMEOUT_MS = 600_000
 
 /** This model rolls out to all nodes at once. Pinning a version switches every node to that version. */
@@ -49,9 +49,9 @@ export class LocalFleet {
     const { PATH = '' } = process.env
     const campaign = await startLocalCampaign({ ...folder, ...both }, join(root, 'kept'), {
       clock: createClock({ now: () => Date.now(), monotonic: () => performance.now() }),
-      ...{ random: Math.random, log: pino({ level: 'fatal' }), entry: ENTRY },
+      ...{ random: Math.random, log: pino({ level: 'fatal' }), entry: CLI_ENTRY },
       fetch: () => Promise.reject(new Error('fetch is disabled in this test')),
-      program: [process.execPath, fileURLToPath(ENTRY), 'edge'],
+      program: [process.execPath, fileURLToPath(CLI_ENTRY), 'edge'],
       environment: { PATH, ...COMPILE_CACHE_ENV },
       userEnvironment: {},
     })
