@@ -59,14 +59,9 @@ export interface CertificateFiles extends TestCertificate {
   readonly keyFile: string
 }
 
-/** Servers on one address share a certificate, because OpenSSL tries only one of several CAs with the same name. */
-const certificates = new Map<string, Promise<TestCertificate>>()
-
 /** Also makes this process trust the certificate. A child process needs NODE_EXTRA_CA_CERTS=`caFile`. */
 export async function writeTrustedCertificate(dir: string, address: string): Promise<CertificateFiles> {
-  const created = certificates.get(address) ?? selfSignedCertificate(address)
-  certificates.set(address, created)
-  const pems = await created
+  const pems = await selfSignedCertificate(address)
   const write = async (name: string, pem: string): Promise<string> => {
     await writeFile(path.join(dir, name), pem)
     return path.join(dir, name)

@@ -1,6 +1,6 @@
 // Test certificates: a CA-signed certificate for the hub, and a self-signed one for an edge controller.
 import 'reflect-metadata'
-import { webcrypto } from 'node:crypto'
+import { randomUUID, webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 
 import {
@@ -29,7 +29,7 @@ export async function testCertificate(serverName: string = HUB_SERVER_NAME): Pro
   const serverKeys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
   const authority = await X509CertificateGenerator.createSelfSigned({
     ...VALIDITY,
-    name: 'CN=authority of a test',
+    name: toUniqueName('authority of a test'),
     keys: authorityKeys,
     extensions: [new BasicConstraintsExtension(true, undefined, true)],
   })
@@ -57,7 +57,7 @@ export async function selfSignedCertificate(
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
   const certificate = await X509CertificateGenerator.createSelfSigned({
     ...VALIDITY,
-    name: `CN=${serverName}`,
+    name: toUniqueName(serverName),
     keys,
     extensions: [
       new SubjectAlternativeNameExtension([{ type: isIP(serverName) ? 'ip' : 'dns', value: serverName }]),
@@ -65,6 +65,11 @@ export async function selfSignedCertificate(
   })
   const pem = certificate.toString('pem')
   return { authority: pem, certificate: pem, key: await toPem(keys.privateKey) }
+}
+
+/** Test files share a process and its trusted CAs, and OpenSSL tries only one of several CAs with the same name. */
+function toUniqueName(commonName: string): string {
+  return `CN=${commonName}, OU=${randomUUID()}`
 }
 
 async function toPem(privateKey: webcrypto.CryptoKey): Promise<string> {

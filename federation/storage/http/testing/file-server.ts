@@ -17,12 +17,9 @@ export interface FileServer {
   close(): void
 }
 
-/** All servers share a certificate, because OpenSSL tries only one of several with the same name. */
-let shared: Promise<TestCertificate> | undefined
-
 /** This process trusts the server's certificate from then on. */
 export async function startFileServer(tls?: TestCertificate, address = '127.0.0.1'): Promise<FileServer> {
-  const { key, certificate, authority } = tls ?? (await (shared ??= selfSignedCertificate(address)))
+  const { key, certificate, authority } = tls ?? (await selfSignedCertificate(address))
   setDefaultCACertificates([...getCACertificates('default'), authority])
   const requests: FileServer['requests'] = []
   let handlers: Handler[] = []
