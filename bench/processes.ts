@@ -3,8 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** Clock ticks per second in /proc. */
-const TICKS = 100
+import { parseProcessStat } from '#build/test-runner/processor-time.ts'
 
 interface Stat {
   readonly pid: number
@@ -100,11 +99,9 @@ function listProcessTree(roots: readonly number[]): Stat[] {
 
 function readStat(pid: number): Stat[] {
   const text = read(`/proc/${pid}/stat`)
-  // The command name is in parentheses and may contain any character, so parse from the last ")".
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-  if (fields.length < 15) return []
-  const ticks = fields.slice(11, 15).map(Number)
-  return [{ pid, parent: Number(fields[1]), seconds: ticks.reduce((sum, value) => sum + value, 0) / TICKS }]
+  if (text === '') return []
+  const { parent, own, children } = parseProcessStat(text)
+  return [{ pid, parent, seconds: own + children }]
 }
 
 function megabytes(smaps: string, kind: string): number {

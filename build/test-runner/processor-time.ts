@@ -4,12 +4,24 @@ import { readFileSync } from 'node:fs'
 /** USER_HZ, which is 100 on x64 and ARM64. */
 const TICKS_PER_SECOND = 100
 
-/** `children` includes every descendant that has exited and whose parent waited for it. */
-export function readProcessSeconds(pid: number): { own: number; children: number } {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+interface ProcessSeconds {
+  readonly own: number
+  /** Includes every descendant that has exited and whose parent waited for it. */
+  readonly children: number
+}
+
+export function readProcessSeconds(pid: number): ProcessSeconds {
+  return parseProcessStat(readFileSync(`/proc/${pid}/stat`, 'utf8'))
+}
+
+export function parseProcessStat(stat: string): ProcessSeconds & { readonly parent: number } {
   // The program's name may contain spaces, so fields are counted from its closing parenthesis.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  return { own: toSeconds(fields.slice(11, 13)), children: toSeconds(fields.slice(13, 15)) }
+  return {
+    parent: Number(fields[1]),
+    own: toSeconds(fields.slice(11, 13)),
+    children: toSeconds(fields.slice(13, 15)),
+  }
 }
 
 /** Returns the time that all processors were busy since the machine started. */
