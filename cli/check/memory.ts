@@ -28,7 +28,7 @@ import {
 import type { Model } from '#training/onnx/read.ts'
 import type { LocalModel } from './local-model.ts'
 
-/** Returns nothing if the model's file is not here, or takes a table and is admitted but cannot be trained. `run` explains those cases. */
+/** Returns nothing if the model takes a table and is admitted but cannot be trained. `run` explains that case. */
 export async function listModelWarnings(spec: FederatedRoundSpec, local: LocalModel): Promise<string[]> {
   const { manifest, sources } = local
   let isAdmitted = false

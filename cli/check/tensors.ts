@@ -14,7 +14,7 @@ import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
 import { ModelError } from '#training/errors.ts'
 import type { LocalModel } from './local-model.ts'
 
-/** Returns nothing if the model's file is not here. `run` explains that case. */
+/** Returns nothing if the model's file cannot be read. `run` explains that case. */
 export async function listModelWarnings(
   spec: FederatedRoundSpec,
   local: LocalModel,
