@@ -22,7 +22,7 @@ export interface Change extends Checkout {
 /** Bundling the programs and the checks take about this much processor time. */
 const FIXED_SECONDS = 150
 const LINT_SETTINGS =
-  /^(package(-lock)?\.json|Makefile|\.?oxfmt|\.?oxlint)|^e2e\/architecture\/|tsconfig\.json$/
+  /^(package(-lock)?\.json|Makefile|\.prettierignore|\.?oxfmt|\.?oxlint)|^e2e\/architecture\/|tsconfig\.json$/
 
 /** Includes changes that are not committed, and files that git does not know yet. */
 export function readChange(since: string): Change {
