@@ -26,4 +26,11 @@ describe('run', () => {
     await expect(run('no-such-program', [])).rejects.toThrow(/no-such-program: cannot start/)
     expect(await tryRun('no-such-program', [])).toBeUndefined()
   })
+
+  it('lets the process exit after a missing executable', async () => {
+    const script = `import { tryRun } from '${new URL('run.ts', import.meta.url).href}'
+      await tryRun('no-such-program', [], { timeoutMs: 1e9 })
+      process.on('beforeExit', () => console.log('idle'))`
+    expect(await run(process.execPath, ['--input-type=module', '--eval', script])).toBe('idle\n')
+  })
 })

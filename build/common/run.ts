@@ -36,10 +36,11 @@ export async function run(
   const timeoutMs = options.timeoutMs ?? defaultTimeoutMs
   const child = spawn(program, argv, {
     stdio: ['pipe', 'pipe', 'pipe'],
-    timeout: timeoutMs,
-    killSignal: 'SIGKILL',
     ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
   })
+  // The timer of spawn's own `timeout` would keep this process alive after a command that cannot start.
+  const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs)
+  child.on('close', () => clearTimeout(timer))
   const stdout = collect(child.stdout, () => child.kill('SIGKILL'))
   const stderr = collect(child.stderr, () => child.kill('SIGKILL'), options.onStderr)
   // Ignore EPIPE from a command that exits without reading its input; the exit code reports any failure.
