@@ -29,8 +29,9 @@ export async function ensureCondaPackages(
     // The previous lock holder may have installed the packages.
     if (existsSync(stamp)) return
     await rm(prefix, { recursive: true, force: true })
-    const channel = ['--override-channels', '--channel', 'conda-forge']
-    const create = ['create', '--yes', '--quiet', '--prefix', prefix, ...channel, ...packages]
+    // The user's channels and pins do not apply. With --quiet, micromamba would not say why it failed.
+    const sources = ['--override-channels', '--channel', 'conda-forge', '--no-pin']
+    const create = ['create', '--yes', '--prefix', prefix, ...sources, ...packages]
     await step(progress, lock.what, () => run(client, create, { timeoutMs: TIMEOUT_MS }))
     await writeFile(stamp, '')
   })

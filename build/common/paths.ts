@@ -10,7 +10,9 @@ export const binFolder = path.join(stateFolder, 'bin')
 export const imagesFolder = path.join(stateFolder, 'images')
 export const toolModulesFolder = path.join(checkoutFolder, 'build', 'tools', 'modules')
 
-const cacheHome = process.env['XDG_CACHE_HOME'] ?? path.join(os.homedir(), '.cache')
+// The XDG specification says to ignore an empty or relative value.
+const { XDG_CACHE_HOME = '' } = process.env
+const cacheHome = path.isAbsolute(XDG_CACHE_HOME) ? XDG_CACHE_HOME : path.join(os.homedir(), '.cache')
 export const cacheFolder = path.join(cacheHome, 'tributary')
 export const toolCacheFolder = path.join(cacheFolder, 'bin')
 

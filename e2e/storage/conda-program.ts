@@ -2,6 +2,7 @@
 import path from 'node:path'
 import { CONDA_CLIENTS, ensureCondaPackages } from '#build/common/conda.ts'
 import { tryRun } from '#build/common/run.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 /** `plugins` are further packages of the same version. */
 const PROGRAMS = {
@@ -15,14 +16,13 @@ const PROGRAMS = {
 /** Returns the program's path. If conda-forge cannot provide it, a program of that name on the PATH is used. */
 export async function ensureCondaProgram(program: keyof typeof PROGRAMS): Promise<string> {
   const { name, version, plugins, probe } = PROGRAMS[program]
-  let cause: unknown
+  let remedy = `install one of ${CONDA_CLIENTS.join(', ')}`
   try {
     const dir = await ensureCondaPackages([name, ...plugins].map((each) => `${each}==${version}`))
     if (dir !== undefined) return path.join(dir, program)
   } catch (error) {
-    cause = error
+    remedy = `${getErrorMessage(error)}\nRepair this installation`
   }
   if ((await tryRun(program, [probe])) !== undefined) return program
-  const remedy = `install one of ${CONDA_CLIENTS.join(', ')}, or put ${program} on the PATH`
-  throw new Error(`tests need ${name} ${version}: ${remedy}`, { cause })
+  throw new Error(`tests need ${name} ${version}: ${remedy}, or put ${program} on the PATH`)
 }
