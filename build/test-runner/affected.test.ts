@@ -3,6 +3,11 @@ import { findAffected } from './affected.ts'
 
 const SOURCES: Record<string, string> = {
   'package.json': '',
+  'vitest.config.ts': "setupFiles: ['./build/seed.ts']",
+  'build/seed.ts': '',
+  'build/images/bundle-parts.ts': '',
+  'lib/año.ts': '',
+  'lib/año.test.ts': "import './año.ts'",
   'docs/guide.md': '',
   'lib/sum.ts': '',
   'lib/types.ts': '',
@@ -33,6 +38,7 @@ it.each([
     changed: 'lib/sum.ts',
     want: { 'lib/sum.test.ts': 1, 'e2e/hub.test.ts': 3 },
   },
+  { name: 'a name may have any letter', changed: 'lib/año.ts', want: { 'lib/año.test.ts': 1 } },
   { name: 'imports of types and comments affect no test', changed: 'lib/types.ts', want: {} },
   {
     name: 'a page affects only the tests that read it',
@@ -53,7 +59,10 @@ it.each([
   expect(findTests(changed)).toEqual(want)
 })
 
-it('a change of the packages affects every test', () => {
-  const tests = Object.keys(SOURCES).filter((file) => file.endsWith('.test.ts'))
-  expect(Object.keys(findTests('package.json'))).toEqual(tests)
-})
+it.each(['package.json', 'build/seed.ts', 'build/images/bundle-parts.ts'])(
+  '%s affects every test',
+  (changed) => {
+    const tests = Object.keys(SOURCES).filter((file) => file.endsWith('.test.ts'))
+    expect(Object.keys(findTests(changed))).toEqual(tests)
+  },
+)

@@ -2,14 +2,15 @@
 // That rule covers imports, the programs that a test starts, and the data and pages that it reads.
 import { posix } from 'node:path'
 
-/** A change to one of these files can affect every test. */
-const GLOBAL = ['package.json', 'package-lock.json', 'vitest.config.ts']
+/** A change to one of these files can affect every test. So can a change to a file that the configuration names. */
+const GLOBAL = /^(package(-lock)?\.json|vitest\.config\.ts|build\/images\/bundle(-\w+)?\.ts)$/
+const CONFIGURATION = 'vitest.config.ts'
 /** The product names pages only in its messages. */
 const READS_PAGES = /\.test\.ts$|\/testing\/|^(e2e|build|bench)\//
 const COMMENT = /^\s*(\/\/|\/?\*).*$/gm
 /** The type check covers these. */
 const TYPE_IMPORT = /^(import|export) type [^'=]*? from '[^']+'/gm
-const PATH = /['"`](#?[\w./-]+)(?=['"`$])/g
+const PATH = /['"`](#?[\p{L}\p{N}_./-]+)(?=['"`$])/gu
 
 export interface Checkout {
   /** Paths relative to the root, including those of deleted files. */
@@ -26,7 +27,9 @@ export function findAffected(checkout: Checkout, changed: readonly string[]): Ma
     for (const dependent of [...(dependents.get(file) ?? []), ...listNeighbors(checkout, file)])
       if (!distances.has(dependent)) distances.set(dependent, distance + 1)
   }
-  if (changed.some((file) => GLOBAL.includes(file)))
+  const isSetUp = (file: string): boolean =>
+    !file.endsWith('.test.ts') && (dependents.get(file) ?? []).includes(CONFIGURATION)
+  if (changed.some((file) => GLOBAL.test(file) || isSetUp(file)))
     for (const file of checkout.files) if (!distances.has(file)) distances.set(file, Number.MAX_SAFE_INTEGER)
   return distances
 }
