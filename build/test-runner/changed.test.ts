@@ -1,4 +1,8 @@
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { run } from '../common/run.ts'
 import { selectChanged } from './changed.ts'
 
 const SOURCES: Record<string, string> = {
@@ -47,4 +51,16 @@ it.each([
   { changed: [], want: [] },
 ])('runs the checks that $changed can affect (deleted: $deleted)', ({ changed, deleted = [], want }) => {
   expect(select(changed, { deleted }).checks.map((words) => words.join(' '))).toEqual(want)
+})
+
+it("reads a branch's own changes, and not the later commits of main", async () => {
+  using dir = mkdtempDisposableSync(join(tmpdir(), 'tributary-changed-'))
+  const script = `git init -q -b main
+    add() { echo $1 > $1; git add $1; git -c user.name=test -c user.email=test@localhost commit -qm $1; }
+    add first; git branch topic; add later; git switch -q topic; add own; rm first; touch untracked`
+  await run('sh', ['-ec', script], { cwd: dir.path })
+  const read = `import { readChange } from '${new URL('changed.ts', import.meta.url).href}'
+    console.log(JSON.stringify(readChange('main')))`
+  const printed = await run(process.execPath, ['--input-type=module', '--eval', read], { cwd: dir.path })
+  expect(JSON.parse(printed)).toMatchObject({ changed: ['first', 'own', 'untracked'], deleted: ['first'] })
 })

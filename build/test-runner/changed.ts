@@ -24,14 +24,17 @@ const FIXED_SECONDS = 150
 const LINT_SETTINGS =
   /^(package(-lock)?\.json|Makefile|\.prettierignore|\.?oxfmt|\.?oxlint)|^e2e\/architecture\/|tsconfig\.json$/
 
-/** Includes changes that are not committed, and files that git does not know yet. */
+/** Includes changes that are not committed, and files that git does not know yet, but not what only `since` has. */
 export function readChange(since: string): Change {
   const git = (...words: string[]): string[] =>
     execFileSync('git', words, { encoding: 'utf8', maxBuffer: 2 ** 26 })
       .split('\0')
       .filter(Boolean)
   const untracked = git('ls-files', '-z', '--others', '--exclude-standard')
-  const changed = [...git('diff', '-z', '--name-only', '--no-renames', since, '--'), ...untracked]
+  const changed = [
+    ...git('diff', '-z', '--name-only', '--no-renames', '--merge-base', since, '--'),
+    ...untracked,
+  ]
   const deleted = changed.filter((file) => !existsSync(file))
   const files = [...new Set([...git('ls-files', '-z'), ...changed])]
   return { files, changed, deleted, read: (file) => (existsSync(file) ? readFileSync(file, 'utf8') : '') }
