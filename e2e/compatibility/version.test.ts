@@ -17,6 +17,10 @@ it('has a working version that no release has', () => {
   expect(released.map(({ version }) => version)).not.toContain(packageDescription.version)
 })
 
+it('has a version that means the same to npm, Helm and pip, and is a valid image tag', () => {
+  expect(packageDescription.version).toMatch(/^\d+\.\d+\.\d+(-(alpha|beta|rc)\.\d+)?$/)
+})
+
 it('lists the working version first in the changelog, and then only releases with their commits', () => {
   expect(changelog.match(/(?<=^## ).*/gm)).toEqual([
     `${packageDescription.version} (unreleased)`,
