@@ -20,8 +20,8 @@ export async function runTestFiles(files: readonly string[]): Promise<{ parts: P
   const argv = [
     ...['vitest', 'run', '--reporter=default', '--reporter=json', `--outputFile.json=${REPORT}`],
     ...[`--reporter=${import.meta.dirname}/failures.ts`, `--outputFile.failures=${FAILURES}`],
-    // Vitest takes a relative path as a substring, which could match further files.
-    ...files.map((file) => `${process.cwd()}/${file}`),
+    // Vitest matches substrings, so cli/main.test.ts also selects federation/cli/main.test.ts.
+    ...files,
   ]
   const startMs = performance.now()
   const result = await runCommand(argv, { limitMinutes: LIMIT_MINUTES, environment: { [FILE_RUNS]: RUNS } })

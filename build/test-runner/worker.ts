@@ -45,7 +45,7 @@ class MeasuredWorker extends ForksPoolWorker {
 
   override async start(): Promise<void> {
     await super.start()
-    // Vitest declares the process as private. worker.test.ts fails if a release renames it.
+    // Vitest declares the process as private. main.test.ts fails if a release renames it.
     const child = Reflect.get(this, 'fork') as ChildProcess
     const { pid } = child
     if (pid === undefined) return
