@@ -158,7 +158,7 @@ deps-demo:
 	@build/test-runner/install.sh demo
 
 clean: ## Remove build and test output, but keep the cluster tools (.tributary)
-	rm -rf dist coverage dashboard/assets .tributary/test-results kernels/native/*.node
+	rm -rf dist coverage dashboard/assets .tributary/test-results kernels/native/*.node "$${TMPDIR:-/tmp}/tributary-compile-cache"
 
 help: ## Print this help
 	@awk 'BEGIN { FS = ":.*## " } \
