@@ -1,9 +1,10 @@
 // Compiles an image's native kernels, which are used by the hub's merge and by the training pods' optimizer.
-import { mkdir } from 'node:fs/promises'
+import { copyFile, mkdir } from 'node:fs/promises'
 import path from 'node:path'
+import { checkoutFolder } from '../common/paths.ts'
 import { ensurePackages } from '../common/system-packages.ts'
 import type { Progress } from '../common/progress.ts'
-import { addonName, buildAddon } from '#kernels/native/build.ts'
+import { addonName, buildAddon, ensureAddon } from '#kernels/native/build.ts'
 import { toNodeArchitecture, type Architecture } from './platform.ts'
 
 const crossCompilers: Readonly<Record<Architecture, { prefix: string; packages: readonly string[] }>> = {
@@ -16,8 +17,11 @@ export async function addKernels(app: string, architecture: Architecture, progre
   const target = toNodeArchitecture(architecture)
   const dir = path.join(app, 'native')
   await mkdir(dir, { recursive: true })
-  const compiler = process.arch === target ? 'cc' : await ensureCrossCompiler(architecture, progress)
-  await buildAddon(compiler, target, path.join(dir, addonName(target)))
+  const output = path.join(dir, addonName(target))
+  if (process.arch === target) {
+    await ensureAddon()
+    await copyFile(path.join(checkoutFolder, 'kernels', 'native', addonName(target)), output)
+  } else await buildAddon(await ensureCrossCompiler(architecture, progress), target, output)
 }
 
 async function ensureCrossCompiler(architecture: Architecture, progress: Progress): Promise<string> {
