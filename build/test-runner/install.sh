@@ -28,15 +28,20 @@ if [ "${1-}" != demo ]; then
   need cc 'gcc libc6-dev' 'a C compiler, to build the native kernels'
 fi
 
-# A conda client provides Kubernetes, Go and the programs that Debian lacks.
-if ! command -v micromamba mamba conda > /dev/null; then
-  if [ "${1-}" = test ] && ! hash weed oras duckdb 2> /dev/null; then
-    printf 'The tests need a conda client. Install micromamba (https://mamba.readthedocs.io) and run make again.\n' >&2
-    exit 1
-  fi
-  if [ "${1-}" = test ] || [ "${1-}" = cluster ]; then
-    need go golang-go 'Go 1.21 or newer, to build Kubernetes; or, in its place, a conda client such as micromamba'
-  fi
+has_go() { [[ $(go env GOVERSION 2> /dev/null) =~ ^go1\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 21 ]; }
+
+# Without a conda client, Kubernetes is built with Go, and the tests need three programs that Debian lacks.
+can_do_without_conda() {
+  case ${1-} in
+    test) has_go && hash weed oras duckdb 2> /dev/null ;;
+    cluster) has_go ;;
+  esac
+}
+
+if ! command -v micromamba mamba conda > /dev/null && ! can_do_without_conda "$@"; then
+  printf 'This target needs a conda client. Install micromamba (https://mamba.readthedocs.io) and run make again.\n' >&2
+  printf 'CONTRIBUTING.md describes a slower way without one.\n' >&2
+  exit 1
 fi
 
 if [ ${#missing[@]} -gt 0 ]; then

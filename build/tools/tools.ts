@@ -26,6 +26,14 @@ export function toolPath(name: ToolName): string {
 /** Installs the named tools into the checkout's bin directory, in order. */
 export async function ensureTools(names: readonly ToolName[], settings: ToolSettings): Promise<void> {
   const packaged = await installPackages(settings.progress)
+  if (
+    packaged === undefined &&
+    names.includes('kube-apiserver') &&
+    !(await exists(toolPath('kube-apiserver')))
+  )
+    settings.progress.note(
+      'The first build of Kubernetes takes 12 to 20 minutes. A conda client such as micromamba avoids it.',
+    )
   for (const [index, name] of names.entries()) {
     const position = `[${String(index + 1)}/${String(names.length)}]`
     const isPackaged = packaged !== undefined && (await exists(path.join(packaged, name)))

@@ -1,0 +1,34 @@
+// Runs install.sh with scripts in the place of the machine's programs. It stops at its first call of npm.
+import { spawnSync } from 'node:child_process'
+import { copyFileSync, mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+
+const [INSTALLS, STOPS] = ['Installing the packages', 'Install micromamba']
+const OTHERS = ['weed', 'oras', 'duckdb']
+
+it.each([
+  { target: 'test', programs: ['conda'], want: INSTALLS },
+  { target: 'test', go: '1.21.0', programs: OTHERS, want: INSTALLS },
+  { target: 'test', go: '1.21.0', programs: [], want: STOPS },
+  { target: 'test', programs: OTHERS, want: STOPS },
+  { target: 'cluster', go: '1.26.3', programs: [], want: INSTALLS },
+  { target: 'cluster', go: '1.19.8', programs: [], want: STOPS },
+  { target: 'cluster', programs: [], want: STOPS },
+  { target: '', programs: [], want: INSTALLS },
+])('says $want for the target $target with Go $go and $programs', ({ target, go, programs, want }) => {
+  using dir = mkdtempDisposableSync(join(tmpdir(), 'tributary-install-'))
+  const script = join(dir.path, 'build/test-runner/install.sh')
+  mkdirSync(join(script, '..'), { recursive: true })
+  copyFileSync(join(import.meta.dirname, 'install.sh'), script)
+  const bodies = {
+    ...Object.fromEntries(['npm', 'git', 'cc', ...programs].map((name) => [name, 'exit 1'])),
+    ...(go && { go: `echo go${go}` }),
+    dirname: 'echo "${1%/*}"',
+  }
+  for (const [name, body] of Object.entries(bodies))
+    writeFileSync(join(dir.path, name), `#!/bin/sh\n${body}\n`, { mode: 0o755 })
+  const { stderr } = spawnSync('/bin/bash', [script, target], { env: { PATH: dir.path }, encoding: 'utf8' })
+  expect(stderr).toContain(want)
+})
