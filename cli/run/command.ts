@@ -1,9 +1,11 @@
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { Command } from 'commander'
+import { getErrorMessage } from '#lib/errors.ts'
 import { STATE_DIR_PREFIX } from '#local/state-dir.ts'
 import { addDashboardOptions } from '../dashboard/options.ts'
+import { runAndReportErrors } from '../errors.ts'
 import { warmCompileCache } from './compile-cache.ts'
 import { addLiveOptions } from './live/options.ts'
 import type { RunFlags } from './process.ts'
@@ -28,15 +30,23 @@ export function createRunCommand(dependencies: Dependencies): Command {
       'save the merged model, its signed manifest, each final status and all objects to this directory',
     )
     .option('--plot <file>', "write an SVG plot of each FederatedRound's metric per round")
-  return addDashboardOptions(addLiveOptions(command)).action(async (folder: string, flags: RunFlags) => {
-    const { entry, environment } = dependencies
-    const root = await mkdtemp(join(tmpdir(), STATE_DIR_PREFIX))
-    // Only this user can enter `root`, so nobody else can put code into the cache.
-    const { NODE_COMPILE_CACHE: inherited = '' } = environment
-    const cache = inherited === '' ? join(root, 'code') : inherited
-    environment['NODE_COMPILE_CACHE'] = cache
-    if (entry.pathname.endsWith('.ts')) await warmCompileCache(cache)
-    const { runAndExit } = await import('./process.ts')
-    await runAndExit(folder, flags, root, dependencies)
+  return addDashboardOptions(addLiveOptions(command)).action((folder: string, flags: RunFlags) =>
+    runAndReportErrors(() => start(folder, flags, dependencies)),
+  )
+}
+
+async function start(folder: string, flags: RunFlags, dependencies: Dependencies): Promise<void> {
+  const { entry, environment } = dependencies
+  // Pods start in other directories, where a relative path would mean something else.
+  if (environment['TMPDIR']) environment['TMPDIR'] = resolve(environment['TMPDIR'])
+  const root = await mkdtemp(join(tmpdir(), STATE_DIR_PREFIX)).catch((error: unknown) => {
+    throw new Error(`${getErrorMessage(error)}; set TMPDIR to a directory that you can write to`)
   })
+  // Only this user can enter `root`, so nobody else can put code into the cache.
+  const { NODE_COMPILE_CACHE: inherited = '' } = environment
+  const cache = inherited === '' ? join(root, 'code') : inherited
+  environment['NODE_COMPILE_CACHE'] = cache
+  if (entry.pathname.endsWith('.ts')) await warmCompileCache(cache)
+  const { runAndExit } = await import('./process.ts')
+  await runAndExit(folder, flags, root, dependencies)
 }

@@ -25,7 +25,8 @@ afterEach(() => {
 
 const start = (...flags: string[]): ProcessGroup =>
   (run = new ProcessGroup([CLI_PROGRAM, 'run', join(folder, 'campaign'), ...flags], folder, {
-    TMPDIR: folder,
+    // A relative path must work too, although pods start in other directories.
+    TMPDIR: '.',
   }))
 
 describe('tributary run', () => {
@@ -59,6 +60,14 @@ describe('tributary run', () => {
     expect(run?.output).toContain('\nwarning: a: 2.4 % of the data is dropped: missingLabel 1\n')
     expect(run?.alive()).toEqual([])
     expect(run?.addresses).toEqual([LOOPBACK])
+  })
+
+  it('names TMPDIR if that directory is missing', async () => {
+    run = new ProcessGroup([CLI_PROGRAM, 'run', 'campaign'], folder, { TMPDIR: join(folder, 'missing') })
+    expect(await run.ended).toBe(1)
+    expect(run.errors).toMatch(
+      /^tributary: ENOENT: .*missing.*; set TMPDIR to a directory that you can write to\n$/,
+    )
   })
 
   it('keeps serving with --serve until SIGINT', async () => {
