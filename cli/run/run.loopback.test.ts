@@ -34,8 +34,8 @@ describe('tributary run', () => {
     writeCampaign(join(folder, 'campaign'))
     appendFileSync(join(folder, 'campaign/data/a/rows.csv'), '\n0.1,0.2,0.3,0.4,,\n')
     appendFileSync(join(folder, 'campaign/test.csv'), '\n0.1\n')
-    const { ended } = start('--out=kept')
-    expect(await ended, run?.errors).toBe(0)
+    const addresses = start('--out=kept').watchAddresses()
+    expect(await run?.ended, run?.errors).toBe(0)
     expect(run?.output).toMatch(/\nforecast\s+Completed\s+2\/2\s+2\/2\s+\S+\s+v2\n/)
     expect(run?.output).toMatch(/\nforecast\s+v2\s+Ready\s+2\/2 /)
     for (const device of ['a', 'b']) expect(run?.output).toMatch(`  ${device}: version 2, `)
@@ -59,7 +59,7 @@ describe('tributary run', () => {
     expect(run?.output).toContain('\nwarning: test.csv: 30 samples; skipped: brokenLine 1\n')
     expect(run?.output).toContain('\nwarning: a: 2.4 % of the data is dropped: missingLabel 1\n')
     expect(run?.alive()).toEqual([])
-    expect(run?.addresses).toEqual([LOOPBACK])
+    expect([...addresses]).toEqual([LOOPBACK])
   })
 
   it('names TMPDIR if that directory is missing', async () => {

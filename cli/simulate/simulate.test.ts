@@ -26,12 +26,12 @@ describe('tributary simulate', () => {
   it('compares campaigns and writes the --csv, --plot and --out files', async () => {
     const scaffold = { aggregation: { strategy: { type: 'Scaffold' } } }
     writeTestFolder(folder, { rounds: { average: {}, scaffold }, data: { a: 30, b: 30 }, fleet: FLEET })
-    const { ended } = start(
+    const addresses = start(
       `--csv=${join(folder, 'rounds.csv')}`,
       `--plot=${join(folder, 'rounds.svg')}`,
       '--out=out',
-    )
-    expect(await ended, tool?.errors).toBe(0)
+    ).watchAddresses()
+    expect(await tool?.ended, tool?.errors).toBe(0)
     expect(tool?.output).toMatch(/^Simulating average, scaffold on 6 virtual devices\n/)
     expect(tool?.output).toMatch(/\naccuracy after round +average +scaffold\n1 +0\.\d{3} +0\.\d{3}\n/)
     expect(readFileSync(join(folder, 'rounds.csv'), 'utf8').trim().split('\n')).toHaveLength(1 + 2 * 3)
@@ -42,7 +42,7 @@ describe('tributary simulate', () => {
       'scaffold.onnx',
       'scaffold.status.json',
     ])
-    expect(tool?.addresses).toEqual([])
+    expect([...addresses]).toEqual([])
   })
 
   it('exits with 1 when a campaign fails, and ends its output with the reason', async () => {

@@ -7,7 +7,6 @@ import { setImmediate, setTimeout } from 'node:timers/promises'
 export class ProcessGroup {
   readonly #leader: ChildProcess
   readonly #ended: Promise<number | string>
-  readonly #addresses = new Set<string>()
   output = ''
   errors = ''
 
@@ -20,10 +19,6 @@ export class ProcessGroup {
     this.#leader.stdout?.setEncoding('utf8').on('data', (text: string) => (this.output += text))
     this.#leader.stderr?.setEncoding('utf8').on('data', (text: string) => (this.errors += text))
     this.#ended = waitForEnd(this.#leader)
-    const timer = setInterval(() => {
-      for (const address of this.#listListeningAddresses()) this.#addresses.add(address)
-    }, 100)
-    this.#ended.finally(() => clearInterval(timer)).catch(() => undefined)
   }
 
   /** Exit status or terminating signal of the group leader. Resolves after the leader's output is complete. */
@@ -31,9 +26,14 @@ export class ProcessGroup {
     return this.#ended
   }
 
-  /** Addresses that any process of the group has listened on, in hexadecimal. */
-  get addresses(): string[] {
-    return [...this.#addresses]
+  /** Returns a set that collects, in hexadecimal, every address that a process of the group listens on from now on. */
+  watchAddresses(): ReadonlySet<string> {
+    const addresses = new Set<string>()
+    const timer = setInterval(() => {
+      for (const address of this.#listListeningAddresses()) addresses.add(address)
+    }, 100)
+    this.#ended.finally(() => clearInterval(timer)).catch(() => undefined)
+    return addresses
   }
 
   kill(signal: 'SIGINT' | 'SIGKILL'): void {

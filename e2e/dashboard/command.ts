@@ -7,6 +7,8 @@ import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 export interface DashboardCommand extends Disposable {
   readonly process: ProcessGroup
   readonly url: string
+  /** See `ProcessGroup.watchAddresses`. */
+  readonly addresses: ReadonlySet<string>
   readonly client: DashboardClient
 }
 
@@ -23,6 +25,7 @@ export async function startDashboardCommand(
   ...args: Parameters<typeof startTributary>
 ): Promise<DashboardCommand> {
   const process = startTributary(...args)
+  const addresses = process.watchAddresses()
   let status: number | string | undefined
   process.ended.then((ended) => (status = ended)).catch(() => undefined)
   const options = { what: "the dashboard's address", timeoutMs: 120_000, intervalMs: 20 }
@@ -33,5 +36,11 @@ export async function startDashboardCommand(
     process.killAll()
     throw new Error(`the command printed no address (exit status ${status ?? 'none'}): ${process.errors}`)
   }
-  return { process, url, client: new DashboardClient(url), [Symbol.dispose]: () => process.killAll() }
+  return {
+    process,
+    url,
+    addresses,
+    client: new DashboardClient(url),
+    [Symbol.dispose]: () => process.killAll(),
+  }
 }

@@ -45,7 +45,7 @@ it('a local run shows its curve, nodes and versions until Ctrl-C', async () => {
 
   process.kill('SIGINT')
   expect(await process.ended, process.errors).toBe(130)
-  expect(process.addresses).toEqual([LOOPBACK])
+  expect([...command.addresses]).toEqual([LOOPBACK])
   expect(process.alive()).toEqual([])
 })
 
@@ -85,5 +85,5 @@ it('a simulation shows each campaign, and has the same results as without the da
   expect(second.errors).toContain(`port ${client.port}: it is in use`)
   process.kill('SIGINT')
   expect(await process.ended, process.errors).toBe(130)
-  expect(process.addresses).toEqual([LOOPBACK])
+  expect([...command.addresses]).toEqual([LOOPBACK])
 })

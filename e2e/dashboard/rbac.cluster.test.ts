@@ -170,7 +170,7 @@ describe('tributary dashboard', () => {
 
     process.kill('SIGINT')
     expect(await process.ended, process.errors).toBe(0)
-    expect(process.addresses).toEqual(['0100007F'])
+    expect([...command.addresses]).toEqual(['0100007F'])
   })
 
   it('shows all namespaces with -A, and exits with the remedy if the user may not see them', async () => {

@@ -102,6 +102,7 @@ it('collects, trains, drives actuators, serves twins, loses a node, and ends its
   const programs = [{ name: 'app', command: ['node', '-e', PRINT_ENVIRONMENT] }]
   writeFileSync(join(folder, 'tributary-run.yaml'), JSON.stringify({ programs }))
   run = start('--allow-programs', '--min-samples=32')
+  const addresses = run.watchAddresses()
   await printed(/\napp \| .*\n/)
   const [pid, broker, url, caFile, tokenFile] = JSON.parse(/\napp \| (.*)/.exec(run.output)![1]!) as [
     number,
@@ -141,5 +142,5 @@ it('collects, trains, drives actuators, serves twins, loses a node, and ends its
 
   run.kill('SIGKILL')
   await expect.poll(() => [run.alive(), isRunning(pid)]).toEqual([[], false])
-  expect([connections, readData(), run.addresses]).toEqual([0, data, ['0100007F']])
+  expect([connections, readData(), [...addresses]]).toEqual([0, data, ['0100007F']])
 })
