@@ -12,7 +12,7 @@ import { type Report, generateReports } from '../../examples/traffic/reports.ts'
 import { withSpec } from './campaign-namespace.ts'
 import { type Ref, type RoundObject, waitForCompletion, waitForRollout } from './campaign-status.ts'
 import { applyModelFile, exampleFolder, readManifest, type Manifest } from './example.ts'
-import { edgeNodes, getObject, namespaceManifest } from './install.ts'
+import { edgeNodes, getObject, listObjects, namespaceManifest } from './install.ts'
 
 const MINUTE_MS = 60_000
 /** Windows start at multiples of this interval. */
@@ -53,11 +53,11 @@ export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<Dev
     await apply(cluster, ref, withSpec(round, { training: { classWeights: undefined } }))
     const completed = await waitForCompletion(cluster, ref, 10 * MINUTE_MS)
     await waitForRollout(cluster, ref, 2 * MINUTE_MS, 'v2')
-    await apply(cluster, ref, withSignals(profile, broker.address))
+    await replaceCollectors(cluster, ref, withSignals(profile, broker.address))
     return {
       profile: collecting,
       round: completed,
-      signals: await collectSignalCommands(cluster, client, ref),
+      signals: await collectSignalCommands(cluster, client),
     }
   } finally {
     await client.endAsync()
@@ -90,11 +90,26 @@ function withSignals(profile: Manifest, address: string): Manifest {
   return { ...profile, spec: { ...profile.spec, actuators: [signals] } }
 }
 
+/** Applies a changed DeviceProfile and waits for its new collectors. */
+async function replaceCollectors(cluster: Cluster, ref: Ref, profile: Manifest): Promise<void> {
+  const scope = `--namespace=${ref.namespace}`
+  const readGeneration = async (): Promise<number | undefined> =>
+    (await listObjects<{ metadata: { generation: number } }>(cluster, 'daemonsets', scope))[0]?.metadata
+      .generation
+  const before = await readGeneration()
+  await apply(cluster, ref, profile)
+  // Until the operator has changed the DaemonSet, `rollout status` would report the old pods as complete.
+  await waitFor({ what: 'a changed DaemonSet', timeoutMs: 2 * MINUTE_MS, intervalMs: 1000 }, async () =>
+    (await readGeneration()) === before ? undefined : true,
+  )
+  await cluster.kubectl(['rollout', 'status', 'daemonset', scope, '--timeout=5m'], {
+    timeoutMs: 6 * MINUTE_MS,
+  })
+}
+
 /** Publishes readings of a jammed road, then of a free road. Returns the commands that the signal received. */
-async function collectSignalCommands(cluster: Cluster, client: MqttClient, ref: Ref): Promise<string[]> {
+async function collectSignalCommands(cluster: Cluster, client: MqttClient): Promise<string[]> {
   const [node = ''] = edgeNodes(cluster)
-  const daemonSets = ['rollout', 'status', 'daemonset', `--namespace=${ref.namespace}`, '--timeout=120s']
-  await cluster.kubectl(daemonSets, { timeoutMs: 130_000 })
   const commands: string[] = []
   client.on('message', (_topic, payload) => {
     // The actuator resends its state, so ignore consecutive duplicates.
@@ -105,8 +120,9 @@ async function collectSignalCommands(cluster: Cluster, client: MqttClient, ref: 
   for (const road of [JAMMED, FREE]) {
     const before = commands.length
     // Keep publishing one reading per simulated minute, because a new collector may not have subscribed yet.
+    // At this pace, the readings of both roads stay in the past until the timeouts.
     await waitFor(
-      { what: `a new signal command after [${String(commands)}]`, timeoutMs: MINUTE_MS, intervalMs: 100 },
+      { what: `a new signal command after [${String(commands)}]`, timeoutMs: 3 * MINUTE_MS, intervalMs: 500 },
       async () => {
         if (commands.length > before) return true
         timeMs += MINUTE_MS
