@@ -12,7 +12,6 @@ it('orders the files by suite, and within a suite the longest first', () => {
   const ordered = Object.keys(seconds).toSorted((a, b) => compareFiles(a, b, (file) => seconds[file] ?? 0))
   expect(ordered).toEqual([
     'a.e2e.test.ts',
-
     'b.test.ts',
     'a.test.ts',
     'a.cluster.test.ts',

@@ -145,8 +145,14 @@ describe('data inspect without a model file or FederatedRound', () => {
 describe('data inspect on a complete campaign folder', () => {
   it('runs from the command line and reports the same holdout split as training', () => {
     writeCampaign(folder)
-    const tool = CLI_PROGRAM
-    const output = execFileSync(process.execPath, [tool, 'data', 'inspect', folder, '--json', '--samples=0'])
+    const output = execFileSync(process.execPath, [
+      CLI_PROGRAM,
+      'data',
+      'inspect',
+      folder,
+      '--json',
+      '--samples=0',
+    ])
     const device = { samples: 41, heldOut: 8, classes: null, error: null, examples: [] }
     expect(JSON.parse(output.toString())).toMatchObject({ devices: [device, device], notes: [] })
   })

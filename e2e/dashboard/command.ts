@@ -16,8 +16,7 @@ export function startTributary(
   args: readonly string[],
   environment: Record<string, string> = {},
 ): ProcessGroup {
-  const program = CLI_PROGRAM
-  return new ProcessGroup([program, ...args], '/', environment)
+  return new ProcessGroup([CLI_PROGRAM, ...args], '/', environment)
 }
 
 /** Resolves once the command has printed its address. */
