@@ -58,11 +58,13 @@ function plan(
   changes: Partial<TrainingPlan> = {},
   split: HoldoutSplit = HoldoutSplit.TAIL,
 ): CampaignPlan {
-  const { training, tiers, ...others } = buildPlan(1, nodes)
+  const { training, tiers, round, ...others } = buildPlan(1, nodes)
   const local = training?.local && { ...training.local, holdoutSplit: split, evaluation: EVALUATION }
   return {
     ...others,
     uid: site.campaignUid,
+    // With a higher minimum, the first failure would end the attempt before the other nodes get their work.
+    round: round && { ...round, minimumUpdates: 1 },
     training: training && { ...training, personalization: undefined, local, ...changes },
     tiers: nodes.includes(ZONE_NODE) ? tiers.filter(({ name }) => name === 'east') : [],
   }
@@ -110,7 +112,8 @@ export function describeNewerFeatures(release: Release): void {
 function testCampaigns(released: GetSources): void {
   it('counts the nodes whose pod or controller sends no statistics, and keeps their loss and times', async () => {
     const { round, ...planned } = plan([ZONE_NODE, OLD_NODE, NEW_NODE])
-    await site.apply({ ...planned, tracksNodes: true, round: round && { ...round, enoughUpdates: 3 } })
+    const updates = { minimumUpdates: 3, enoughUpdates: 3 }
+    await site.apply({ ...planned, tracksNodes: true, round: round && { ...round, ...updates } })
     await site.startController(released(), 'east')
     await site.startPod(released(), OLD_NODE)
     for (const node of [ZONE_NODE, NEW_NODE]) await site.startPod(PRESENT, node)
@@ -130,9 +133,9 @@ function testCampaigns(released: GetSources): void {
       labelColumns: ['target', 'other'],
       settings: { stratified: true },
     }
-    await site.startTraining(PRESENT, ZONE_NODE, { ...job, csv: generateSamples(ZONE_NODE) })
     await site.startTraining(released(), OLD_NODE, { ...job, csv: generateSamples(OLD_NODE) })
     expect((await waitForFailure(OLD_NODE))?.failureMessage).toContain('"stratified"')
+    await site.startTraining(PRESENT, ZONE_NODE, { ...job, csv: generateSamples(ZONE_NODE) })
     // The model predicts numbers, so only a pod that stratifies reports this.
     expect((await waitForFailure(ZONE_NODE))?.failureMessage).toContain('needs exactly one class label')
   })
