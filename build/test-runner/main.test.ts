@@ -53,6 +53,6 @@ it("counts a child's processor time for the test file that started it", () => {
 it('reports each stage, and fails with the total on the last line', () => {
   expect(run.stdout).toContain('make --assume-old=deps bad\n    not formatted\n')
   expect(run.stdout).toMatch(/\d s {2}checks: 1 passed, 1 failed\n.*\d s {2}unit: 1 passed, 1 failed/)
-  expect(run.stdout).toMatch(/\n2 passed, 2 failed(, 1 skipped)?\n$/)
+  expect(run.stdout).toMatch(/\nfailed: dies\.test\.ts\n(failed: .*\n)*2 passed, 2 failed(, 1 skipped)?\n$/)
   expect(run.status).toBe(1)
 })

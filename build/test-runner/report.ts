@@ -34,6 +34,8 @@ export function formatReport(parts: readonly Part[], machine: MachineTimes): str
     ...stages,
     formatRow(machine.processorSeconds - sumSeconds(parts), 'test clusters and other programs'),
     formatRow(machine.processorSeconds, `the whole machine, in ${(machine.seconds / 60).toFixed(1)} minutes`),
+    // A service that shows only the last lines of a log would otherwise cut off the names.
+    ...failures.slice(0, MAX_SHOWN).map(({ test }) => `failed: ${test}\n`),
     `${formatTally(sumTallies(parts))}\n`,
   ].join('')
 }
