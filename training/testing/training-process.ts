@@ -1,6 +1,6 @@
 /*
  * Trains and evaluates a compiled model once, then prints the peak increase in resident memory in bytes. Linux only.
- * Usage: node --expose-gc --single-threaded training-process.ts DIR
+ * Usage: node --expose-gc --single-threaded --max-semi-space-size=1 training-process.ts DIR
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
