@@ -231,7 +231,7 @@ function measureMemoryGrowth({
     writeFileSync(path.join(dir, 'manifest.json'), JSON.stringify(manifest))
     const entry = fileURLToPath(new URL('../../testing/training-process.ts', import.meta.url))
     // The estimate excludes Node.js, whose background compiler and collector threads add up to 7 MB, depending on timing.
-    // Its young generation adds up to 6 MB more, depending on the modules that were loaded before.
+    // Garbage that waits in a young generation of the default size adds up to 6 MB more.
     const flags = ['--expose-gc', '--single-threaded', '--max-semi-space-size=1']
     return Number(execFileSync(process.execPath, [...flags, entry, dir], { timeout: 120_000 }).toString())
   } finally {
