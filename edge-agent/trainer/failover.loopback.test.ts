@@ -1,7 +1,7 @@
 // Tests a training pod's failover between the hub and edge controllers, over real TLS. Training must continue. If one
 // parent has accepted an update, the next parent must receive the same bytes. The tests speed up the pod's clock during
 // outages.
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -16,6 +16,7 @@ import { selfSignedCertificate } from '#federation/wire/testing/certificate.ts'
 import { LOCAL, ScriptedCampaign, rowsAsCsv } from '../testing/scripted-campaign.ts'
 import { ENTRY } from '../testing/edge-process.ts'
 import { AcceleratedClock } from '../testing/accelerated-clock.ts'
+import { AcceptancesRecord } from './state-files.ts'
 import { runTraining } from './trainer.ts'
 
 const CAMPAIGN = 'f0000000-0000-4000-8000-00000000000d'
@@ -95,6 +96,10 @@ const received = (kind: Parameters<ScriptedCampaign['received']>[0]) => [
   ...controller.received(kind),
 ]
 const unsettled = async () => (await readdir(join(folder, 'work', 'unsettled'))).sort()
+const readAcceptedRounds = async () => {
+  const text = await readFile(join(folder, 'work', 'acceptances.json'), 'utf8')
+  return AcceptancesRecord.parse(JSON.parse(text)).map(([round]) => round)
+}
 const waitForHello = async (at: ScriptedCampaign, streams = 1) =>
   await expect.poll(() => at.received('hello').length).toBe(streams)
 
@@ -221,14 +226,20 @@ describe('a training pod with an edge controller', () => {
 })
 
 describe('an update accepted by an edge controller', () => {
+  /** The pod learns of the acceptance later than the test. A kill or a new round in between would lose the reply. */
+  async function waitForReply(round: number): Promise<Buffer> {
+    await expect.poll(readAcceptedRounds).toContain(round)
+    return await waitForAccepted(controller, round)
+  }
+
   /** Runs two rounds through the controller. The hub does not finalize the first round in the meantime. */
   async function twoRounds(): Promise<[Buffer, Buffer]> {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
-    const first = await waitForAccepted(controller)
+    const first = await waitForReply(1)
     controller.assignTraining({ round: 2 })
-    return [first, await waitForAccepted(controller, 2)]
+    return [first, await waitForReply(2)]
   }
 
   it('can be resent to the hub after a later round was trained', async () => {
