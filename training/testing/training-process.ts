@@ -1,9 +1,11 @@
 /*
  * Trains and evaluates a compiled model once, then prints the peak increase in resident memory in bytes. Linux only.
- * Usage: node --expose-gc --single-threaded --max-semi-space-size=1 training-process.ts DIR
+ * Usage: node --expose-gc --single-threaded training-process.ts DIR
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+
+import { loadKernels } from '#kernels/native-kernels.ts'
 
 import { compileTraining } from '../compiler/compile.ts'
 import { elementCount, readManifest, type TrainingManifest } from '../manifest.ts'
@@ -34,7 +36,8 @@ async function trainOnce(
   parameters: Float32Array,
   samples: Samples,
 ): Promise<void> {
-  const trainer = await LocalTrainer.load(artifacts)
+  // Pods use the native kernels. Those in TypeScript leave 4 MB more garbage before V8 has optimized them.
+  const trainer = await LocalTrainer.load(artifacts, { kernels: loadKernels().kernels })
   await trainer.trainEpochs({ parameters, samples, epochs: 2, learningRate: 0.001, seed: 1 })
   await trainer.evaluate({ parameters, samples })
   await trainer.close()

@@ -231,8 +231,7 @@ function measureMemoryGrowth({
     writeFileSync(path.join(dir, 'manifest.json'), JSON.stringify(manifest))
     const entry = fileURLToPath(new URL('../../testing/training-process.ts', import.meta.url))
     // The estimate excludes Node.js, whose background compiler and collector threads add up to 7 MB, depending on timing.
-    // Garbage that waits in a young generation of the default size adds up to 6 MB more.
-    const flags = ['--expose-gc', '--single-threaded', '--max-semi-space-size=1']
+    const flags = ['--expose-gc', '--single-threaded']
     return Number(execFileSync(process.execPath, [...flags, entry, dir], { timeout: 120_000 }).toString())
   } finally {
     rmSync(dir, { recursive: true })
