@@ -128,12 +128,12 @@ describe('BlobCache', () => {
     const model = hub.addBlob(bytes)
     await getBlob(model.digest)
     // The response can finish before the downloaded file is renamed. Until then, the file cannot be evicted.
-    const sizeAfterEviction = async (): Promise<number | undefined> => {
+    const retainedAfterEviction = async (): Promise<Set<string>> => {
       await reclaimSpace()
-      return await blobs.size(model.digest)
+      return cache.getRetained()
     }
-    await expect.poll(sizeAfterEviction).toBeUndefined()
-    expect(cache.getRetained()).toEqual(new Set())
+    await expect.poll(retainedAfterEviction).toEqual(new Set())
+    expect(await blobs.size(model.digest)).toBeUndefined()
     expect((await getBlob(model.digest)).status).toBe(200)
   })
 
