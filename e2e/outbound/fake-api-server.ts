@@ -42,7 +42,8 @@ export async function startFakeApiServer(options: {
     store.set(path, stored)
     return stored
   }
-  const server = createServer((request, response) => {
+  // After Node.js's default of 5 s, the server could close a connection just as the client reuses it.
+  const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
     handleRequest(request).then(
       (value) => reply(response, value),
       (error: unknown) => response.writeHead(500).end(String(error)),

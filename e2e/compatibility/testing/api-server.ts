@@ -26,7 +26,8 @@ export async function startClusterApi(kubeconfig: string, { keys }: TestIssuer):
     '/.well-known/openid-configuration': () => ({ issuer: keys.issuer }),
     '/openid/v1/jwks': () => JSON.parse(keys.keySet) as object,
   }
-  const server = createServer((request, response) => {
+  // After Node.js's default of 5 s, the server could close a connection just as the client reuses it.
+  const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
     const answer = answers[request.url ?? '']
     Promise.resolve(answer?.(request)).then(
       (body) => response.writeHead(body ? 200 : 404).end(JSON.stringify(body ?? {})),

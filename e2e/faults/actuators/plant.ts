@@ -110,7 +110,8 @@ export class Plant {
 }
 
 async function startAgent(): Promise<Server> {
-  const server = createServer((request, response) => {
+  // After Node.js's default of 5 s, the server could close a connection just as the client reuses it.
+  const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
     const answer = (body: string) => {
       const { inputs } = JSON.parse(body || '{}') as { inputs?: unknown }
       response.end(JSON.stringify({ versions: ['1'], model_version: '1', outputs: inputs }))

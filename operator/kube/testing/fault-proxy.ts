@@ -53,7 +53,8 @@ export async function startFaultProxy(
 ): Promise<FaultProxy> {
   const { certificate, key } = await createLoopbackCertificate(nowMs)
   const proxy = new Proxy(await createUpstream(upstream), options)
-  const server = https.createServer({ cert: certificate, key }, (request, response) => {
+  // After Node.js's default of 5 s, the server could close a connection just as the client reuses it.
+  const server = https.createServer({ cert: certificate, key, keepAliveTimeout: 0 }, (request, response) => {
     proxy.handle(request, response).catch(() => {
       proxy.reset(request)
     })
