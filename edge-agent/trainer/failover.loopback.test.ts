@@ -1,7 +1,7 @@
 // Tests a training pod's failover between the hub and edge controllers, over real TLS. Training must continue. If one
 // parent has accepted an update, the next parent must receive the same bytes. The tests speed up the pod's clock during
 // outages.
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -9,6 +9,7 @@ import { Metadata, status } from '@grpc/grpc-js'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
+import { tryReadRecord } from '#lib/files/records.ts'
 import type { Objective } from '#training/index.ts'
 import { EPOCH_FENCED, REASON_TRAILER, updatePath } from '#federation/wire/protocol.ts'
 import { selfSignedCertificate } from '#federation/wire/testing/certificate.ts'
@@ -97,8 +98,8 @@ const received = (kind: Parameters<ScriptedCampaign['received']>[0]) => [
 ]
 const unsettled = async () => (await readdir(join(folder, 'work', 'unsettled'))).sort()
 const readAcceptedRounds = async () => {
-  const text = await readFile(join(folder, 'work', 'acceptances.json'), 'utf8')
-  return AcceptancesRecord.parse(JSON.parse(text)).map(([round]) => round)
+  const record = await tryReadRecord(join(folder, 'work', 'acceptances.json'), AcceptancesRecord)
+  return (record ?? []).map(([round]) => round)
 }
 const waitForHello = async (at: ScriptedCampaign, streams = 1) =>
   await expect.poll(() => at.received('hello').length).toBe(streams)
