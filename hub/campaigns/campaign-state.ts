@@ -20,6 +20,7 @@ import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
 import { RETAINED_ROUNDS } from '#federation/coordinator/placement.ts'
 import { isMeasuredLoss } from '#federation/coordinator/plan/measured-loss.ts'
 import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
+import { NEWEST_REVISION } from '#federation/revision.ts'
 import { discloseCampaign, discloseRound } from './disclosure.ts'
 import { sumFleetData } from './fleet-data.ts'
 import { groupByAccelerator } from './accelerator-usage.ts'
@@ -75,6 +76,7 @@ export function buildCampaignState(campaign: Campaign, published: Published | un
     ...buildCampaignResults(campaign),
     ...describeCompilation(campaign),
     awaitedPermit: getAwaitedPermit(campaign),
+    revision: campaign.plan.revision ?? 0,
     supportsTasks: true,
     supportsProtection: true,
     supportsTrainers: true,
@@ -136,6 +138,7 @@ export function unknownCampaign(uid: string): CampaignState {
     conflicts: [],
     survey: undefined,
     problem: '',
+    revision: NEWEST_REVISION,
     supportsTasks: true,
     supportsTrainers: true,
     supportsProtection: true,

@@ -163,6 +163,7 @@ const campaign = apply<CampaignState>({
   trainableCount: isPublic,
   protection: isPublic,
   awaitedPermit: isPublic,
+  revision: isPublic,
   supportsTasks: isPublic,
   supportsTrainers: isPublic,
   supportsProtection: isPublic,

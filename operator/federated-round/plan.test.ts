@@ -2,10 +2,11 @@
 import { describe, expect, it } from 'vitest'
 import { readTransferConfiguration } from '#federation/codecs/configuration.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
+import { NEWEST_REVISION } from '#federation/revision.ts'
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
 import { Personalization, TrainingConfiguration } from '#training/configuration.ts'
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
-import { aCampaign, anObservation } from '#operator/testing/builders.ts'
+import { aCampaign, aHubState, anObservation } from '#operator/testing/builders.ts'
 import { buildCampaignPlan } from './plan.ts'
 
 const regression = { loss: { type: 'MeanSquaredError' } }
@@ -20,6 +21,16 @@ function buildPlan(spec: object) {
   if (!training) throw new Error('unreachable: every plan has a training section')
   return { ...training, training: TrainingConfiguration.parse(JSON.parse(training.training)) }
 }
+
+it.each([
+  { state: { known: false }, want: NEWEST_REVISION },
+  { state: { known: true }, want: 0 },
+  { state: { known: true, revision: 0 }, want: 0 },
+  { state: { known: true, revision: 1 }, want: 1 },
+])('plans revision $want if the hub reports $state', ({ state, want }) => {
+  const observed = anObservation({ hub: aHubState(state) })
+  expect(buildCampaignPlan(observed, { round: undefined, nodes: [], tiers: [] }).revision).toBe(want)
+})
 
 describe('aggregation strategy in the plan', () => {
   it.each([

@@ -19,6 +19,7 @@ import { parseQuantity } from '#crds/common/quantity.ts'
 import { getLocalObjective } from '#federation/aggregation/create-strategy.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { memoize } from '#lib/memoize.ts'
+import { getRevision } from './hub-support.ts'
 import { getPlanningLimit } from './memory.ts'
 import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
@@ -56,6 +57,7 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     evaluationDeadlineSeconds: campaign.spec.evaluation.deadlineSeconds,
     tiers: parts.tiers,
     lateUpdates: LATE_UPDATES[campaign.spec.lateUpdates],
+    revision: getRevision(observed),
     ...toPodLimit(observed),
     ...(listPlannedFields(observed).length > 0 && { tracksNodes: true }),
   }

@@ -37,6 +37,18 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
+it.each([
+  { first: undefined, later: 1 },
+  { first: 1, later: undefined },
+  { first: 1, later: 2 },
+])('keeps and stores revision $first if a later plan has $later', async ({ first, later }) => {
+  const own = join(directory, 'other')
+  const created = await Campaign.create(own, validateCampaignPlan(campaignPlan({ revision: first })))
+  await created.applyPlan(validateCampaignPlan(campaignPlan({ revision: later, finished: true })), 0)
+  const { revision, finished } = { ...(await Campaign.load(own))?.plan }
+  expect([created.plan.revision, revision, finished]).toEqual([first, first, true])
+})
+
 describe('round deadline', () => {
   it('comes from the plan', () => {
     campaign.begin(500)

@@ -187,7 +187,8 @@ export class Campaign {
 
   async applyPlan(planned: CheckedCampaignPlan, nowMs: number): Promise<void> {
     const isNew = await this.locked(async () => {
-      const plan = { ...planned, tiers: withNewestEpochs(this.plan.tiers, planned.tiers) }
+      const { tiers, revision } = this.plan
+      const plan = { ...planned, tiers: withNewestEpochs(tiers, planned.tiers), revision }
       assertSameCampaign(this.plan, plan)
       const isNew = JSON.stringify(plan) !== JSON.stringify(this.plan)
       if (isNew) {

@@ -83,6 +83,7 @@ const CampaignFields = z.object({
   podLimitBytes: positiveInt.optional(),
   tracksNodes: z.boolean().optional(),
   permit: z.object({ run: z.string().max(64), round: z.int().min(0) }).optional(),
+  revision: z.int().min(0).optional(),
 })
 
 const TaskPlanSchema = CampaignFields.extend({

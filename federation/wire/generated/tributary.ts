@@ -2064,7 +2064,11 @@ export interface CampaignPlan {
     | boolean
     | undefined;
   /** if set, the hub releases a round only with the operator's permit; may change */
-  permit?: Permit | undefined;
+  permit?:
+    | Permit
+    | undefined;
+  /** see federation/revision.ts; the hub keeps that of the first plan. Absent: 0 */
+  revision?: number | undefined;
 }
 
 /** Allows one run of the hub to merge and close one round of a campaign with a Nodes guarantee. */
@@ -2290,7 +2294,11 @@ export interface CampaignState {
     | boolean
     | undefined;
   /** set while the hub waits for CampaignPlan.permit */
-  awaitedPermit?: PermitRequest | undefined;
+  awaitedPermit?:
+    | PermitRequest
+    | undefined;
+  /** The stored CampaignPlan.revision, or the hub's newest if the campaign is unknown. Absent from hubs of 0.3.0 and older. */
+  revision?: number | undefined;
 }
 
 /** The model trains, but probably not as intended. */
@@ -18230,6 +18238,7 @@ function createBaseCampaignPlan(): CampaignPlan {
     podLimitBytes: undefined,
     tracksNodes: undefined,
     permit: undefined,
+    revision: undefined,
   };
 }
 
@@ -18294,6 +18303,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.permit !== undefined) {
       Permit.encode(message.permit, writer.uint32(162).fork()).join();
+    }
+    if (message.revision !== undefined) {
+      writer.uint32(168).uint32(message.revision);
     }
     return writer;
   },
@@ -18471,6 +18483,14 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.permit = Permit.decode(reader, reader.uint32());
             continue;
           }
+          case 21: {
+            if (tag !== 168) {
+              break;
+            }
+
+            message.revision = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18514,6 +18534,7 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     message.permit = (object.permit !== undefined && object.permit !== null)
       ? Permit.fromPartial(object.permit)
       : undefined;
+    message.revision = object.revision ?? undefined;
     return message;
   },
 };
@@ -19602,6 +19623,7 @@ function createBaseCampaignState(): CampaignState {
     trainableCount: undefined,
     supportsProtection: undefined,
     awaitedPermit: undefined,
+    revision: undefined,
   };
 }
 
@@ -19705,6 +19727,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.awaitedPermit !== undefined) {
       PermitRequest.encode(message.awaitedPermit, writer.uint32(298).fork()).join();
+    }
+    if (message.revision !== undefined) {
+      writer.uint32(480).uint32(message.revision);
     }
     return writer;
   },
@@ -19986,6 +20011,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.awaitedPermit = PermitRequest.decode(reader, reader.uint32());
             continue;
           }
+          case 60: {
+            if (tag !== 480) {
+              break;
+            }
+
+            message.revision = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -20054,6 +20087,7 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.awaitedPermit = (object.awaitedPermit !== undefined && object.awaitedPermit !== null)
       ? PermitRequest.fromPartial(object.awaitedPermit)
       : undefined;
+    message.revision = object.revision ?? undefined;
     return message;
   },
 };
