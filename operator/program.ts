@@ -43,11 +43,15 @@ async function runOperator({ environment, clock, random }: Dependencies): Promis
 
 async function runHub({ entry, environment, clock, random }: Dependencies): Promise<void> {
   const { createFetch, createSend } = await import('#federation/storage/http/client.ts')
+  const { withRetries } = await import('#federation/storage/http/retry.ts')
   const { parseHubEnvironment } = await import('#hub/settings.ts')
   const { startHub } = await import('#hub/start.ts')
   const settings = parseHubEnvironment(environment)
   const monitoring = createMonitoring(settings.TRIBUTARY_LOG_LEVEL)
-  const outbound = { fetch: createFetch(environment), send: createSend(environment) }
+  const outbound = {
+    fetch: withRetries(createFetch(environment)),
+    send: withRetries(createSend(environment)),
+  }
   const hub = await startHub(settings, { clock, random, compilerEntry: entry, ...monitoring, ...outbound })
   stopOnSignal(() => hub.close())
 }

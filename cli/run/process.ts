@@ -7,6 +7,7 @@ import { FileError } from '#lib/files/bounded.ts'
 import { LOG_FORMAT } from '#lib/log.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { createFetch } from '#federation/storage/http/client.ts'
+import { withRetries } from '#federation/storage/http/retry.ts'
 import { createClock } from '#lib/clock.ts'
 import type { DashboardFlags } from '../dashboard/options.ts'
 import type { Dependencies } from '../dependencies.ts'
@@ -76,7 +77,7 @@ function createLocalRuntime({ entry, environment, now, random }: Dependencies): 
     random,
     // Logging is quiet by default, because status conditions report everything that users need.
     log: pino({ ...LOG_FORMAT, level }, pino.destination(STANDARD_ERROR)),
-    fetch: createFetch(environment),
+    fetch: withRetries(createFetch(environment)),
     entry,
     program: [process.execPath, ...process.execArgv, fileURLToPath(entry), 'edge'],
     environment: Object.fromEntries(variables.filter(([, value]) => value !== '')),

@@ -8,6 +8,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { withFileErrors, FileError } from '#lib/files/bounded.ts'
 import { createFetch } from '#federation/storage/http/client.ts'
+import { withRetries } from '#federation/storage/http/retry.ts'
 import type { Downloader } from '#local/folder/download-models.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
@@ -74,7 +75,7 @@ async function prepare(
 ): Promise<SimulationInput> {
   const dir = await mkdtemp(join(tmpdir(), 'tributary-download-'))
   try {
-    const downloader = { dir, fetch: createFetch(environment), environment, now, signal, print }
+    const downloader = { dir, fetch: withRetries(createFetch(environment)), environment, now, signal, print }
     return await raceAbort(prepareSimulation(folder, downloader), signal)
   } finally {
     await rm(dir, { recursive: true, force: true })

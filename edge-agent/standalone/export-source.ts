@@ -5,6 +5,7 @@ import { verifyManifest } from '#federation/artifact/manifest.ts'
 import type { ModelPointer } from '#federation/artifact/pointer.ts'
 import { type ExportedModel, openExportedModel } from '#federation/storage/exported-model.ts'
 import { createFetch } from '#federation/storage/http/client.ts'
+import { withRetries } from '#federation/storage/http/retry.ts'
 import { StorageError, type StorageErrorKind } from '#federation/storage/storage-error.ts'
 
 import { SettingsError } from '../settings-error.ts'
@@ -16,7 +17,8 @@ export type ExportReader = Omit<ExportedModel, 'namespace' | 'name'>
 
 /** A server that accepts the connection and then says nothing must not hold up the next check for long. */
 const CHECK_TIMEOUT_MS = 60_000
-const CREDENTIALS = "check the Docker config's entry for a registry, or the AWS variables for a bucket"
+const CREDENTIALS =
+  "check the Docker config's entry for a registry, or the AWS variables or credentials file for a bucket"
 const REMEDIES: Partial<Record<StorageErrorKind, string>> = {
   Unauthenticated: CREDENTIALS,
   Denied: CREDENTIALS,
@@ -32,7 +34,12 @@ export function openExport(
   if (plainHttp && source.startsWith('s3:'))
     throw new SettingsError('--plain-http does not apply to a bucket; start AWS_ENDPOINT_URL with http://')
   try {
-    return openExportedModel(source, { fetch: createFetch(environment), environment, plainHttp, now })
+    return openExportedModel(source, {
+      fetch: withRetries(createFetch(environment)),
+      environment,
+      plainHttp,
+      now,
+    })
   } catch (error) {
     throw error instanceof StorageError ? new SettingsError(error.message) : error
   }

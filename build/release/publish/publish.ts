@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createFetch } from '#federation/storage/http/client.ts'
+import { withRetries } from '#federation/storage/http/retry.ts'
 import { readDockerConfig } from '#federation/storage/oci/docker-config.ts'
 import { IMAGE_MANIFEST, OciRepository } from '#federation/storage/oci/repository.ts'
 import { StorageError, type StorageErrorKind } from '#federation/storage/storage-error.ts'
@@ -70,7 +71,12 @@ export async function publishRelease(options: PublishOptions): Promise<Published
     for (const image of images) artifacts.push(await readImage(release, image, scratch))
     artifacts.push(await readChart(release, registry, scratch))
     const config = await readDockerConfig(options.environment)
-    const client = { host, config, fetch: createFetch(options.environment), plainHttp: options.plainHttp }
+    const client = {
+      host,
+      config,
+      fetch: withRetries(createFetch(options.environment)),
+      plainHttp: options.plainHttp,
+    }
     const uploads = artifacts.map((artifact) => ({
       artifact,
       tagged: `${registry}/${artifact.name}:${version}`,
