@@ -130,6 +130,11 @@ it('tells a missing bucket from a missing object', async () => {
   await expect(bucket.getObject('a', signal)).rejects.toThrow('404 NoSuchBucket: create the bucket')
 })
 
+it.each(['KMS.DisabledException', 'BadSHA256Digest'])('names the error code %s', async (code) => {
+  const { bucket } = script([{ status: 400, body: `<Error><Code>${code}</Code></Error>` }])
+  await expect(bucket.getObject('a', signal)).rejects.toThrow(`responded to GET with 400 ${code}`)
+})
+
 it('does not let a key lead to another bucket', async () => {
   const { bucket, requests } = script([])
   await expect(bucket.openObject('../other/a', {}, signal)).rejects.toThrow('has a segment "." or ".."')

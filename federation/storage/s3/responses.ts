@@ -14,7 +14,7 @@ const HINTS = new Map([
 ])
 
 export function getErrorCode({ body }: HttpResponse): string {
-  return /<Code>([A-Za-z]{1,64})<\/Code>/.exec(body.toString())?.[1] ?? ''
+  return /<Code>([A-Za-z0-9.]{1,64})<\/Code>/.exec(body.toString())?.[1] ?? ''
 }
 
 export function getReportedRegion({ headers, body }: HttpResponse): string | undefined {
