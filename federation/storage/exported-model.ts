@@ -1,5 +1,5 @@
 // Reads an exported model from a registry or bucket. Files are checked against the digests in the pointer; the caller
-// verifies the signatures. The Docker config is reread on every call, so that credentials can be renewed.
+// verifies the signatures. Credential files are reread on every call, so that they can be renewed.
 import { MAX_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import { getModelFileName, type HasFormat } from '#federation/artifact/model-format.ts'
 import type { ModelPointer } from '#federation/artifact/pointer.ts'
@@ -17,6 +17,7 @@ import { downloadFile } from './http/download.ts'
 import { readDockerConfig } from './oci/docker-config.ts'
 import { OciRepository } from './oci/repository.ts'
 import { S3Bucket } from './s3/bucket.ts'
+import { addKeysFromFile } from './s3/credentials-file.ts'
 import { parseS3Variables } from './s3/settings.ts'
 import { StorageError } from './storage-error.ts'
 
@@ -92,15 +93,10 @@ function openRegistry(
   name: string,
   { fetch, environment, plainHttp }: ExportedModelOptions,
 ): Store {
-  let cached: { key: string; repository: OciRepository } | undefined
-  /** Keeps the client, and so its token, while the config is unchanged. */
-  const connect = async (): Promise<OciRepository> => {
-    const config = await readDockerConfig(environment)
-    const key = JSON.stringify(config)
-    if (cached?.key !== key)
-      cached = { key, repository: new OciRepository({ host, name, fetch, config, plainHttp }) }
-    return cached.repository
-  }
+  const connect = reuseClient(
+    async () => readDockerConfig(environment),
+    (config) => new OciRepository({ host, name, fetch, config, plainHttp }),
+  )
   let manifest: Buffer | undefined
   return {
     readPointer: async (signal) => {
@@ -117,9 +113,30 @@ function openRegistry(
 }
 
 function openBucket(name: string, prefix: string, { fetch, environment, now }: ExportedModelOptions): Store {
-  const bucket = new S3Bucket({ name, settings: parseS3Variables(environment), fetch, now })
+  // Malformed variables are reported at startup.
+  parseS3Variables(environment)
+  const connect = reuseClient(
+    async () => parseS3Variables(await addKeysFromFile(environment)),
+    (settings) => new S3Bucket({ name, settings, fetch, now }),
+  )
   return {
-    readPointer: async (signal) => (await bucket.getObject(`${prefix}/${POINTER_FILE}`, signal))?.body,
-    open: async ({ key }, headers, signal) => bucket.openObject(`${prefix}/${key}`, headers, signal),
+    readPointer: async (signal) =>
+      (await (await connect()).getObject(`${prefix}/${POINTER_FILE}`, signal))?.body,
+    open: async ({ key }, headers, signal) =>
+      (await connect()).openObject(`${prefix}/${key}`, headers, signal),
+  }
+}
+
+/** Keeps a client, and so its token or its bucket's region, while the settings are unchanged. */
+function reuseClient<Settings, Client>(
+  read: () => Promise<Settings>,
+  create: (settings: Settings) => Client,
+): () => Promise<Client> {
+  let cached: { key: string; client: Client } | undefined
+  return async () => {
+    const settings = await read()
+    const key = JSON.stringify(settings)
+    if (cached?.key !== key) cached = { key, client: create(settings) }
+    return cached.client
   }
 }
