@@ -1,5 +1,5 @@
-// Errors of the registry and S3 clients. They quote no credentials, queries or response bodies. Only the caller knows
-// where its settings come from, so it adds the remedy for each kind.
+// Errors of the registry and S3 clients. They quote no credentials, queries or whole response bodies. Only the caller
+// knows where its settings come from, so it adds the remedy for each kind.
 import type { Fetch } from './http/client.ts'
 
 export type StorageErrorKind =
@@ -9,6 +9,8 @@ export type StorageErrorKind =
   | 'Unauthenticated'
   | 'Denied'
   | 'NotFound'
+  /** A registry does not accept a manifest's content, usually because of a media type. */
+  | 'ManifestRejected'
   /** The server answered a TLS handshake with plain HTTP. */
   | 'PlainHttp'
   | 'UntrustedCertificate'

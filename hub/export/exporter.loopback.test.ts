@@ -7,6 +7,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { REGISTRY_USER, startRegistry, type TestRegistry } from '#e2e/storage/registry.ts'
@@ -17,6 +18,7 @@ import { openExportedModel } from '#federation/storage/exported-model.ts'
 import { createFetch, createSend, type Send } from '#federation/storage/http/client.ts'
 import { S3Bucket } from '#federation/storage/s3/bucket.ts'
 import { parseS3Variables } from '#federation/storage/s3/settings.ts'
+import { selectModel } from '#federation/storage/sources/oci-layer.ts'
 import type { ExportedVersion, PointerOptions } from './exported-version.ts'
 import { createTestExporter, type TestExporterOptions } from './testing/real-exporter.ts'
 
@@ -157,6 +159,46 @@ describe('a registry', () => {
       readFile(join(dir, file), 'utf8'),
     )
     expect(await Promise.all(files)).toEqual(['model 5', 'the tflite form', 'manifest of model 5'])
+  })
+
+  it("is given an image's media types if it rejects others, and all readers accept them", async () => {
+    const { host, dockerConfig, dockerConfigDir } = registry
+    const send: Send = async (url, request) => {
+      if (request.method !== 'PUT' || !url.includes('/manifests/')) return createSend({})(url, request)
+      const body = new PassThrough()
+      await request.body?.(body)
+      const [type] = /application\/vnd\.(?!oci\.image\.)[^"]+/.exec(await text(body.end())) ?? []
+      if (type === undefined) return createSend({})(url, request)
+      const errors = [{ code: 'MANIFEST_INVALID', detail: `unknown media type: ${type}` }]
+      return { status: 400, headers: {}, body: Buffer.from(JSON.stringify({ errors })) }
+    }
+    const warnings: unknown[] = []
+    const exporter = hub({
+      dockerConfig,
+      send,
+      logger: { warn: (fields: unknown) => void warnings.push(fields) },
+    })
+    const version = { ...aVersion('strict', 7), tflite: content('the tflite form') }
+    const options = { signingKey: KEYS.privateKey, lastSequence: 0, mayLower: true }
+    await exporter.exportVersion(`oci://${host}/models`, version, signal)
+    await exporter.movePointer(`oci://${host}/models`, version, options, signal)
+    expect(warnings).toContainEqual({ detail: expect.stringContaining('(unknown media type: ') as unknown })
+
+    const address = `${host}/models/city/strict`
+    await registry.oras(['pull', `${address}:v7`], dir)
+    expect(await readFile(join(dir, 'model.onnx'), 'utf8')).toBe('model 7')
+    const select = async (tag: string) =>
+      selectModel(Buffer.from(await registry.oras(['manifest', 'fetch', `${address}:${tag}`], dir)))
+    expect(await select('v7')).toEqual({ layer: version.model.digest })
+    await expect(select('current')).rejects.toThrow("an export's pointer")
+    const environment = { DOCKER_CONFIG: dockerConfigDir }
+    const exported = openExportedModel(`oci://${address}`, {
+      fetch: createFetch({}),
+      environment,
+      now: () => NOW,
+    })
+    const pointer = verifyPointer((await exported.readPointer(signal)) ?? Buffer.alloc(0), [KEYS.publicKey])
+    expect(String(await exported.readManifest(pointer, signal))).toBe('manifest of model 7')
   })
 
   it('gets a new signature after garbage collection took the untagged one of an earlier release', async () => {

@@ -53,7 +53,7 @@ export function createExporter(options: ExporterOptions): Exporter {
 }
 
 async function openRegistry(
-  { credentials, send }: ExporterOptions,
+  { credentials, send, logger }: ExporterOptions,
   { host, segments }: StorageLocation,
   signal: AbortSignal,
 ): Promise<Destination> {
@@ -65,7 +65,7 @@ async function openRegistry(
   const remedy = `add an entry for it to ${REGISTRY_SECRET}, without a user unless it needs one`
   const fetch = restrict(send, (url) => isListed(config, url), remedy)
   const repository = new OciRepository({ host, name, fetch, config, push: true })
-  return registryDestination({ repository, signal }, `${host}/${name}`)
+  return registryDestination({ repository, signal, logger }, `${host}/${name}`)
 }
 
 async function openDirectory(

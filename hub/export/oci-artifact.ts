@@ -14,8 +14,13 @@ const CONFIG = 'application/vnd.cncf.model.config.v1+json'
 const WEIGHTS = 'application/vnd.cncf.model.weight.v1.raw'
 const ENVELOPE = 'application/vnd.dsse.envelope.v1+json'
 const EMPTY = 'application/vnd.oci.empty.v1+json'
+const IMAGE_CONFIG = 'application/vnd.oci.image.config.v1+json'
+const IMAGE_LAYER = 'application/vnd.oci.image.layer.v1.tar'
 
 const TITLE = 'org.opencontainers.image.title'
+
+/** Some registries, such as GitLab's, accept only media types that they know. All know those of a container image. */
+export type MediaTypes = 'artifact' | 'image'
 
 export interface Artifact {
   readonly manifest: Content
@@ -29,7 +34,15 @@ export interface Descriptor extends BlobReference {
   readonly annotations?: Readonly<Record<string, string>>
 }
 
-export function buildModelArtifact(exported: ExportedVersion): Artifact {
+interface ManifestFields {
+  readonly artifactType: string
+  readonly config: Descriptor
+  readonly layers: readonly Descriptor[]
+  readonly subject?: Descriptor
+  readonly annotations?: Readonly<Record<string, string>>
+}
+
+export function buildModelArtifact(exported: ExportedVersion, types: MediaTypes): Artifact {
   const { name, version, createdMs, model, tflite, format = 'onnx' } = exported
   const files = [
     { file: getModelFileName(exported), content: model },
@@ -41,9 +54,7 @@ export function buildModelArtifact(exported: ExportedVersion): Artifact {
     config: { format },
     modelfs: { type: 'layers', diffIds: files.map(({ content }) => content.digest) },
   })
-  const manifest = jsonContent({
-    schemaVersion: 2,
-    mediaType: IMAGE_MANIFEST,
+  const manifest = buildManifest(types, {
     artifactType: MODEL,
     config: toDescriptor(config, CONFIG),
     layers: files.map(({ file, content }) => ({
@@ -61,11 +72,10 @@ export function buildModelArtifact(exported: ExportedVersion): Artifact {
 export function buildSignatureArtifact(
   { manifest: signed }: ExportedVersion,
   subject: BlobReference,
+  types: MediaTypes,
 ): Artifact {
   const config = jsonContent({})
-  const manifest = jsonContent({
-    schemaVersion: 2,
-    mediaType: IMAGE_MANIFEST,
+  const manifest = buildManifest(types, {
     artifactType: MANIFEST_PAYLOAD_TYPE,
     config: toDescriptor(config, EMPTY),
     layers: [{ ...toDescriptor(signed, ENVELOPE), annotations: { [TITLE]: SIGNED_MANIFEST_FILE } }],
@@ -74,12 +84,10 @@ export function buildSignatureArtifact(
   return { manifest, blobs: [signed, config] }
 }
 
-export function buildPointerArtifact(envelope: Buffer): Artifact {
+export function buildPointerArtifact(envelope: Buffer, types: MediaTypes): Artifact {
   const [config, pointer] = [jsonContent({}), bytesContent(envelope)]
   const embedded = { data: envelope.toString('base64'), annotations: { [TITLE]: POINTER_FILE } }
-  const manifest = jsonContent({
-    schemaVersion: 2,
-    mediaType: IMAGE_MANIFEST,
+  const manifest = buildManifest(types, {
     artifactType: POINTER_PAYLOAD_TYPE,
     config: toDescriptor(config, EMPTY),
     layers: [{ ...toDescriptor(pointer, ENVELOPE), ...embedded }],
@@ -87,8 +95,18 @@ export function buildPointerArtifact(envelope: Buffer): Artifact {
   return { manifest, blobs: [pointer, config] }
 }
 
-export function toReferrerEntry({ manifest }: Artifact): Descriptor {
-  return { ...toDescriptor(manifest, IMAGE_MANIFEST), artifactType: MANIFEST_PAYLOAD_TYPE }
+export function toReferrerEntry({ manifest }: Artifact, types: MediaTypes): Descriptor {
+  // The specification takes the type of a manifest without artifactType from its config.
+  const artifactType = types === 'image' ? IMAGE_CONFIG : MANIFEST_PAYLOAD_TYPE
+  return { ...toDescriptor(manifest, IMAGE_MANIFEST), artifactType }
+}
+
+function buildManifest(types: MediaTypes, fields: ManifestFields): Content {
+  const manifest = { schemaVersion: 2, mediaType: IMAGE_MANIFEST, ...fields }
+  if (types === 'artifact') return jsonContent(manifest)
+  const config = { ...fields.config, mediaType: IMAGE_CONFIG }
+  const layers = fields.layers.map((layer) => ({ ...layer, mediaType: IMAGE_LAYER }))
+  return jsonContent({ ...manifest, artifactType: undefined, config, layers })
 }
 
 function toDescriptor({ digest, size }: BlobReference, mediaType: string): Descriptor {

@@ -1,12 +1,14 @@
 // Exports a version to the EdgeModel's repository under the tag vN. The tag is pushed last, so a tagged version is
 // always complete. A tag that points to a different model is not overwritten. Registries have no conditional writes, so
 // the tag is checked again just before it is pushed, and read back afterwards.
+import type { Logger } from 'pino'
 import * as z from 'zod'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import { jsonContent } from '#federation/storage/content.ts'
 import { extractPointer, POINTER_TAG } from '#federation/storage/export-layout.ts'
 import { IMAGE_INDEX, IMAGE_MANIFEST, type OciRepository } from '#federation/storage/oci/repository.ts'
 import { parseResponse } from '#federation/storage/oci/responses.ts'
+import { StorageError } from '#federation/storage/storage-error.ts'
 import { computeDigest, digestHex } from '#lib/digest.ts'
 import { type Destination, type ExportedVersion, ExportError } from './exported-version.ts'
 import {
@@ -14,12 +16,14 @@ import {
   buildModelArtifact,
   buildPointerArtifact,
   buildSignatureArtifact,
+  type MediaTypes,
   toReferrerEntry,
 } from './oci-artifact.ts'
 
 interface Context {
   readonly repository: OciRepository
   readonly signal: AbortSignal
+  readonly logger: Pick<Logger, 'warn'>
 }
 
 const Manifest = z.object({ layers: z.array(z.object({ digest: z.string() })).default([]) })
@@ -32,7 +36,7 @@ const Index = z.looseObject({
 export function registryDestination(context: Context, address: string): Destination {
   return {
     putVersion: async (exported) => {
-      await putVersion(context, exported)
+      await withFallback(context, async (types) => putVersion(context, exported, types))
       return `${address}:v${exported.version}`
     },
     readPointer: async () => {
@@ -42,19 +46,31 @@ export function registryDestination(context: Context, address: string): Destinat
       return envelope && { envelope }
     },
     writePointer: async (envelope) => {
-      await push(context, buildPointerArtifact(envelope), POINTER_TAG)
+      await withFallback(context, async (types) =>
+        push(context, buildPointerArtifact(envelope, types), POINTER_TAG),
+      )
       return true
     },
   }
 }
 
-async function putVersion(context: Context, exported: ExportedVersion): Promise<void> {
+async function withFallback({ logger }: Context, write: (types: MediaTypes) => Promise<void>): Promise<void> {
+  try {
+    await write('artifact')
+  } catch (error) {
+    if (!(error instanceof StorageError && error.kind === 'ManifestRejected')) throw error
+    logger.warn({ detail: error.message }, "the registry rejected an artifact; using an image's media types")
+    await write('image')
+  }
+}
+
+async function putVersion(context: Context, exported: ExportedVersion, types: MediaTypes): Promise<void> {
   const tag = `v${exported.version}`
   const existing = await findTaggedModel(context, tag, exported)
-  if (existing) return pushSignature(context, exported, existing)
-  const model = buildModelArtifact(exported)
+  if (existing) return pushSignature(context, exported, existing, types)
+  const model = buildModelArtifact(exported, types)
   await push(context, model, model.manifest.digest)
-  await pushSignature(context, exported, model.manifest)
+  await pushSignature(context, exported, model.manifest, types)
   if (await findTaggedModel(context, tag, exported)) return
   await context.repository.putManifest(tag, model.manifest, IMAGE_MANIFEST, context.signal)
   await findTaggedModel(context, tag, exported)
@@ -95,9 +111,10 @@ async function pushSignature(
   context: Context,
   exported: ExportedVersion,
   model: BlobReference,
+  types: MediaTypes,
 ): Promise<void> {
   const { repository, signal } = context
-  const signature = buildSignatureArtifact(exported, model)
+  const signature = buildSignatureArtifact(exported, model, types)
   const { digest } = signature.manifest
   const referrers = await repository.getReferrers(model.digest, signal)
   if (referrers) {
@@ -111,7 +128,7 @@ async function pushSignature(
   const empty = { schemaVersion: 2, mediaType: IMAGE_INDEX, manifests: [] }
   const index = tagged ? parseResponse(Index, tagged) : empty
   if (hasManifest(index, digest)) return
-  const manifests = [...(await keepExisting(context, index.manifests)), toReferrerEntry(signature)]
+  const manifests = [...(await keepExisting(context, index.manifests)), toReferrerEntry(signature, types)]
   await repository.putManifest(fallbackTag, jsonContent({ ...index, manifests }), IMAGE_INDEX, signal)
 }
 

@@ -35,7 +35,7 @@ export function selectModel(bytes: Uint8Array): Selection {
     throw unsupported(
       `the artifact has ${others.length + 1} files (${list([file, ...others], getName)}); ${REMEDY}`,
     )
-  if (file.mediaType.includes('vnd.dsse.envelope'))
+  if (isEnvelope(file))
     throw unsupported("it is an export's pointer or signature; name a version's tag, such as v3")
   if (isArchive(file)) throw unsupported(`its layer ${list([file], getName)} is an archive; ${REMEDY}`)
   return { layer: file.digest }
@@ -61,9 +61,14 @@ function selectManifest(manifests: readonly Descriptor[]): string {
 /** A ModelPack marks its weights. In an export, model.tflite is a second form that model.onnx can reproduce. */
 function listModelFiles(layers: readonly Descriptor[]): readonly Descriptor[] {
   const weights = layers.filter(({ mediaType }) => MODEL_PACK_WEIGHTS.test(mediaType))
-  if (weights.length === 0) return layers.filter(({ mediaType }) => !mediaType.includes('vnd.oci.empty.'))
-  const hasOnnx = weights.some((layer) => getName(layer) === 'model.onnx')
-  return weights.filter((layer) => !hasOnnx || getName(layer) !== 'model.tflite')
+  const files =
+    weights.length > 0 ? weights : layers.filter(({ mediaType }) => !mediaType.includes('vnd.oci.empty.'))
+  const hasOnnx = files.some((layer) => getName(layer) === 'model.onnx')
+  return files.filter((layer) => !hasOnnx || getName(layer) !== 'model.tflite')
+}
+
+function isEnvelope(file: Descriptor): boolean {
+  return file.mediaType.includes('vnd.dsse.envelope') || getName(file)?.endsWith('.dsse.json') === true
 }
 
 /** oras labels a plain file as a tar layer, so only its annotation for directories counts. */
