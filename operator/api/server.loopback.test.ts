@@ -1,6 +1,8 @@
 // Checks which client certificates the server accepts as the front proxy's settings change.
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
 import { Agent, get } from 'node:https'
-import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { CertificateAuthority, type PemPair } from '#e2e/cluster/certificates.ts'
 import { API_PATH } from '#federation/wire/subresources.ts'
 import { createServerCertificates } from '../bootstrap/certificates.ts'
@@ -31,13 +33,13 @@ afterAll(async () => {
   await server.close()
 })
 
-function trust(authorities: CertificateAuthority[], names: string[]): void {
+function trust(authorities: CertificateAuthority[], names: string[], target = server): void {
   const data = {
     'requestheader-client-ca-file': authorities.map(({ certificate }) => certificate).join('\n'),
     'requestheader-allowed-names': JSON.stringify(names),
     'requestheader-username-headers': '["X-Remote-User"]',
   }
-  server.trust(parseFrontProxy(data))
+  target.trust(parseFrontProxy(data))
 }
 
 /** Repeats a request whose idle connection the server has just closed. */
@@ -98,4 +100,29 @@ it('follows a rotation of the certificate authority', async () => {
   expect(await tryAll()).toEqual([200, 200])
   trust([after], ['proxy'])
   expect(await tryAll()).toEqual([401, 200])
+})
+
+it('tells a client when to retry while too many requests are running', async () => {
+  const tls = { cert: certificates.certificate, key: certificates.key }
+  // The access reviews never end.
+  const context = {
+    client: { create: async () => new Promise(() => undefined) },
+  } as unknown as ForwardContext
+  const busy = await startSubresourceServer({ ...context, port: 0, tls, log })
+  onTestFinished(async () => busy.close())
+  trust([before], ['proxy'], busy)
+  const { certificate: cert, key } = await before.user('proxy', [])
+  const path = `${API_PATH}/namespaces/city/edgemodels/digits/nodes`
+  const options = {
+    host: '127.0.0.1',
+    port: busy.port,
+    path,
+    headers: { 'x-remote-user': 'ada' },
+    agent,
+    cert,
+    key,
+  }
+  const responses = Array.from({ length: 33 }, async () => once(get(options), 'response'))
+  const [response] = (await Promise.any(responses)) as [IncomingMessage]
+  expect(response).toMatchObject({ statusCode: 429, headers: { 'retry-after': '1' } })
 })

@@ -112,6 +112,8 @@ function sendFailure(response: ServerResponse, error: unknown, log: Logger): voi
   const { status: code, reason, message } = error instanceof ApiError ? error : internal
   if (reason === internal.reason) log.error({ err: error }, 'a request of the aggregated API failed')
   if (code === 401) response.setHeader('connection', 'close')
+  // client-go retries a 429 only if it has this header.
+  if (code === 429) response.setHeader('retry-after', '1')
   const status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message }
   send(response, code, toJsonResponse(status))
 }
