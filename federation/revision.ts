@@ -5,6 +5,8 @@
 const CORRECTIONS = {
   /** Under a Rows guarantee, no row decides how another one is read or split. */
   independentRows: 1,
+  /** The campaign's seed, instead of its UID, decides how quantized downloads are rounded. */
+  repeatableDownloads: 1,
 }
 
 export const NEWEST_REVISION = Math.max(...Object.values(CORRECTIONS))

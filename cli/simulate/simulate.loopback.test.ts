@@ -72,7 +72,10 @@ it('produces the same parameter digests in a simulation as in tributary run', as
     rounds: {
       average: common,
       scaffold: { ...common, aggregation: { strategy: { type: 'Scaffold' } } },
-      rounded: { ...common, transfer: { upload: { codec: { type: 'Int8' }, errorFeedback: true } } },
+      rounded: {
+        ...common,
+        transfer: { upload: { codec: { type: 'Int8' }, errorFeedback: true }, download: { type: 'Int4' } },
+      },
     },
     data: { north: 21, south: 34 },
   })

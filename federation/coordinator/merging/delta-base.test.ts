@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { NEWEST_REVISION } from '#federation/revision.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { chooseDeltaBase } from './delta-base.ts'
@@ -32,3 +33,13 @@ it.each([
     expect(chooseDeltaBase(campaign, round, undefined).attempt.base.digest).toBe(against)
   },
 )
+
+it.each([
+  { started: 'in this release', revision: NEWEST_REVISION, seed: 7 },
+  { started: 'before the upgrade from 0.3.0', revision: undefined, seed: 'the UID' },
+])('rounds the downloads of a campaign that started $started by the seed $seed', ({ revision, seed }) => {
+  const plan = { revision, round: { round: 1, rounds: 3 }, training: { local: { seed: 7 } } }
+  const campaign = { uid: 'the UID', plan, download: 'Int4', rounds: new Map() } as unknown as Campaign
+  const round = { number: 1, attempt: { base: blob('start') } } as unknown as Round
+  expect(chooseDeltaBase(campaign, round, undefined).seed).toBe(seed)
+})

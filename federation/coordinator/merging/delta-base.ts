@@ -1,6 +1,7 @@
 // Chooses the base of a quantized delta, which is normally the previous round. The final round is published as a model
 // version, so its delta is based on the previous version. Agents already have that version.
 import { isQuantized } from '#federation/codecs/configuration.ts'
+import { hasCorrection } from '#federation/revision.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { isLastRound, parseTraining } from '../plan/plan.ts'
@@ -20,9 +21,10 @@ export function chooseDeltaBase(
   const { uid, plan, rounds, download } = campaign
   const before = getPreviousVersion(campaign, published)?.parameters
   const becomesVersion = isQuantized(download) && isLastRound(plan, number)
+  const seed = hasCorrection(plan, 'repeatableDownloads') ? plan.training.local.seed : uid
   if (!becomesVersion || !before || before.digest === attempt.base.digest)
-    return { campaign: uid, attempt, earlier: rounds.get(number - 1)?.result?.deltas ?? [] }
-  return { campaign: uid, attempt: { ...attempt, base: before }, earlier: [] }
+    return { seed, attempt, earlier: rounds.get(number - 1)?.result?.deltas ?? [] }
+  return { seed, attempt: { ...attempt, base: before }, earlier: [] }
 }
 
 /**

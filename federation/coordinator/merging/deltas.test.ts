@@ -30,7 +30,7 @@ it.each([
     } as Partial<ModelCompiler> as ModelCompiler
     const base = await blobs.put(Buffer.alloc(16, 1))
     const merged = { parameters: await blobs.put(Buffer.alloc(16, 2)), state: {} }
-    const origin = { campaign: 'c', attempt: { round: 1, base, state: {} }, earlier: [] }
+    const origin = { seed: 1, attempt: { round: 1, base, state: {} }, earlier: [] }
     const context = { blobs, compiler, tensors: [], signal: new AbortController().signal }
     const { deltas } = await withDeltas(merged, 'Delta', origin, context)
     expect(deltas).toHaveLength(testCase.offered)

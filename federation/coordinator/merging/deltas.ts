@@ -16,7 +16,8 @@ export interface DeltaContext {
 }
 
 export interface DeltaBase {
-  readonly campaign: string
+  /** With the round's number, it determines the rounding. */
+  readonly seed: number | string
   /** `base` is either the round's starting parameters or the parameters of the previous model version. */
   readonly attempt: Pick<AttemptRecord, 'round' | 'base' | 'state'>
   /** Existing deltas that lead to `attempt.base`. */
@@ -80,6 +81,6 @@ async function extendChain(
 }
 
 /** Deterministic per round, so that a merge repeated after a crash is bit-identical. */
-function deriveSeed({ campaign, attempt: { round } }: DeltaBase): number {
-  return Number.parseInt(digestHex(computeDigest(Buffer.from(`${campaign} ${round}`))).slice(0, 8), 16)
+function deriveSeed({ seed, attempt: { round } }: DeltaBase): number {
+  return Number.parseInt(digestHex(computeDigest(Buffer.from(`${seed} ${round}`))).slice(0, 8), 16)
 }
