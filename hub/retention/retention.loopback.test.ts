@@ -69,6 +69,24 @@ describe('revisionHistoryLimit', () => {
     await fleet.waitUntilServing(3)
   })
 
+  it('keeps the last good version under a pin, and returns to it although the newest is rejected', async () => {
+    const steps = [{ nodes: '100%', minReadySeconds: 0 }]
+    fleet = await TestFleet.start(FAST, rollout({ steps }))
+    await importVersions(3)
+    await fleet.waitUntilServing(3)
+    await update(rollout({ steps, reject: { versions: [3] } }))
+    await fleet.waitUntilServing(2)
+    await update(rollout({ steps, version: 1 }))
+    await fleet.waitUntilServing(1)
+    await importVersions(4, 5)
+    await fleet.finishCampaign()
+    await update({ ...rollout({ steps, version: 1, reject: { versions: [5] } }), revisionHistoryLimit: 0 })
+    await expectStored(5, 2, 1)
+    await update(rollout({ steps }))
+    await fleet.waitUntilServing(2)
+    expect(fleet.nodes[0].served).toEqual([1, 2, 3, 2, 1, 2])
+  })
+
   it('keeps a version that is pinned together with the limit', async () => {
     fleet = await TestFleet.start(FAST)
     await fleet.finishCampaign()

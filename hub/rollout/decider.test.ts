@@ -249,6 +249,48 @@ describe('spec.rollout requests', () => {
   })
 })
 
+describe('a pin below the stable version', () => {
+  async function pinFirstOfThree() {
+    const { hub, edit } = await start({ steps: [ALL] })
+    await syncAgents(hub)
+    edit({ version: 1 })
+    hub.publish()
+    await syncAgents(hub)
+    return { hub, edit }
+  }
+
+  it.each(['restart', 'restore'])('keeps the displaced version queued across a %s', async (event) => {
+    const { hub, edit } = await pinFirstOfThree()
+    edit({ version: 1, reject: { versions: [3] } })
+    if (event === 'restart') hub.restart()
+    else await hub.decider.restore({ stable: 1, refused: [3] })
+    expect(await syncAgents(hub)).toMatchObject({ reason: 'Pinned', waiting: [2] })
+    expect(hub.decider.neededVersions).toContain(2)
+    edit({})
+    expect(await syncAgents(hub)).toMatchObject({ stable: 2, reason: 'AllAgentsUpdated', refused: [3] })
+  })
+
+  it('rolls nodes back from a failed newest version before it sends them the displaced one', async () => {
+    const { hub, edit } = await pinFirstOfThree()
+    edit({})
+    await hub.decide()
+    hub.report('a', { version: 3 })
+    hub.report('b', { version: 1, failure: { reason: 'ModelUnusable', version: 3 } })
+    await hub.decide()
+    expect([(await hub.decide()).candidate, desiredVersions(hub)]).toEqual([2, '1222'])
+    await syncAgents(hub)
+    expect([(await syncAgents(hub)).stable, desiredVersions(hub)]).toEqual([2, '2222'])
+  })
+
+  it('does not return to the displaced version after a newer one was stable', async () => {
+    const { hub, edit } = await pinFirstOfThree()
+    edit({})
+    expect(await syncAgents(hub)).toMatchObject({ stable: 3, previous: 1 })
+    edit({ reject: { versions: [3] } })
+    expect(await syncAgents(hub)).toMatchObject({ stable: 1, candidate: 0, reason: 'RolledBack' })
+  })
+})
+
 describe('base version for campaigns', () => {
   it('is the stable or pinned version, not a candidate or a version above the pin', async () => {
     const { hub, edit } = await start({ steps: [ALL] })

@@ -14,6 +14,7 @@ import {
   isRejected,
   isRolledBack,
   restorePrevious,
+  listDisplaced,
   listQueuedVersions,
   type Progress,
 } from './planner/progress.ts'
@@ -103,7 +104,8 @@ export class Decider {
     const { progress: outdated } = this.#file
     const { handled, attempt } = outdated ?? {}
     const earlier = restorePrevious(outdated, stable, previous)
-    const progress = { stable, refused: refusals, previous: earlier, handled, attempt }
+    const displaced = outdated && listDisplaced(outdated, stable)
+    const progress = { stable, refused: refusals, previous: earlier, displaced, handled, attempt }
     const { rollout } = this.#model.plan
     const wanted = rollout && this.#getRules(rollout).spec
     await this.#file.write({ progress: wanted ? markRequestsHandled(wanted, progress) : progress })

@@ -73,6 +73,8 @@ export function buildDecision(
  */
 function listReachable({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
   const isReachable = (node: FleetNode): boolean => {
+    // An agent accepts a downgrade only to the stable version, which is re-signed for that purpose.
+    if (getInstalledVersion(node) > (candidate?.version ?? 0)) return false
     if (node.wasNotified) return true
     if (node.failedVersion === candidate?.version) return false
     if (candidate?.isRetry) return node.isConnected && !node.isReportStale

@@ -251,3 +251,27 @@ it('moves no node when the pinned version does not exist', () => {
     ON_STEP_1,
   ])
 })
+
+describe('removing a pin', () => {
+  // `history` lists the versions that were stable in turn. The other versions were skipped.
+  it.each([
+    { history: [1, 2, 4], pins: [1], reject: [], next: 4 },
+    { history: [1, 2, 4], pins: [1], reject: [4], next: 2 },
+    { history: [1, 2, 3], pins: [1], reject: [4], next: 3 },
+    { history: [1, 2, 3], pins: [2, 1], reject: [4], next: 3 },
+    { history: [1, 2, 3], pins: [1, 2], reject: [4], next: 3 },
+    { history: [1, 2, 3], pins: [1], reject: [3, 4], next: 2 },
+    { history: [1, 2, 4], pins: [1], reject: [2, 4], next: undefined },
+    { history: [1], pins: [1], reject: [4], next: undefined },
+    { history: [1, 2], pins: [3], reject: [4], next: undefined },
+  ])(
+    'rolls out $next after $history, pins $pins and rejections $reject',
+    ({ history, pins, reject, next }) => {
+      const versions = [1, 2, 3, 4]
+      let progress: Progress = { stable: history.at(-1)!, previous: history.slice(0, -1), refused: [] }
+      for (const pin of pins) ({ progress } = plan({ versions, progress }, { pin, reject }))
+      const unpinned = plan({ versions, progress }).progress
+      expect([unpinned.stable, unpinned.candidate?.version]).toEqual([pins.at(-1), next])
+    },
+  )
+})

@@ -47,6 +47,8 @@ export const Progress = z.object({
   gates: z.array(GateRecord).optional(),
   /** Earlier stable versions, ascending. These are the rollback targets if the stable version is rejected. */
   previous: z.array(z.int()).optional(),
+  /** Versions above `stable` that were stable before, ascending. The fleet returns to them when a pin is removed. */
+  displaced: z.array(z.int()).optional(),
   /** The newest version at the time of the pin. Nodes that missed the pin roll back from versions up to this one. */
   pinnedAway: z.int().optional(),
   /** Sent as `SwitchRules.attempt`; increases with each retry. */
@@ -62,11 +64,13 @@ export function isRejected({ refused }: Progress, version: number): boolean {
   return refused.some((rejection) => rejection.version === version)
 }
 
-/** Returns the versions queued for rollout. Skips any version that is older than a rejected one. */
+/** Returns the versions queued for rollout. A version below a rejected one is skipped, unless it was stable before. */
 export function listQueuedVersions(versions: readonly number[], progress: Progress): number[] {
-  const { stable, candidate, refused } = progress
-  const passed = Math.max(stable, candidate?.version ?? 0, ...refused.map(({ version }) => version))
-  return versions.filter((version) => version > passed)
+  const { stable, candidate, refused, displaced = [] } = progress
+  const current = Math.max(stable, candidate?.version ?? 0)
+  const passed = Math.max(current, ...refused.map(({ version }) => version))
+  const returning = displaced.filter((version) => version > current && !isRejected(progress, version))
+  return versions.filter((version) => version > passed || returning.includes(version))
 }
 
 /** Returns the version to roll back to if the stable version is rejected. */
@@ -79,7 +83,15 @@ export function findPreviousStable(versions: readonly number[], progress: Progre
 export function withStable(progress: Progress, stable: number): Progress {
   if (stable === progress.stable) return progress
   const previous = [...(progress.previous ?? []), progress.stable].filter((version) => version < stable)
-  return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS) }
+  const displaced = listDisplaced(progress, stable)
+  return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS), displaced }
+}
+
+/** Returns `Progress.displaced` for a new stable version, or undefined if that displaces none. */
+export function listDisplaced(progress: Progress, stable: number): number[] | undefined {
+  const { previous = [], displaced = [] } = progress
+  const above = [...previous, progress.stable, ...displaced].filter((version) => version > stable)
+  return above.length > 0 ? above.slice(-MAX_PREVIOUS) : undefined
 }
 
 /** Rebuilds `Progress.previous` from a backup. The list ends with status.rollout.previousVersion (`named`). */
