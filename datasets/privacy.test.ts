@@ -95,6 +95,7 @@ const settings = fc.record(
     groupBy: fc.constantFrom(['y'], ['z']),
     collected: fc.constantFrom(true, false, false, false),
     grows: fc.boolean(),
+    independentRows: fc.boolean(),
     lastRow: fc.constantFrom(0, 1, 2),
   } satisfies Record<
     keyof Omit<

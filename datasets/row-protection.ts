@@ -1,12 +1,24 @@
 // What a Rows guarantee needs of a data set: each row is part of at most one sample, and each sample stays on its side
 // of the split, and the model does not choose which rows count.
+import { getNominalHeldOut, type RowsGuarantee } from '#federation/privacy/settings.ts'
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import type { DatasetConfiguration } from './configuration.ts'
+import type { SplitOptions } from './sample-set.ts'
+
+export function getRowsOptions(
+  guarantee: RowsGuarantee | undefined,
+): Pick<SplitOptions, 'protectsRows' | 'independent'> {
+  if (!guarantee?.independentRows) return { protectsRows: guarantee !== undefined }
+  return { protectsRows: true, independent: { tailSize: getNominalHeldOut(guarantee) } }
+}
 
 /** A forecast reads a row as one sample's input and another's label, and a delayed label serves several samples. */
-export function mayShareRows({ window, ahead, labelsFrom, frames }: DatasetConfiguration): boolean {
+export function mayShareRows(configuration: DatasetConfiguration): boolean {
+  const { window, ahead, labelsFrom, frames, independentRows } = configuration
+  // With everySeconds, a row is used only if no other row precedes it in its interval.
+  if (independentRows && window?.everySeconds !== undefined) return true
   return (window?.rows ?? 1) > 1 || (ahead ?? labelsFrom ?? frames) !== undefined
 }
 

@@ -22,6 +22,8 @@ export interface SplitOptions {
   readonly border?: number | undefined
   /** Set under a Rows guarantee. See row-protection.ts. */
   readonly protectsRows?: boolean | undefined
+  /** Selects the split of independent-split.ts. `tailSize` is the number of samples that Tail holds out. */
+  readonly independent?: { readonly tailSize: number } | undefined
 }
 
 /** Two disjoint lists of sample indices. */
@@ -45,6 +47,8 @@ export interface Division extends SplitIndices {
   readonly source: LabeledSource
   /** Digest of the input's layout, such as the column names. The hub compares it between nodes. */
   readonly columns: string
+  /** The number of training samples that the fraction leaves, whatever was drawn. Default: that of `training`. */
+  readonly countForMinRows?: number
 }
 
 export interface SurveyRequest {

@@ -7,11 +7,12 @@ import type { TrainingManifest } from '#training/index.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
 import { type Dataset, fitToModel, toDataReport, toTableSource } from './dataset.ts'
+import { splitTableIndependently } from './independent-split.ts'
 import { hasClassLabels, noteUnevenSplit } from './label-notes.ts'
 import type { Table } from './read.ts'
 import { assertNoRowsChosen, assertRowsProtectable } from './row-protection.ts'
-import type { Division, SampleSet, SplitOptions } from './sample-set.ts'
-import { isShuffled, notClassesError, type Split, splitIndices } from './split.ts'
+import type { Division, LabeledSource, SampleSet, SplitOptions } from './sample-set.ts'
+import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from './split.ts'
 import { summarizeTable } from './survey.ts'
 import { withReport } from './table/report.ts'
 import { areWindows } from './windows/time-split.ts'
@@ -47,7 +48,7 @@ export function divideTable(
   manifest: TrainingManifest,
   options: SplitOptions,
 ): Division & { readonly notes: readonly string[] } {
-  const { grows, spans, path } = data
+  const { grows, spans } = data
   if (options.protectsRows) {
     assertRowsProtectable(data)
     assertNoRowsChosen(data.skipped)
@@ -55,10 +56,20 @@ export function divideTable(
   const split = toSplit(data, options)
   if (split.fraction < 1) checkSplit(data, manifest, split.kind)
   const source = toTableSource(data, manifest)
-  const indices = splitIndices(source, split, path)
+  const indices = splitTable(data, source, split)
   const couldStratify = !grows && !(spans && areWindows(spans)) && hasClassLabels(manifest)
   const notes = couldStratify && !isShuffled(split.kind) ? noteUnevenSplit(source, indices) : []
   return { source, ...indices, columns: columnsDigest(data), notes }
+}
+
+function splitTable(
+  data: Dataset,
+  source: LabeledSource,
+  split: Split,
+): Omit<Division, 'source' | 'columns'> {
+  if (!split.independent) return splitIndices(source, split, data.path)
+  const countForMinRows = data.rows - countHeldOut(data.rows, split.fraction)
+  return { ...splitTableIndependently(data, split, split.independent.tailSize), countForMinRows }
 }
 
 function toSplit({ stratified, spans }: Dataset, options: SplitOptions): Split {

@@ -58,11 +58,13 @@ export function getCandidates(
   round: Manifest<FederatedRoundSpec>,
 ): ReadonlyMap<string, Candidate> {
   const profiles = folder.profiles.filter(({ metadata }) => metadata.namespace === round.metadata.namespace)
+  const hasRows = round.spec.privacy?.guarantee?.type === 'Rows'
   const found = findCandidates(
     toObserved<FederatedRoundSpec, FederatedRoundStatus>(round),
     profiles.map((profile) => toDataProfile(profile)),
     folder.nodes.map(toNodeView),
-    getCampaignDataConfig(folder, round),
+    // A pod takes this setting from its guarantee.
+    { ...getCampaignDataConfig(folder, round), ...(hasRows && { independentRows: true as const }) },
   )
   return new Map(found.map((candidate) => [candidate.node.name, candidate]))
 }

@@ -19,7 +19,8 @@ function readMechanism({ mechanism }: Pick<Entry, 'mechanism'>): Mechanism | und
   if (type === 'Nodes') return { type, noiseMultiplier }
   if (samplingRate === undefined || stepsPerRound === undefined || evaluationNoiseMultiplier === undefined)
     return undefined
-  return { type, noiseMultiplier, samplingRate, stepsPerRound, evaluationNoiseMultiplier }
+  const exchange = mechanism.exchangesRows ? { exchangesRows: true as const } : {}
+  return { type, noiseMultiplier, samplingRate, stepsPerRound, evaluationNoiseMultiplier, ...exchange }
 }
 
 const UNBOUNDED: Curve = ORDERS.map(() => Infinity)

@@ -36,6 +36,10 @@ const Mechanism = z
     samplingRate: z.number().gt(0).max(1).optional().describe('Rows: share of the rows in one step.'),
     stepsPerRound: z.int().min(1).optional().describe('Rows: training steps in one round.'),
     evaluationNoiseMultiplier: multiplier.optional().describe('Rows: noise multiplier of one evaluation.'),
+    exchangesRows: z
+      .boolean()
+      .optional()
+      .describe('Rows: the costs of training and evaluation add up, as with a Tail split.'),
   })
   .describe('The noise, from which the cost of a round follows.')
 

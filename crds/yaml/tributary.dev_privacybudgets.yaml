@@ -196,6 +196,9 @@ spec:
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
+                          exchangesRows:
+                            description: "Rows: the costs of training and evaluation add up, as with a Tail split."
+                            type: boolean
                         required:
                           - type
                           - noiseMultiplier

@@ -39,6 +39,7 @@ export async function readFiles(
       if (failures.areFatal) continue
       const first = parts[0]?.table ?? table
       checkArrays(first, table)
+      if (settings.independentRows && first.rows === 1) checkSameOrder(first, table)
       parts.push({ file, table: alignColumns(first, table) })
     } catch (error) {
       failures.add(file, error)
@@ -127,6 +128,14 @@ function checkArrays(first: Rows, { arrays }: Rows): void {
       `its array ${quote(name)} has the shape ${describe(found)}, but ${describe(expected)} in the first file; write arrays of one shape`,
     )
   }
+}
+
+/** Without its only row, the first file would be skipped, and the next file would set the order of the features. */
+function checkSameOrder(first: Rows, { featureColumns }: Rows): void {
+  if (first.featureColumns.every((name, place) => name === featureColumns[place])) return
+  throw new MismatchError(
+    "its columns differ from those of the first file, whose only row would decide their order, which a Rows guarantee does not cover; name the columns in the EdgeModel's inputs",
+  )
 }
 
 /** Reorders the feature columns to match the first file. */

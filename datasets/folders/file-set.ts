@@ -16,13 +16,12 @@ import type {
   Extent,
   PrepareContext,
   SampleSet,
-  SplitIndices,
   SplitOptions,
   SurveyRequest,
 } from '../sample-set.ts'
 import { assertNoRowsChosen, assertRowsProtectable, mayShareRows } from '../row-protection.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
-import { type SplitFiles, splitFiles } from './split-files.ts'
+import { type FileSplit, type SplitFiles, splitFiles } from './split-files.ts'
 import type { EncodedFiles, OnSkip } from './encoded-files.ts'
 import { UNSAVED_INDEX, listUsable, noteCacheProblem, noteCopies } from './file-report.ts'
 import { FileSource } from './file-source.ts'
@@ -140,7 +139,7 @@ export class FileSet implements SampleSet {
       times: files.times && pickRows(files.times, files.count, samples),
     }
     const indices = await this.#split(hashed, split)
-    if (!hashed.times && indices.training.length > 0)
+    if (!hashed.times && !split.independent && indices.training.length > 0)
       await this.#store.saveTrained(addTrained(await this.#store.loadTrained(), hashed, indices.training))
     this.#splitNotes = noteCopies(hashed.contents, labels, hashed.times && indices.heldOut)
     await this.#store.pinIndex(this.#round)
@@ -208,7 +207,7 @@ export class FileSet implements SampleSet {
     return { samples, labels, typed: toModelLabels(files, labels, manifest) }
   }
 
-  async #split(files: SplitFiles, split: SplitOptions): Promise<SplitIndices> {
+  async #split(files: SplitFiles, split: SplitOptions): Promise<FileSplit> {
     const kind = this.#isStratified(split) ? HoldoutSplit.STRATIFIED : split.kind
     return splitFiles(files, { ...split, kind }, await this.#store.loadTrained())
   }

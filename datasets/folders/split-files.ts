@@ -1,8 +1,9 @@
 // Splits files by time if they have times, and otherwise by name. Throws if the split does not suit them.
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
-import type { SplitIndices, SplitOptions } from '../sample-set.ts'
-import { isShuffled, notClassesError, splitIndices } from '../split.ts'
+import { splitFilesIndependently } from '../independent-split.ts'
+import type { Division, SplitIndices, SplitOptions } from '../sample-set.ts'
+import { countHeldOut, isShuffled, notClassesError, splitIndices } from '../split.ts'
 import { isOneClassEach } from '../stratified.ts'
 import { listIndices } from '../windows/select.ts'
 import { mismatchError } from './fit-model.ts'
@@ -16,7 +17,9 @@ export interface SplitFiles extends Omit<HashedFiles, 'classes'> {
   readonly times: Float64Array | undefined
 }
 
-export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Float64Array): SplitIndices {
+export type FileSplit = SplitIndices & Pick<Division, 'countForMinRows'>
+
+export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Float64Array): FileSplit {
   const { path, names, labels, times } = files
   const count = names.length
   if (split.fraction >= 1) return { training: new Uint32Array(), heldOut: listIndices(count, () => true) }
@@ -25,7 +28,11 @@ export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Floa
   if (times) return splitByTime(path, times, split)
   const classes = labels && isOneClassEach(labels, count) ? labels : undefined
   if (split.kind === HoldoutSplit.STRATIFIED && !classes) throw notClassesError(path)
-  return splitByName({ ...files, classes }, split, trained)
+  const byName = splitByName({ ...files, classes }, split, trained)
+  if (!split.independent) return byName
+  // A folder that met minRows with the split by name must still meet it.
+  const countForMinRows = Math.max(byName.training.length, count - countHeldOut(count, split.fraction))
+  return { ...splitFilesIndependently(files.contents, split, split.independent.tailSize), countForMinRows }
 }
 
 function splitByTime(path: string, times: Float64Array, split: SplitOptions): SplitIndices {

@@ -30,8 +30,13 @@ export async function readText(path: string, settings: TableSettings, limits: Li
   } catch (error) {
     return await (!settings.csv && hasObjectInSecondLine(start)
       ? read({ isJson: true })
-      : recover(error, read, start))
+      : recover(error, read, getEvidence(start, settings)))
   }
+  return settings.independentRows ? first : await preferLenient(first, read, start, settings)
+}
+
+/** Reads a file with broken lines again as release 0.1.0 did, and returns the better result. */
+async function preferLenient(first: Rows, read: Read, start: string, settings: TableSettings): Promise<Rows> {
   const attempt = countBroken(first) > 0 ? getLegacyAttempt(start) : undefined
   if (!attempt) return first
   const second = await read(attempt).catch(() => undefined)
@@ -80,6 +85,11 @@ async function readOnce(
     detected: [{ format: 'JSON lines', ...wrapping, ...rows.detected?.[0] }],
     ...(attempt.hasReturnsAsSpaces && toNotesField([RETURNS_AS_SPACES, ...(rows.notes ?? [])])),
   }
+}
+
+/** The text that decides whether a lenient attempt is made. With independent rows, only the first line does. */
+function getEvidence(start: string, { independentRows }: TableSettings): string {
+  return independentRows ? start.slice(0, start.indexOf('\n') + 1) : start
 }
 
 function countBroken({ skipped }: Rows): number {

@@ -15,11 +15,11 @@ export function encodeClockNumber(digits: string): number | undefined {
   return -1 - number - (digits.length > 2 ? LONG : 0)
 }
 
-/** Replaces the codes with milliseconds since midnight. */
-export function decodeClockNumbers(values: Float64Array): void {
+/** Replaces the codes with milliseconds since midnight. With `assumesHhmm`, hours become minutes and keep their order. */
+export function decodeClockNumbers(values: Float64Array, assumesHhmm: boolean): void {
   const count = (least: number): number => values.reduce((sum, value) => sum + Number(-1 - value >= least), 0)
-  const isHhmm = count(25) > 0
-  if (isHhmm && count(LONG) < count(0) * MIN_LONG_SHARE)
+  const isHhmm = assumesHhmm || count(25) > 0
+  if (count(25) > 0 && count(LONG) < count(0) * MIN_LONG_SHARE)
     throw new UnreadableError(
       'the numbers in time.timeOfDayColumn may be hours or hhmm; write them as in 23:59',
     )

@@ -9,6 +9,11 @@ export interface RowKeySettings {
   readonly time?: TimeSettings | undefined
   /** Columns that identify a row's group, such as a device id. */
   readonly groupBy?: readonly string[] | undefined
+  /**
+   * Set under a Rows guarantee. Whether and how a line is used then depends only on that line and the header. Other
+   * lines can only make the read fail.
+   */
+  readonly independentRows?: boolean | undefined
   /** Shared by all files of a data set, so that a group has the same number in each. */
   readonly groupNumbers?: GroupNumbers | undefined
   /** Additional key columns to fill. The caller collects their values after the file is read. */
@@ -71,11 +76,12 @@ export class RowKeyReader {
     groupNumbers = new GroupNumbers(),
     extraKeys = [],
     partitionValues,
+    independentRows = false,
   }: RowKeySettings) {
     this.#partitionValues = partitionValues
     this.#extra = extraKeys
     this.#numbers = groupNumbers
-    this.#time = time && new TimeColumns(time)
+    this.#time = time && new TimeColumns(time, independentRows)
     this.#groups = groupBy.map((name) => createGroupColumn(name, groupNumbers))
   }
 

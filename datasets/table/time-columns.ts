@@ -40,8 +40,11 @@ export class TimeColumns {
   readonly #timeOfDay: KeyColumn | undefined
   readonly #formats = new Set<string>()
   readonly #marked: LocalTime[] = []
+  readonly #assumesHhmm: boolean
 
-  constructor(settings: TimeSettings) {
+  /** @param assumesHhmm see `decodeClockNumbers` */
+  constructor(settings: TimeSettings, assumesHhmm = false) {
+    this.#assumesHhmm = assumesHhmm
     const { timeOfDayColumn, timeZone } = settings
     this.#zone = loadTimeZone(timeZone)
     this.#time =
@@ -57,7 +60,7 @@ export class TimeColumns {
   keys(rows: number): TimeKeys {
     const times = this.#time.values(rows)
     const timesOfDay = this.#timeOfDay?.values(rows)
-    if (timesOfDay) decodeClockNumbers(timesOfDay)
+    if (timesOfDay) decodeClockNumbers(timesOfDay, this.#assumesHhmm)
     const clockChanges: ClockChange[] = []
     for (let row = 0; row < rows; row++) {
       const value = times[row] as number

@@ -80,7 +80,7 @@ async function checkNumericTimes(
   settings: SourceSettings,
 ): Promise<RawTable> {
   const { time } = settings
-  if (time?.format === 'Auto' && looksCompact(raw)) {
+  if (time?.format === 'Auto' && !settings.independentRows && looksCompact(raw)) {
     const compact = await source.read({ ...settings, time: { ...time, format: 'Compact' } })
     return addNote(
       compact,

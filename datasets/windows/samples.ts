@@ -35,6 +35,7 @@ export interface SampleSettings extends LabelEncoding {
   /** The duration that each row covers. It begins at the row's timestamp. */
   readonly stepSeconds?: number | undefined
   readonly optionalColumns?: readonly string[] | undefined
+  readonly independentRows?: boolean | undefined
 }
 
 /** A table of samples. Read their inputs with the functions of inputs.ts. */
@@ -70,7 +71,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
   const isOrdered = times ?? groups ?? window ?? ahead > 0
   if (!isOrdered || table.rows === 0) return content
   const breaks = createBreaks()
-  const all = cutTable(sortRows(table.rows, table), toWindowSpec(settings), breaks)
+  const all = cutTable(orderRows(table, settings), toWindowSpec(settings), breaks)
   const whole = settings.mayLackValues ? dropIncomplete(all, table, settings.optionalColumns) : all
   const { cut, labels } = dropUnlabeled(whole, gatherLabels(whole, table, delayedLabels, settings))
   const skipped = {
@@ -87,6 +88,11 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     ...gatherLastKnown(table, cut),
     spans: computeSpans(cut),
   }
+}
+
+/** Without times, groups are interleaved by row number, so one row would shift all later rows of its group. */
+function orderRows({ rows, times, groups }: Rows, { independentRows }: SampleSettings): RowOrder {
+  return sortRows(rows, { ...(times && { times }), ...(groups && !independentRows && { groups }) })
 }
 
 function noteShortGroups({ order: { ends }, form: { rows, ahead } }: WindowSet): string[] {

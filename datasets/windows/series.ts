@@ -9,7 +9,7 @@ import { readWithGuesses } from './infer-settings.ts'
 import { UNUSED, getTag, listTags } from './long-form.ts'
 import { pivot } from './pivot.ts'
 import type { SampleSettings } from './samples.ts'
-import type { DataSource, SourceSettings } from './data-source.ts'
+import type { DataSource, RawTable, SourceSettings } from './data-source.ts'
 
 type SeriesSettings = SourceSettings & SampleSettings & { readonly maximumBytes: number }
 
@@ -26,6 +26,15 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
   const raw = await readWithGuesses(source, settings, hasWindows)
   if (raw.settings.longForm && raw.table.arrays)
     throw new MismatchError('it is in long form, where the label cannot be an array; name its elements')
+  const { longForm } = raw.settings
+  const timed = settings.independentRows ? raw.table : reconcileKeys(raw, settings, hasWindows)
+  if (!longForm) return { rows: hasWindows ? dropDuplicates(timed) : timed, isPivoted: false }
+  const unused = new Uint8Array(timed.rows).map((_, row) => Number(getTag(timed, row) === UNUSED))
+  return { rows: pivot(dropRows(timed, unused, 'unusedTag'), { ...settings, longForm }), isPivoted: true }
+}
+
+/** Corrects group ids and times by comparing rows with each other. */
+function reconcileKeys(raw: RawTable, settings: SeriesSettings, hasWindows: boolean): Rows {
   const { longForm, groupNumbers, groupBy = [] } = raw.settings
   const needsOrder = hasWindows || longForm !== undefined
   // Do not merge groups if delayed labels refer to the same group numbers.
@@ -35,10 +44,7 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
   const changes = longForm
     ? raw.clockChanges.filter(({ row }) => getTag(grouped, row) !== UNUSED)
     : raw.clockChanges
-  const timed = resolveClockChanges(grouped, changes, { getSeries, needsOrder })
-  if (!longForm) return { rows: hasWindows ? dropDuplicates(timed) : timed, isPivoted: false }
-  const unused = new Uint8Array(timed.rows).map((_, row) => Number(getTag(timed, row) === UNUSED))
-  return { rows: pivot(dropRows(timed, unused, 'unusedTag'), { ...settings, longForm }), isPivoted: true }
+  return resolveClockChanges(grouped, changes, { getSeries, needsOrder })
 }
 
 function checkLongForm({ longForm, featureColumns, time }: SeriesSettings): void {

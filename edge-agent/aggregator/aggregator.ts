@@ -4,6 +4,7 @@ import { join } from 'node:path'
 
 import { Registry, collectDefaultMetrics } from 'prom-client'
 
+import { NEWEST_REVISION } from '#federation/revision.ts'
 import { CrashJournal } from '#lib/process/crash-journal.ts'
 import { type HealthServer, startHealthServer } from '#federation/coordinator/server/health.ts'
 import type { MuxServer } from '#federation/coordinator/server/server.ts'
@@ -62,6 +63,7 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
       certificate,
       supportsTrainers: true,
       supportsProtection: true,
+      revision: NEWEST_REVISION,
     })
     const deletion = waitForDeletion([getCertificateDir(stateFolder)], stopSignal)
     return await Promise.race([done.promise, following, deletion])

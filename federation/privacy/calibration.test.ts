@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { epsilonOf } from './accountant.ts'
+import { compose, epsilonOf, gaussianCurve } from './accountant.ts'
 import { calibrateNodes, calibrateRows, type Calibration, type Target } from './calibration.ts'
 import { campaignCurve, type Mechanism } from './mechanism.ts'
 
@@ -28,6 +28,19 @@ describe('calibration', () => {
       false,
       0,
     ])
+  })
+
+  it.each(TARGETS)('covers a row in both training and evaluation if rows are exchanged at %j', (target) => {
+    const shape = { samplingRate: 0.016, stepsPerRound: 63, exchangesRows: true as const }
+    const mechanism = getMechanism(calibrateRows(target, shape))
+    const { maxRounds: steps, delta, epsilon } = target
+    const both = compose([
+      gaussianCurve({ noiseMultiplier: mechanism.noiseMultiplier, samplingRate: 0.016, steps: 63 * steps }),
+      gaussianCurve({ noiseMultiplier: mechanism.evaluationNoiseMultiplier, samplingRate: 1, steps }),
+    ])
+    expect(campaignCurve(mechanism, steps)).toEqual(both)
+    expect(epsilonOf(both, delta)).toBeLessThanOrEqual(epsilon)
+    expect(epsilonOf(both, delta)).toBeGreaterThan(0.95 * epsilon)
   })
 
   it.each(

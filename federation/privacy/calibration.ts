@@ -1,7 +1,13 @@
 // Finds the least noise that keeps a campaign within its epsilon. Multipliers are whole 64ths, so that they are exact
 // in JSON and every release and processor finds the same ones. The search takes at most 23 curves for each.
-import { eitherCurve, epsilonOf, gaussianCurve, type Curve } from './accountant.ts'
-import { campaignCurve, type Mechanism, type NodesMechanism, type RowsMechanism } from './mechanism.ts'
+import { epsilonOf, gaussianCurve, type Curve } from './accountant.ts'
+import {
+  campaignCurve,
+  combineRowsCurves,
+  type Mechanism,
+  type NodesMechanism,
+  type RowsMechanism,
+} from './mechanism.ts'
 
 const STEPS_PER_UNIT = 64
 
@@ -32,23 +38,31 @@ export function calibrateNodes(target: Target): Calibration<NodesMechanism> {
 
 export function calibrateRows(
   target: Target,
-  { samplingRate, stepsPerRound }: Pick<RowsMechanism, 'samplingRate' | 'stepsPerRound'>,
+  shape: Pick<RowsMechanism, 'samplingRate' | 'stepsPerRound' | 'exchangesRows'>,
 ): Calibration<RowsMechanism> {
+  const { samplingRate, stepsPerRound, exchangesRows } = shape
   const training = (noiseMultiplier: number): Curve =>
     gaussianCurve({ noiseMultiplier, samplingRate, steps: target.maxRounds * stepsPerRound })
   const evaluation = (noiseMultiplier: number): Curve =>
     gaussianCurve({ noiseMultiplier, samplingRate: 1, steps: target.maxRounds })
-  const cheapestEvaluation = evaluation(MAX_NOISE_MULTIPLIER)
-  const failure = unreachable(eitherCurve(training(MAX_NOISE_MULTIPLIER), cheapestEvaluation), target)
+  // If the costs add up, twice the noise that the evaluation needs alone leaves three quarters to the training.
+  const reserved = evaluation(
+    Math.min(exchangesRows ? 2 * leastMultiplier(evaluation, target) : Infinity, MAX_NOISE_MULTIPLIER),
+  )
+  const withReserved = (z: number): Curve => combineRowsCurves(shape, training(z), reserved)
+  const failure = unreachable(withReserved(MAX_NOISE_MULTIPLIER), target)
   if (failure) return failure
   // Two curves that each meet the target may do so at different orders, and their maximum would then miss it. So the
   // evaluation is calibrated against the chosen training, not alone.
-  const noiseMultiplier = leastMultiplier((z) => eitherCurve(training(z), cheapestEvaluation), target)
+  const noiseMultiplier = leastMultiplier(withReserved, target)
   const chosen = training(noiseMultiplier)
-  const evaluationNoiseMultiplier = leastMultiplier((z) => eitherCurve(chosen, evaluation(z)), target)
+  const evaluationNoiseMultiplier = leastMultiplier(
+    (z) => combineRowsCurves(shape, chosen, evaluation(z)),
+    target,
+  )
   return {
     reachable: true,
-    mechanism: { type: 'Rows', noiseMultiplier, samplingRate, stepsPerRound, evaluationNoiseMultiplier },
+    mechanism: { type: 'Rows', noiseMultiplier, ...shape, evaluationNoiseMultiplier },
   }
 }
 

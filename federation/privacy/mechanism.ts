@@ -1,6 +1,6 @@
 // What a campaign with a guarantee releases in each round, and what that costs. Budgets, the lineage of versions and
 // the calibration all use `campaignCurve`, so they cannot disagree.
-import { eitherCurve, gaussianCurve, type Curve } from './accountant.ts'
+import { compose, eitherCurve, gaussianCurve, type Curve } from './accountant.ts'
 
 /** A round is one Gaussian release for every node, sampled or not: anyone can predict which nodes take part. */
 export interface NodesMechanism {
@@ -17,6 +17,8 @@ export interface RowsMechanism {
   readonly stepsPerRound: number
   /** For everything that one evaluation releases, taken together. */
   readonly evaluationNoiseMultiplier: number
+  /** Whether one row can affect both training and evaluation. See `combineRowsCurves`. */
+  readonly exchangesRows?: true | undefined
 }
 
 export type Mechanism = NodesMechanism | RowsMechanism
@@ -38,12 +40,24 @@ export function campaignCurve(
   }
   if (protects === 'Nodes') throw new RangeError('a Rows guarantee does not bound what a whole node reveals')
   const { noiseMultiplier, samplingRate, stepsPerRound, evaluationNoiseMultiplier } = mechanism
-  // Within a campaign a row is either trained on or held out. The next campaign may split differently, so campaigns
-  // compose by the larger of the two costs.
-  return eitherCurve(
+  return combineRowsCurves(
+    mechanism,
     gaussianCurve({ noiseMultiplier, samplingRate, steps: rounds * stepsPerRound }),
     gaussianCurve({ noiseMultiplier: evaluationNoiseMultiplier, samplingRate: 1, steps: rounds }),
   )
+}
+
+/**
+ * With a Random split, a row is either trained on or held out. The next campaign may split differently, so the cost is
+ * the larger of the two. With Tail, a new row can replace a held-out row, which is then trained on, so the costs add up.
+ * A replacement changes the metric's sum no more than an addition does, because each value is in 0…maximum.
+ */
+export function combineRowsCurves(
+  { exchangesRows }: Pick<RowsMechanism, 'exchangesRows'>,
+  training: Curve,
+  evaluation: Curve,
+): Curve {
+  return exchangesRows ? compose([training, evaluation]) : eitherCurve(training, evaluation)
 }
 
 /** The noise multipliers of the three releases of a round, each relative to the sensitivity of its own release. */

@@ -1,5 +1,7 @@
-// Derives a campaign's protection settings from its spec. The result depends only on immutable fields, and must stay
-// the same in every later release: the hub's plan and the pods of a running campaign cannot change.
+// Derives a campaign's protection settings from its spec. The result depends only on immutable fields and on the
+// campaign's revision, and must stay the same in every later release: the hub's plan and the pods of a running
+// campaign cannot change.
+import { hasCorrection, NEWEST_REVISION } from '../revision.ts'
 import { calibrateNodes, calibrateRows, type Calibration, type Target } from './calibration.ts'
 import type { Mechanism } from './mechanism.ts'
 import { getSampling, Protection, type Guarantee, type SecureAggregation } from './settings.ts'
@@ -40,22 +42,22 @@ export function isProtected({ aggregation, privacy }: ProtectedSpec): boolean {
  * Undefined if the spec sets nothing.
  * @throws RangeError if `findUnreachableEpsilon` finds a problem
  */
-export function resolveProtection(spec: ProtectedSpec): Protection | undefined {
+export function resolveProtection(spec: ProtectedSpec, revision = NEWEST_REVISION): Protection | undefined {
   if (!isProtected(spec)) return undefined
   const { clipping, maxSamples } = spec.aggregation
   const { guarantee, secureAggregation } = spec.privacy ?? {}
   return Protection.parse({
     ...(clipping && { clipping: { type: clipping.type, ...clipping.adaptive, ...clipping.fixed } }),
     ...(maxSamples !== undefined && { maxSamples }),
-    ...(guarantee && { guarantee: resolveGuarantee(spec, guarantee) }),
+    ...(guarantee && { guarantee: resolveGuarantee(spec, guarantee, revision) }),
     ...(secureAggregation && { secureAggregation }),
   })
 }
 
 /** The accountant cannot certify an arbitrarily small epsilon, however much noise is added. */
-export function findUnreachableEpsilon(spec: ProtectedSpec): string | undefined {
+export function findUnreachableEpsilon(spec: ProtectedSpec, revision = NEWEST_REVISION): string | undefined {
   const guarantee = spec.privacy?.guarantee
-  const calibration = guarantee && calibrate(spec, guarantee)
+  const calibration = guarantee && calibrate(spec, guarantee, revision)
   return calibration?.reachable === false ? describeUnreachable(guarantee, calibration.minEpsilon) : undefined
 }
 
@@ -64,15 +66,20 @@ export function toMechanism(guarantee: Guarantee): Mechanism {
   const { noiseMultiplier } = guarantee
   if (guarantee.type === 'Nodes') return { type: 'Nodes', noiseMultiplier }
   const evaluationNoiseMultiplier = guarantee.metricNoiseMultiplier
-  return { type: 'Rows', noiseMultiplier, ...getSampling(guarantee), evaluationNoiseMultiplier }
+  const shape = { ...getSampling(guarantee), ...getExchange(guarantee.split, guarantee.independentRows) }
+  return { type: 'Rows', noiseMultiplier, ...shape, evaluationNoiseMultiplier }
+}
+
+function getExchange(split: string, independentRows: boolean | undefined): { exchangesRows?: true } {
+  return independentRows && split === 'Tail' ? { exchangesRows: true } : {}
 }
 
 function describeUnreachable(target: Target | undefined, minEpsilon: number): string {
   return `privacy.guarantee.epsilon is ${target?.epsilon}, which no amount of noise achieves with delta ${target?.delta}: use at least ${minEpsilon}`
 }
 
-function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec): object {
-  const calibration = calibrate(spec, guarantee)
+function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec, revision: number): object {
+  const calibration = calibrate(spec, guarantee, revision)
   if (!calibration.reachable) throw new RangeError(describeUnreachable(guarantee, calibration.minEpsilon))
   const { mechanism } = calibration
   const { type, epsilon, delta, maxRounds, maxMetric, rows } = guarantee
@@ -91,6 +98,7 @@ function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec): object
     ...rows,
     metricNoiseMultiplier: mechanism.evaluationNoiseMultiplier,
     ...{ batchSize, epochs, holdoutFraction, split, seed },
+    ...(hasCorrection({ revision }, 'independentRows') && { independentRows: true }),
   }
 }
 
@@ -98,10 +106,15 @@ function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec): object
 const calibrations = new Map<string, Calibration<Mechanism>>()
 const MAX_CACHED = 4096
 
-function calibrate({ training }: ProtectedSpec, guarantee: GuaranteeSpec): Calibration<Mechanism> {
+function calibrate(
+  { training, evaluation }: ProtectedSpec,
+  guarantee: GuaranteeSpec,
+  revision: number,
+): Calibration<Mechanism> {
   const { epsilon, delta, maxRounds, rows } = guarantee
   const target = { epsilon, delta, maxRounds }
-  const sampling = rows && training && getSampling({ ...training, ...rows })
+  const exchange = getExchange(evaluation.split, hasCorrection({ revision }, 'independentRows'))
+  const sampling = rows && training && { ...getSampling({ ...training, ...rows }), ...exchange }
   const key = JSON.stringify([target, sampling])
   const calibration =
     calibrations.get(key) ?? (sampling ? calibrateRows(target, sampling) : calibrateNodes(target))

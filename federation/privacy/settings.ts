@@ -83,6 +83,8 @@ const RowsGuarantee = z.strictObject({
   holdoutFraction: z.number().gt(0).lt(1),
   split: z.enum(['Tail', 'Random']),
   seed: z.int().min(0),
+  /** No row decides how another is read or split. Absent in campaigns that started under release 0.3.0. */
+  independentRows: z.literal(true).optional(),
 })
 export type RowsGuarantee = z.infer<typeof RowsGuarantee>
 
@@ -125,6 +127,14 @@ export function readProtection(json: string): Protection {
 }
 
 /** Stands in for a node's number of held-out samples, which is not released: that of a node with minRows. */
-export function getNominalHeldOut({ minRows, holdoutFraction }: RowsGuarantee): number {
-  return Math.max(1, Math.floor((minRows * holdoutFraction) / (1 - holdoutFraction)))
+export function getNominalHeldOut({
+  minRows,
+  holdoutFraction,
+  split,
+  independentRows,
+}: RowsGuarantee): number {
+  const expected = (minRows * holdoutFraction) / (1 - holdoutFraction)
+  // A drawn number varies, and a shortfall would lower the metric. Two standard deviations make that rare.
+  const margin = independentRows && split === 'Random' ? 2 * Math.sqrt(minRows * holdoutFraction) : 0
+  return Math.max(1, Math.floor(Math.max(expected - margin, expected / 2)))
 }

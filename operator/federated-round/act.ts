@@ -12,6 +12,7 @@ import type { FederatedRound } from '../runtime/types.ts'
 import { writeAccount } from '../privacy-budget/write.ts'
 import type { Certifier } from './certificates/certifier.ts'
 import { buildEdgeControllerPod } from './edge-controllers/manifest.ts'
+import { getRevision } from './hub-support.ts'
 import type { Action, Observation, TrainingPod } from './types.ts'
 import { buildTrainingPod } from './training-pod/training-pod.ts'
 import type { PodSettings } from './training-pod/training-pod.ts'
@@ -27,18 +28,15 @@ export interface ActContext {
   beforeDeletion?: (campaign: FederatedRound, isHubReachable: boolean) => Promise<void>
 }
 
-export async function act(
-  context: ActContext,
-  action: Action,
-  { now, campaign }: Observation,
-): Promise<void> {
+export async function act(context: ActContext, action: Action, observed: Observation): Promise<void> {
+  const { now, campaign } = observed
   const { client, hub } = context
   switch (action.kind) {
     case 'addFinalizer':
     case 'removeFinalizer':
       return setFinalizer(client, federatedRounds, campaign, action.kind === 'addFinalizer')
     case 'createPod':
-      return createTrainingPod(context, campaign, action.pod)
+      return createTrainingPod(context, observed, action.pod)
     case 'createEdgeController':
       await ensureCreated(
         client,
@@ -70,11 +68,11 @@ export async function act(
 /** Creates instead of applying, so that the API server rejects a second pod with the same name. */
 async function createTrainingPod(
   context: ActContext,
-  campaign: FederatedRound,
+  { campaign, hub }: Observation,
   pod: TrainingPod,
 ): Promise<void> {
   const { client, certifier } = context
-  const settings = await loadPodSettings(context)
+  const settings = { ...(await loadPodSettings(context)), revision: getRevision({ hub }) }
   if (certifier && campaign.spec.privacy?.secureAggregation) {
     const operatorKey = certifier.publicKey
     await certifier.createPod(client, buildTrainingPod(campaign, pod, { ...settings, operatorKey }))

@@ -9,7 +9,11 @@ export function getRevision({ hub }: Pick<Observation, 'hub'>): number {
 }
 
 export function listUnsupportedProtections({ hub, campaign: { spec } }: Observation): string[] {
-  if (hub.kind !== 'known' || hub.state.supportsProtection) return []
+  if (hub.kind !== 'known') return []
+  const { supportsProtection, known, revision } = hub.state
+  // A hub of 0.3.0 may finish its Rows campaigns, but would reject the settings of a new one.
+  const lacksRows = spec.privacy?.guarantee?.type === 'Rows' && !known && revision === undefined
+  if (supportsProtection) return lacksRows ? ['spec.privacy.guarantee'] : []
   const { clipping, maxSamples } = spec.aggregation
   const fields = {
     'aggregation.clipping': clipping,

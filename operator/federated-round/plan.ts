@@ -139,10 +139,11 @@ function buildTrainingPlan(observed: Observation): TrainingPlan {
   const { optimizer, epochs, seed, schedule } = spec.training ?? DEFAULT_TRAINING
   const { upload, download } = spec.transfer
   const trainer = buildTrainerSettings(spec)
-  const protection = resolveProtection(spec)
+  const revision = getRevision(observed)
+  const protection = resolveProtection(spec, revision)
   return {
     // A hub that does not know container trainers rejects the empty configuration.
-    training: JSON.stringify(trainer ? {} : buildTrainingConfig(spec)),
+    training: JSON.stringify(trainer ? {} : buildTrainingConfig(spec, revision)),
     local: {
       epochs,
       learningRate: optimizer.learningRate,
@@ -165,14 +166,18 @@ function buildTrainingPlan(observed: Observation): TrainingPlan {
 }
 
 /** Converts the spec to the compiler's training configuration, which has the same defaults. */
-export function buildTrainingConfig(spec: FederatedRoundSpec): object {
+export function buildTrainingConfig(spec: FederatedRoundSpec, revision?: number): object {
   const { training, aggregation } = spec
   const loss = training?.loss && flattenUnion(training.loss)
-  return { loss, ...buildStepConfig(training ?? DEFAULT_TRAINING, aggregation), ...buildDpSgdConfig(spec) }
+  return {
+    loss,
+    ...buildStepConfig(training ?? DEFAULT_TRAINING, aggregation),
+    ...buildDpSgdConfig(spec, revision),
+  }
 }
 
-function buildDpSgdConfig(spec: FederatedRoundSpec): object {
-  const guarantee = resolveProtection(spec)?.guarantee
+function buildDpSgdConfig(spec: FederatedRoundSpec, revision: number | undefined): object {
+  const guarantee = resolveProtection(spec, revision)?.guarantee
   if (guarantee?.type !== 'Rows') return {}
   return { privacy: { clippingNorm: guarantee.maximumNorm, noiseMultiplier: guarantee.noiseMultiplier } }
 }

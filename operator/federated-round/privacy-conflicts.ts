@@ -9,18 +9,23 @@ import {
   isProtected,
   resolveProtection,
 } from '#federation/privacy/settings-from-spec.ts'
+import { hasCorrection, NEWEST_REVISION } from '#federation/revision.ts'
+import { getRevision } from './hub-support.ts'
 import type { ModelView, Observation } from './types.ts'
 
 /** No edit can repair these conflicts, because privacy and the model's inputs and outputs are immutable. */
 export function findModelConflict(
   spec: FederatedRoundSpec,
   { data = {}, survey }: Pick<ModelView, 'data' | 'survey'>,
+  revision = NEWEST_REVISION,
 ): string | undefined {
   if (!spec.privacy || getContainerTrainer(spec)) return undefined
   const problem =
     checkSurvey(survey) ??
     checkAnomalies(data) ??
-    (hasRows(spec) ? (checkSharedRows(data) ?? checkIgnored(data)) : undefined)
+    (hasRows(spec)
+      ? (checkSharedRows(data) ?? checkIgnored(data) ?? checkThinned(data, revision))
+      : undefined)
   return problem && `EdgeModel ${spec.modelRef?.name ?? ''} ${problem}`
 }
 
@@ -33,10 +38,11 @@ export function findDatasetConflict(spec: FederatedRoundSpec, dataset: FileDatas
 /** Why no plan of this campaign may be built. */
 export function findSettingsConflict({ campaign: { spec }, hub }: Observation): string | undefined {
   if (!isProtected(spec)) return undefined
-  const unreachable = findUnreachableEpsilon(spec)
+  const revision = getRevision({ hub })
+  const unreachable = findUnreachableEpsilon(spec, revision)
   if (unreachable !== undefined) return unreachable
   const running = hub.kind === 'known' ? hub.state.protection : undefined
-  if (running === undefined || running === serializeProtection(resolveProtection(spec) ?? {}))
+  if (running === undefined || running === serializeProtection(resolveProtection(spec, revision) ?? {}))
     return undefined
   // During an upgrade, the new schema can be installed while an operator that ignores the new fields still runs.
   return 'an operator of another release started this campaign without the clipping and privacy settings of its spec, so its rounds and versions do not have them: recreate the FederatedRound'
@@ -64,6 +70,12 @@ function checkIgnored({ ignoredLabels }: NonNullable<ModelView['data']>): string
     ignoredLabels &&
     'has outputs[0].ignore, but with guarantee type Rows the model may not choose which rows count: remove such rows from the data and create an EdgeModel without ignore, or use type Nodes'
   )
+}
+
+function checkThinned({ window }: NonNullable<ModelView['data']>, revision: number): string | undefined {
+  return window?.everySeconds !== undefined && hasCorrection({ revision }, 'independentRows')
+    ? 'has inputs[0].window.everySeconds, so one row decides whether the next is used, which guarantee type Rows does not cover: create one without window'
+    : undefined
 }
 
 function checkSharedRows({ window, ahead, later }: NonNullable<ModelView['data']>): string | undefined {

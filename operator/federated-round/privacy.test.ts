@@ -11,6 +11,7 @@ import { parseTraining, parseTransfer, validateCampaignPlan } from '#federation/
 import { readProtection } from '#federation/privacy/settings.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { CampaignPlan, CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
+import { inferRevision } from '../privacy-budget/mechanism.ts'
 import {
   aCampaign,
   aHubState,
@@ -22,6 +23,7 @@ import {
   T0,
 } from '../testing/builders.ts'
 import { decide } from './decide.ts'
+import { getRevision } from './hub-support.ts'
 import { buildCampaignPlan } from './plan.ts'
 import { deriveEvents } from './status/events.ts'
 import { getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
@@ -37,7 +39,13 @@ const withGuarantee = (fields: object) => ({
 })
 
 function observe(spec: object, state: Partial<CampaignState> = {}, others: Partial<Observation> = {}) {
-  const hub = aHubState({ supportsTasks: true, supportsTrainers: true, supportsProtection: true, ...state })
+  const hub = aHubState({
+    supportsTasks: true,
+    supportsTrainers: true,
+    supportsProtection: true,
+    revision: 1,
+    ...state,
+  })
   return anObservation({ campaign: aCampaign(spec), nodes, hub, ...others })
 }
 
@@ -47,8 +55,8 @@ const listKinds = ({ actions }: Decision): string[] => actions.map(({ kind }) =>
 const buildPlan = (observed: Observation): CampaignPlan =>
   buildCampaignPlan(observed, { round: undefined, nodes: [], tiers: [] })
 
-function getPodArgs({ campaign }: Observation): readonly string[] {
-  const settings = { campaignsFolder: '/campaigns' } as PodSettings
+function getPodArgs({ campaign, hub }: Observation): readonly string[] {
+  const settings = { campaignsFolder: '/campaigns', revision: getRevision({ hub }) } as PodSettings
   const pod = { name: 'pod', node: 'a', dataset: { hostPath: '/srv/a.csv', labelColumns: [] } }
   return buildTrainingPod(campaign, pod, settings).spec?.containers?.[0]?.args ?? []
 }
@@ -85,8 +93,37 @@ describe('plan and pods', () => {
       '{"clipping":{"type":"Adaptive","initialNorm":0.1,"quantile":0.5},"guarantee":{"type":"Rows","dataset":"digits","epsilon":8,"delta":0.000001,"maxRounds":20,"metric":{"name":"accuracy","maximum":1},"noiseMultiplier":0.78125,"metricNoiseMultiplier":3.109375,"maximumNorm":1,"minRows":2000,"batchSize":32,"epochs":1,"holdoutFraction":0.2,"split":"Tail","seed":0}}',
     ],
   ])('keep their settings in every release', (spec, text) => {
-    expect(getPodArgs(observe(spec))[2]).toBe(text)
+    const observed = observe(spec, { revision: 0, protection: text })
+    expect(getPodArgs(observed)[2]).toBe(text)
+    expect(parseTransfer(validateCampaignPlan(buildPlan(observed)).training).protection).toEqual(
+      JSON.parse(text),
+    )
+    expect(findCondition(decide(observed), 'Failed')?.status).not.toBe('True')
   })
+
+  it.each([
+    { split: 'Tail', noiseMultiplier: 0.8125, metricNoiseMultiplier: 6.140625 },
+    { split: 'Random', noiseMultiplier: 0.78125, metricNoiseMultiplier: 3.109375 },
+  ])('have independent rows and pay for a $split split in a new campaign', (want) => {
+    const [, , json = ''] = getPodArgs(
+      observe({ ...Rows, evaluation: { split: want.split } }, { known: false }),
+    )
+    expect(readProtection(json).guarantee).toMatchObject({ ...want, independentRows: true })
+  })
+
+  it('are withheld from a hub of 0.3.0, unless it has started the Rows campaign', () => {
+    const decision = decide(observe(Rows, { revision: undefined, known: false }))
+    expect([decision.actions, findCondition(decision, 'Progressing')?.reason]).toEqual([[], 'HubOutdated'])
+    expect(listKinds(decide(observe(Rows, { revision: undefined })))).toContain('applyCampaign')
+  })
+
+  it.each([0, 1])(
+    'are charged with the noise of revision %i by a budget that is created later',
+    (revision) => {
+      const { status } = decide(observe(Rows, { revision, current: aRoundState({ round: 2 }) }))
+      expect(inferRevision(aCampaign(Rows, { status }))).toBe(revision)
+    },
+  )
 
   it('keep their settings after a restore and after edits of mutable fields', () => {
     const edited = { ...Rows, rounds: 20, until: { metric: 'accuracy', atLeast: 0.9 } }

@@ -7,7 +7,7 @@ import { formatTimestamp, isConditionTrue } from '../runtime/conditions.ts'
 import type { PrivacyBudgetResource } from '../runtime/custom-resources.ts'
 import type { FederatedRound } from '../runtime/types.ts'
 import { toObserved } from '../runtime/views.ts'
-import { getGuaranteeMechanism } from './mechanism.ts'
+import { getGuaranteeMechanism, inferRevision } from './mechanism.ts'
 import type { Reader } from './readers.ts'
 import type { AccountWrite, Budget, Ledger } from './types.ts'
 import { toSortedJson } from '#lib/sorted-json.ts'
@@ -29,8 +29,11 @@ export const findEntry = ({ entries }: Ledger, uid: string): Entry | undefined =
   entries.find((entry) => entry.uid === uid)
 
 /** An entry that has spent nothing yet. Undefined if the campaign has no guarantee. */
-export function createEntry({ name, uid, createdAt, spec }: FederatedRound): Entry | undefined {
-  const mechanism = getGuaranteeMechanism(spec)
+export function createEntry(
+  { name, uid, createdAt, spec }: FederatedRound,
+  revision: number,
+): Entry | undefined {
+  const mechanism = getGuaranteeMechanism(spec, revision)
   const names = { campaign: name, uid, ...(spec.modelRef && { model: spec.modelRef.name }) }
   return (
     mechanism && {
@@ -74,7 +77,7 @@ function adopt(ledger: Ledger, campaign: Reader, spec: PrivacyBudgetSpec): Ledge
   if (![campaign.spec.dataset, campaign.labelDataset].includes(spec.dataset) || round === 0) return ledger
   // A restored status describes the rounds of the earlier UID.
   const known = findEntry(ledger, observedUid)
-  const entry = known ?? createEntry({ ...campaign, uid: observedUid })
+  const entry = known ?? createEntry({ ...campaign, uid: observedUid }, inferRevision(campaign))
   if (!entry || entry.closed || !isAdmitted(entry.mechanism.type, spec.protects)) return ledger
   if (known || !isOver(campaign)) return withEntry(ledger, catchUp(entry, getReleasedRound(campaign, entry)))
   if (mayBeCounted(ledger, campaign)) return ledger

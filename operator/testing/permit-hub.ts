@@ -1,5 +1,6 @@
 // A fake hub whose rounds advance one phase at a time. It asks for permits as hub/campaigns/permits.ts does, can be
 // restarted and restored, and reports every release, so that tests need not trust the account.
+import { NEWEST_REVISION } from '#federation/revision.ts'
 import {
   RoundState_Phase as Phase,
   type CampaignPlan,
@@ -35,7 +36,8 @@ export class PermitHub extends ScriptedHub {
   override async getCampaign(uid: string): Promise<CampaignState> {
     const { awaitedPermit, ...state } = await super.getCampaign(uid)
     const isAwaited = awaitedPermit && this.#granted.get(uid) !== awaitedPermit.round
-    return { ...state, supportsProtection: true, supportsTasks: true, ...(isAwaited && { awaitedPermit }) }
+    const support = { supportsProtection: true, supportsTasks: true, revision: NEWEST_REVISION }
+    return { ...state, ...support, ...(isAwaited && { awaitedPermit }) }
   }
 
   /** Moves the campaign's round to its next phase, or asks for a permit. */

@@ -9,6 +9,8 @@ import type { Folder, LabeledFiles } from './labeled-files.ts'
 import { SkipLog, formatCount, noteCount } from '../skip-log.ts'
 import { walkFolder } from '../walk.ts'
 
+const SHARED_MASK = -2
+
 export function isMask(name: string, configuration: DatasetConfiguration): boolean {
   return /\.png$/i.test(name) && isNamedAsMask(name.slice(0, -'.png'.length), configuration)
 }
@@ -25,8 +27,11 @@ export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
   const masks = await walkFolder(root, pattern, { log: new SkipLog(), signal })
   const partners = findPartners(folder, masks)
   const indices = listIndices(files.count, (index) => {
-    if (partners[index] === -1) log.addUnlabeled(files.getName(index), 'noMask')
-    return partners[index] !== -1
+    const partner = partners[index] as number
+    // A Rows guarantee rejects a conflict, because one image has then displaced another.
+    const isConflict = partner === SHARED_MASK && configuration.independentRows
+    if (partner < 0) log.addUnlabeled(files.getName(index), isConflict ? 'conflictingLabel' : 'noMask')
+    return partner >= 0
   })
   const misnamed = listIndices(
     files.count,
@@ -47,7 +52,7 @@ export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
   return { indices, labelColumns: [], labels: new Float32Array(), masks: { files: masks, indices: paired } }
 }
 
-/** Returns each image's mask, or -1. A mask that fits images in several directories belongs to none of them. */
+/** Returns each image's mask, or -1. A mask that fits images in several directories gives SHARED_MASK for each. */
 function findPartners({ files, configuration }: Folder, masks: FileList): Int32Array {
   const { directory, suffix = '' } = configuration.labels ?? {}
   const start = directory === undefined ? 0 : directory.length + 1
@@ -64,7 +69,7 @@ function findPartners({ files, configuration }: Folder, masks: FileList): Int32A
     partners[index] = mask
     owners[mask] = owners[mask] === -1 || owners[mask] === hashText(stem) ? hashText(stem) : NaN
   }
-  return partners.map((mask) => (Number.isNaN(owners[mask]) ? -1 : mask))
+  return partners.map((mask) => (Number.isNaN(owners[mask]) ? SHARED_MASK : mask))
 }
 
 /** With a directory of masks, the image's outer directories, such as images/, are dropped until a mask fits. */

@@ -36,6 +36,10 @@ export class TypedRows {
     return this.#layout.columns
   }
 
+  get inputColumns(): number[] {
+    return this.#inputs.map(({ column }) => column)
+  }
+
   /** Whether the row has any input or label. A row whose only value is an unknown label is a status message. */
   hasValues(getCell: (column: number) => unknown): boolean {
     const isPresent = ({ column }: ColumnRole): boolean => getCell(column) !== undefined

@@ -60,7 +60,7 @@ export class CsvReader {
     { allowsZeros = false, allowsShortRows = false }: Leniency = {},
   ) {
     this.#breaksAtZeros = !allowsZeros
-    this.#allowsShortRows = allowsShortRows
+    this.#allowsShortRows = allowsShortRows || settings.independentRows === true
     this.#settings = settings
     this.#maximumRows = maximumRows
     this.#keys = new RowKeyReader(settings)
@@ -183,9 +183,27 @@ export class CsvReader {
     if (zeros) countSkipped(this.#skipped, 'zeroBytes')
     const text = this.#decode(bytes, line)
     if (text.trim() === '') return
-    if (this.#skipLines.has(line)) countSkipped(this.#skipped, 'listedLine')
+    if (this.#skipLines.has(line)) this.#skipListedLine(line)
     else if (this.#isComment(text)) countSkipped(this.#skipped, 'comment')
-    else this.#joiner.push({ text, line, isUnterminated, ...(zeros && { afterZeros: zeros.place }) })
+    else this.#pushLine({ text, line, isUnterminated, ...(zeros && { afterZeros: zeros.place }) })
+  }
+
+  #skipListedLine(line: number): void {
+    if (this.#settings.independentRows && this.#rows?.hasRows)
+      throw new UnreadableError(
+        `csv.skipLines lists line ${line}, whose number depends on the rows above it, which a Rows guarantee does not cover; delete the line, or mark it with csv.comment`,
+      )
+    countSkipped(this.#skipped, 'listedLine')
+  }
+
+  /** Until the delimiter is known, the joiner cannot tell whether an open quote has swallowed rows. */
+  #pushLine(line: Line): void {
+    if (this.#joinsLater && !this.#rows) this.#dispatchLine(line)
+    else this.#joiner.push(line)
+  }
+
+  get #joinsLater(): boolean {
+    return this.#settings.independentRows === true && this.#settings.csv?.header !== undefined
   }
 
   /** Several NUL runs in one line indicate two power failures or a binary file. */
@@ -226,7 +244,7 @@ export class CsvReader {
       allowsShortRows: this.#allowsShortRows,
     })
     this.#rows = rows
-    for (const line of below) rows.push(line)
+    for (const line of below) (this.#joinsLater ? this.#joiner : rows).push(line)
     return rows
   }
 }

@@ -51,6 +51,8 @@ export class HeaderSearch {
   readonly #names: readonly string[]
   /** Consumed lines that may include the header. */
   readonly #lines: Line[] = []
+  /** With independent rows: all consumed lines. One that precedes the first full row must be read like any other. */
+  readonly #all: Line[] = []
   #count = 0
   /** For each delimiter, the highest number of non-empty cells seen in one line. */
   readonly #cells = new Map<Delimiter, number>()
@@ -77,6 +79,7 @@ export class HeaderSearch {
     this.#count += 1
     const names = this.#settings.csv?.header
     if (names) return this.#matchDeclared(names, line)
+    if (this.#settings.independentRows) this.#all.push(line)
     if (!this.#isBelowData && COMMENT.test(line.text)) {
       this.#checkComment(line)
       return undefined
@@ -156,7 +159,8 @@ export class HeaderSearch {
   }
 
   /** @param doubt why the header is uncertain */
-  #toMatch(header: Header, below: readonly Line[], doubt?: string): HeaderMatch {
+  #toMatch(header: Header, rows: readonly Line[], doubt?: string): HeaderMatch {
+    const below = this.#settings.independentRows ? this.#all.filter(({ line }) => line > header.line) : rows
     const notes = [
       ...(doubt ? [`line ${header.line} is used as the header, although ${doubt}`] : []),
       ...matchColumns(Object.keys(this.#settings.rename ?? {}), header.cells).notes,

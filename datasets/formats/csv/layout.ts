@@ -1,6 +1,7 @@
 // The column roles, output matrix and scanner of a CSV file. The layout depends on the first row: a trailing column is
 // ignored if it has no name and is empty in that row.
 import type { KeyColumn } from '../../table/row-keys.ts'
+import type { CellReader } from '../../table/cell-reader.ts'
 import { isBlank } from '../../table/parse-cell.ts'
 import { type ColumnRole, type Roles, checkUniqueNames, assignRoles } from '../../table/columns.ts'
 import type { DecimalMark } from '../../table/decimal-marks.ts'
@@ -20,7 +21,9 @@ export interface Layout extends Roles {
   /** Line number of the first line that follows the header and was split into cells. */
   readonly firstLine: number
   readonly matrix: Matrix
-  /** Absent if a column has several roles. All rows then take the slow path. */
+  /** The cells between `columns` and this width belong to unnamed columns, and may contain anything. */
+  readonly width: number
+  /** Absent if a column has several roles, or with independent rows. All rows then take the slow path. */
   readonly scanner: RowScanner | undefined
   /** The scanner's decimal mark. The other mark is accepted only in quoted cells. */
   readonly mark: DecimalMark
@@ -39,11 +42,17 @@ export function createLayout(
   { firstRow, firstLine, keyColumns, maximumRows }: LayoutOptions,
 ): Layout {
   const { positions, delimiter } = header
-  const columns = trimEmptyColumns(header, firstRow)
+  // If the model does not name its features, a wrong number of columns makes the read fail.
+  const ignoresUnnamed = settings.independentRows && settings.featureColumns
+  const columns = trimEmptyColumns(header, ignoresUnnamed ? [] : firstRow)
+  const width = (ignoresUnnamed ? header.columns : columns).length
   checkUniqueNames(columns)
   const roles = assignRoles(columns, { places: positions, keyColumns }, settings)
   const matrix = new Matrix({ features: roles.features.length, labels: roles.labels.length, maximumRows })
-  const destinations = planDestinations(columns.length, roles, () => matrix.rows)
+  // The scanner accepts a few lines that the slow path skips, and earlier rows decide which path a line takes.
+  const destinations = settings.independentRows
+    ? undefined
+    : planDestinations(columns.length, roles, () => matrix.rows)
   const hasCommas = delimiter !== ',' && firstRow.some((cell) => cell.includes(','))
   const mark = settings.csv?.decimal ?? (hasCommas ? ',' : '.')
   const scanner = destinations && createScanner(destinations, settings, { delimiter, mark })
@@ -51,7 +60,25 @@ export function createLayout(
     (one, other) => one.column - other.column,
   )
   const neededCells = (used.findLast(({ isOptional }) => !isOptional)?.column ?? 0) + 1
-  return { ...roles, columns, used, neededCells, firstLine, matrix, scanner, mark }
+  return { ...roles, columns, width, used, neededCells, firstLine, matrix, scanner, mark }
+}
+
+/** Removes the cells after the last column, unless they show that the line is too long. */
+export function trimCells(cells: string[], { columns, width }: Layout): void {
+  while (cells.length > columns.length && (cells.length <= width || isBlank(cells.at(-1)))) cells.pop()
+}
+
+/** Returns the cells that the model uses as one string, or undefined if the line is not a row. */
+export function readUsedCells(
+  cells: string[] | undefined,
+  layout: Layout,
+  reader: CellReader,
+): string | undefined {
+  if (!cells) return undefined
+  trimCells(cells, layout)
+  if (cells.length < layout.neededCells || cells.length > layout.columns.length) return undefined
+  const isRow = layout.used.every((role) => reader.read(cells[role.column] ?? '', role))
+  return isRow ? JSON.stringify(layout.used.map(({ column }) => cells[column])) : undefined
 }
 
 function trimEmptyColumns({ columns, positions }: Header, firstRow: readonly string[]): readonly string[] {

@@ -16,6 +16,8 @@ export interface Line {
 interface RowFormat {
   readonly delimiter: Delimiter
   fits(cells: readonly string[]): boolean
+  /** Whether the lines must stay apart, although they fit when joined. */
+  wouldHideRow(lines: readonly Line[], joined: string): boolean
 }
 
 const [MAX_LINES, MAX_CHARACTERS] = [64, 65_536]
@@ -61,7 +63,8 @@ export class LineJoiner {
 
   #close(text: string, last: Line): void {
     const form = this.#getFormat()
-    if (form && !form.fits(splitCells(text, form.delimiter) ?? [])) this.#abandonJoin()
+    if (form && (!form.fits(splitCells(text, form.delimiter) ?? []) || form.wouldHideRow(this.#open, text)))
+      this.#abandonJoin()
     else this.#emit({ ...last, ...this.#drain()[0], text, isUnterminated: last.isUnterminated === true })
   }
 

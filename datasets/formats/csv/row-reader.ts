@@ -7,7 +7,7 @@ import { type Delimiter, type ParsedCell, isBlank, splitCells } from '../../tabl
 import { CellReader, type PointMeaning } from '../../table/cell-reader.ts'
 import type { ColumnRole } from '../../table/columns.ts'
 import type { Header } from './header.ts'
-import { type Layout, createLayout } from './layout.ts'
+import { type Layout, createLayout, readUsedCells, trimCells } from './layout.ts'
 import type { Matrix, MatrixBlock } from '../../table/matrix.ts'
 import {
   type SplitLine,
@@ -24,7 +24,7 @@ import { OTHER_MARK } from './scanner.ts'
 import type { TableSettings } from '../../table/settings.ts'
 import { ShortRows } from './short-rows.ts'
 import type { Line } from './line-joiner.ts'
-import { Totals } from './totals.ts'
+import { type Sink, Totals } from './totals.ts'
 import { UnreadableError } from '../../table/errors.ts'
 import { DECLARED_MISSING, type Diagnosis } from '../../table/diagnosis.ts'
 
@@ -71,12 +71,13 @@ export class CsvRowReader {
     this.#bad = new BadLines(header, this.#cells, context.skipped, settings.rename)
     this.#short = new ShortRows(context.allowsShortRows)
     const layout = (): Layout => this.#layout as Layout
-    this.#totals = new Totals({
+    const sink: Sink = {
       rows: () => layout().matrix.rows,
       add: (line) => this.#add(line),
       getValues: ({ cells }) => layout().features.map((role) => this.#read(cells, role)?.value ?? NaN),
       sumsFrom: (row) => layout().matrix.sumsFrom(row),
-    })
+    }
+    this.#totals = new Totals(sink, settings.independentRows)
   }
 
   get delimiter(): Delimiter {
@@ -86,6 +87,23 @@ export class CsvRowReader {
   fits(cells: readonly string[]): boolean {
     const { length } = this.#layout?.columns ?? this.#header.columns
     return cells.length >= (this.#layout?.neededCells ?? 1) && isEmptyRow(cells.slice(length))
+  }
+
+  get hasRows(): boolean {
+    return (this.#layout?.matrix.rows ?? 0) > 0
+  }
+
+  /** With independent rows, a stray quote must not swallow a line that is a row by itself. */
+  wouldHideRow(lines: readonly Line[], joined: string): boolean {
+    if (!this.#settings.independentRows) return false
+    const layout = this.#layout ?? this.#createLayout([], 0)
+    const read = (text: string) => readUsedCells(splitCells(text, this.delimiter), layout, this.#cells)
+    const [last, ...middle] = lines
+      .slice(1)
+      .map(({ text }) => read(text))
+      .reverse()
+    // The rest of a record can look like a row. Joining it is harmless if it has the record's values.
+    return middle.some((cells) => cells !== undefined) || (last !== undefined && last !== read(joined))
   }
 
   /** Fast path. Starts at line number `line` and reads rows until a line needs the slow path. */
@@ -165,8 +183,9 @@ export class CsvRowReader {
     if (!this.#layout || isOpen)
       this.#layout = this.#createLayout(cells, this.#layout?.firstLine ?? given.line)
     const layout = this.#layout
-    while (cells.length > layout.columns.length && isBlank(cells.at(-1))) cells.pop()
-    const line = { ...given, cells, wrong: this.#findInvalid(cells, given.isUnterminated === true) }
+    trimCells(cells, layout)
+    const mayGrow = given.isUnterminated === true && !this.#settings.independentRows
+    const line = { ...given, cells, wrong: this.#findInvalid(cells, mayGrow) }
     const isRow = this.#isRow(line, layout)
     const isValue = (column: number): boolean =>
       layout.used.some((role) => role.column === column && !role.key && !line.wrong.includes(role))

@@ -31,7 +31,7 @@ export class ShortRows {
   }
 
   get notes(): string[] {
-    if (!this.areAllowed) return []
+    if (!this.areAllowed || this.#count === 0) return []
     return [
       `${this.#count} lines have fewer cells than the header; the missing cells are assumed to be the last ones`,
     ]

@@ -11,7 +11,7 @@ const MAX_LINES = 5
 /** Relative tolerance, because totals are rounded. */
 const TOLERANCE = 0.001
 
-interface Sink {
+export interface Sink {
   rows(): number
   add(line: SplitLine): void
   getValues(line: SplitLine): readonly number[]
@@ -21,6 +21,7 @@ interface Sink {
 
 export class Totals {
   readonly #sink: Sink
+  readonly #isIndependent: boolean
   /** Maps each keyword seen so far to true if it marks totals, or to false if it is a data value. */
   readonly #meanings = new Map<string, boolean>()
   /** Buffered lines, by keyword. They count as totals if no data row follows. */
@@ -32,7 +33,9 @@ export class Totals {
   #firstUncertain: number | undefined
   count = 0
 
-  constructor(sink: Sink) {
+  /** @param isIndependent whether to ignore the other lines, so that only an unambiguous keyword drops a valid row */
+  constructor(sink: Sink, isIndependent = false) {
+    this.#isIndependent = isIndependent
     this.#sink = sink
   }
 
@@ -48,6 +51,7 @@ export class Totals {
     const first = line.cells.findIndex((cell) => !isBlank(cell))
     const word = (line.cells[first] ?? '').trim().toLowerCase()
     if (!TOTAL.test(word) || isValue(first)) return false
+    if (this.#isIndependent) return this.#consumeAlone(word, line, isRow)
     if (isRow && (this.#buffered.has(word) || this.#buffered.size === MAX_LINES)) this.release()
     if (this.#meanings.get(word) === false) return false
     if (!isRow || this.#isCertain(word, line)) this.count += 1
@@ -59,10 +63,7 @@ export class Totals {
   /** Adds the buffered lines as data rows, because another row follows them. */
   release(): void {
     for (const [word, line] of this.#buffered) {
-      this.#meanings.set(word, false)
-      this.#notes.push(
-        `line ${line.line} begins like a line of totals, but is read as a row, as are others like it`,
-      )
+      this.#markAsData(word, line)
       this.#sink.add(line)
     }
     this.#buffered.clear()
@@ -78,6 +79,18 @@ export class Totals {
       ...this.#notes,
       ...lines.map((line) => `line ${line} is skipped as totals, because of its first word`),
     ]
+  }
+
+  #consumeAlone(word: string, line: SplitLine, isRow: boolean): boolean {
+    const isTotal = !isRow || CERTAIN.test(word)
+    if (isTotal) this.count += 1
+    else if (!this.#meanings.has(word)) this.#markAsData(word, line)
+    return isTotal
+  }
+
+  #markAsData(word: string, { line }: SplitLine): void {
+    this.#meanings.set(word, false)
+    this.#notes.push(`line ${line} begins like a line of totals, but is read as a row, as are others like it`)
   }
 
   #isCertain(word: string, line: SplitLine): boolean {

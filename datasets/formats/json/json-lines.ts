@@ -11,6 +11,7 @@ import type { Limits, TableSettings } from '../../table/settings.ts'
 import { NoRowsError, UnreadableError } from '../../table/errors.ts'
 import { NAME_COLUMNS, type Diagnosis } from '../../table/diagnosis.ts'
 import { isContainer, getAtPath } from '../common/nested-fields.ts'
+import { checkFields } from './consistent-fields.ts'
 import { JsonFields } from './json-fields.ts'
 import { TypedRows } from '../common/typed-rows.ts'
 
@@ -168,6 +169,7 @@ export class JsonLinesReader {
     )
     const rows = new TypedRows(columns.names, this.#settings, { ...this.#limits, unit: 'line' })
     this.#table = { columns, rows }
+    if (this.#settings.independentRows) checkFields(this.#firstLines, this.#table, this.#settings)
     for (const number of this.#broken) this.#skipBroken(number)
     for (const line of this.#firstLines) this.#add(this.#table, line)
     this.#firstLines = []

@@ -4,7 +4,9 @@ import type { Summary } from '#federation/survey/summary.ts'
 import { type DataReport, MAX_NOTES } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
+import type { DatasetConfiguration } from '#datasets/configuration.ts'
 import type { Dataset } from '#datasets/dataset.ts'
+import { getRowsOptions } from '#datasets/row-protection.ts'
 import { applySplit, type SampleSet, type SplitOptions, type SplitSources } from '#datasets/sample-set.ts'
 import { toSampleSet } from '#datasets/table-set.ts'
 import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
@@ -15,6 +17,7 @@ export interface DividedSamples extends SplitSources {
   readonly columns: string
   /** The split time, if samples have timestamps. */
   readonly border?: number | undefined
+  readonly countForMinRows: number
 }
 
 interface CachedSamples {
@@ -30,6 +33,7 @@ export type ReadData = (
   device: string | undefined,
   extentToRead?: Extent,
   signal?: AbortSignal,
+  settings?: Pick<DatasetConfiguration, 'independentRows'>,
 ) => Promise<Dataset | SampleSet>
 
 export class CampaignSamples {
@@ -57,7 +61,7 @@ export class CampaignSamples {
     const key = JSON.stringify([graphs.manifest, getSplitOptions(job), device])
     if (this.#cached?.key === key && isCurrent(this.#cached.data, isSameRound)) return this.#cached.samples
     await this.#release()
-    const data = await this.#read(device, isSameRound ? record.extent : undefined, signal)
+    const data = await this.#read(job, isSameRound ? record.extent : undefined, signal)
     try {
       await data.prepare?.({ manifest, round, signal })
       const samples = await this.#divide(data, { ...job, round }, manifest, record)
@@ -98,13 +102,14 @@ export class CampaignSamples {
     const division = await data.divide(manifest, {
       ...getSplitOptions(job),
       border,
-      protectsRows: job.rows !== undefined,
+      ...getRowsOptions(job.rows?.guarantee),
     })
     await this.#records.save(job.device, {
       ...{ extent: data.extent, border: division.border ?? border },
       round: data.grows ? job.round : undefined,
     })
-    return { ...applySplit(division.source, division), columns: division.columns, border: division.border }
+    const { source, columns, training, countForMinRows = training.length } = division
+    return { ...applySplit(source, division), columns, border: division.border, countForMinRows }
   }
 
   /** Reports the read even if the data does not fit, because the skip counts may explain why. */
@@ -121,12 +126,15 @@ export class CampaignSamples {
   }
 
   async #read(
-    device: string | undefined,
+    { device, rows }: GraphJob,
     extentToRead: Extent | undefined,
     signal?: AbortSignal,
   ): Promise<SampleSet> {
     if (this.#surveyed?.device !== device || extentToRead?.ends) await this.#takeSurveyed()?.data.close?.()
-    return this.#takeSurveyed()?.data ?? toSampleSet(await this.#readData(device, extentToRead, signal))
+    const settings = rows?.guarantee.independentRows && { independentRows: true as const }
+    return (
+      this.#takeSurveyed()?.data ?? toSampleSet(await this.#readData(device, extentToRead, signal, settings))
+    )
   }
 
   #takeSurveyed(): { readonly data: SampleSet } | undefined {

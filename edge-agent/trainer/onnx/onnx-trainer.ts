@@ -136,7 +136,7 @@ export class OnnxTrainer {
     const manifest = this.#trainers?.loaded.shared.manifest ?? (await readManifestFile(job.graphs.manifest))
     if (job.rows) checkManifest(manifest, job.rows)
     const samples = await this.#samples.load(job, manifest, signal)
-    if (job.rows) checkSampleCount(samples.training.count, job.rows)
+    if (job.rows) checkSampleCount(samples.countForMinRows, job.rows)
     if (!this.#trainers) {
       const parameters = await this.#parameters.read(job.parameters, manifest.parameterCount)
       const start = {

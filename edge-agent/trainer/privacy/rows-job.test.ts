@@ -2,11 +2,12 @@ import { readFileSync } from 'node:fs'
 
 import { afterAll, expect, it } from 'vitest'
 
-import type { RowsGuarantee } from '#federation/privacy/settings.ts'
+import { ROWS_GUARANTEE } from '#federation/coordinator/testing/protection.ts'
+import { getNominalHeldOut, type RowsGuarantee } from '#federation/privacy/settings.ts'
 import { compileTraining, LocalTrainer, readModel, toSource } from '#training/index.ts'
 import { someNumbers } from '#training/testdata/models.ts'
 
-import { evaluateWithNoise } from './rows-job.ts'
+import { createSteps, evaluateWithNoise } from './rows-job.ts'
 
 const COUNT = 4
 const compiled = await compileTraining(
@@ -69,4 +70,20 @@ it('never scales a sum up, which would raise its sensitivity', async () => {
 
 it('releases nothing if the model lacks the metric', async () => {
   expect(await evaluate({ name: 'accuracy' })).toEqual({})
+})
+
+it('samples at the accounted rate on a node that has drawn fewer than minRows training samples', () => {
+  const draw = (rate: number) =>
+    createSteps({ guarantee: ROWS_GUARANTEE, secret: new Uint8Array(32) }).sampleBatch(380, rate)
+  expect(draw(1)).toEqual(draw(8 / 400))
+  expect(draw(1).length).toBeGreaterThan(draw(1 / 400).length)
+})
+
+it.each([
+  { split: 'Random', minRows: 400, independentRows: undefined, want: 100 },
+  { split: 'Tail', minRows: 400, independentRows: true, want: 100 },
+  { split: 'Random', minRows: 400, independentRows: true, want: 82 },
+  { split: 'Random', minRows: 16, independentRows: true, want: 2 },
+] as const)('expects $want held-out samples with $split and minRows $minRows', ({ want, ...changes }) => {
+  expect(getNominalHeldOut({ ...ROWS_GUARANTEE, ...changes })).toBe(want)
 })

@@ -25,7 +25,7 @@ export function checkManifest(manifest: TrainingManifest, { guarantee }: RowsJob
   requireSetting("the graphs' device", manifest.gpu?.device ?? 'CPU', 'CPU')
 }
 
-/** The accounting assumes a sampling rate of at most batchSize / minRows. */
+/** `count` is `Division.countForMinRows`, so that no node fails by chance. */
 export function checkSampleCount(count: number, { guarantee: { minRows } }: RowsJob): void {
   if (count >= minRows) return
   throw new TrainingFailure(
@@ -35,9 +35,14 @@ export function checkSampleCount(count: number, { guarantee: { minRows } }: Rows
   )
 }
 
-/** Every node takes the same number of steps, so a larger one only samples at a lower rate, which costs less. */
+/**
+ * Every node takes the same number of steps, so a larger one only samples at a lower rate, which costs less. A node
+ * that has drawn fewer than minRows training samples must not exceed the rate that the accounting assumes.
+ */
 export function createSteps({ guarantee, secret }: RowsJob): PrivateSteps {
-  return createSecretSteps(secret, getSampling(guarantee).stepsPerRound)
+  const { samplingRate, stepsPerRound } = getSampling(guarantee)
+  const steps = createSecretSteps(secret, stepsPerRound)
+  return { ...steps, sampleBatch: (count, rate) => steps.sampleBatch(count, Math.min(rate, samplingRate)) }
 }
 
 /**

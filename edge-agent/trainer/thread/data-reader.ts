@@ -21,8 +21,8 @@ export function createDataReader(
   onProgress: (progress: DecodeProgress) => void,
 ): ReadData {
   let store: FileStore | undefined
-  return async (_device, extent, signal) => {
-    const configuration = readDatasetConfiguration(settings.dataset, settings.dataFolder)
+  return async (_device, extent, signal, ofJob) => {
+    const configuration = { ...readDatasetConfiguration(settings.dataset, settings.dataFolder), ...ofJob }
     if (!isFileDataset(configuration)) return await readDataset(configuration, extent)
     store ??= openStore(settings)
     // Without files there is no scan, which would purge their copies.

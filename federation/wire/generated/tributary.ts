@@ -696,7 +696,11 @@ export interface AggregatorHello {
     | boolean
     | undefined;
   /** absent from controllers of 0.2.0 and older, which cannot clip */
-  supportsProtection?: boolean | undefined;
+  supportsProtection?:
+    | boolean
+    | undefined;
+  /** the newest CampaignPlan.revision that it supports; absent from 0.3.0 and older */
+  revision?: number | undefined;
 }
 
 /**
@@ -7447,6 +7451,7 @@ function createBaseAggregatorHello(): AggregatorHello {
     certificate: "",
     supportsTrainers: undefined,
     supportsProtection: undefined,
+    revision: undefined,
   };
 }
 
@@ -7472,6 +7477,9 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
     }
     if (message.supportsProtection !== undefined) {
       writer.uint32(56).bool(message.supportsProtection);
+    }
+    if (message.revision !== undefined) {
+      writer.uint32(64).uint32(message.revision);
     }
     return writer;
   },
@@ -7545,6 +7553,14 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
             message.supportsProtection = reader.bool();
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.revision = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7569,6 +7585,7 @@ export const AggregatorHello: MessageFns<AggregatorHello> = {
     message.certificate = object.certificate ?? "";
     message.supportsTrainers = object.supportsTrainers ?? undefined;
     message.supportsProtection = object.supportsProtection ?? undefined;
+    message.revision = object.revision ?? undefined;
     return message;
   },
 };

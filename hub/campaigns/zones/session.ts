@@ -9,7 +9,8 @@ import type {
   TokenKeys,
 } from '#federation/wire/generated/tributary.ts'
 import { hasControllers } from '#federation/coordinator/plan/plan.ts'
-import { isProtected } from '#federation/coordinator/plan/protection.ts'
+import { getGuarantee, isProtected } from '#federation/coordinator/plan/protection.ts'
+import { hasCorrection } from '#federation/revision.ts'
 import { usesTrainer } from '#federation/coordinator/planned-trainer.ts'
 import { requireController } from '#federation/coordinator/campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '#federation/coordinator/campaign/campaign.ts'
@@ -82,9 +83,13 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     this.#parts = parts
     this.#name = hello.tier
     const { plan } = parts.campaign
+    const guarantee = getGuarantee(plan)
     this.#isOutdated =
       (usesTrainer(plan) && hello.supportsTrainers !== true) ||
-      (isProtected(plan) && hello.supportsProtection !== true)
+      (isProtected(plan) && hello.supportsProtection !== true) ||
+      (guarantee?.type === 'Rows' &&
+        guarantee.independentRows === true &&
+        !hasCorrection(hello, 'independentRows'))
   }
 
   async receive({ kind }: AggregatorMessage): Promise<void> {

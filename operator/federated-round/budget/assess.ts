@@ -9,6 +9,7 @@ import { createEntry, findEntry, isTooNew } from '#operator/privacy-budget/ledge
 import type { Budget } from '#operator/privacy-budget/types.ts'
 import type { ConditionState } from '#operator/runtime/conditions.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
+import { getRevision } from '../hub-support.ts'
 import { isFresh } from '../rejections.ts'
 import type { Observation } from '../types.ts'
 import { countWanted, getWorkingRound, isPaid, syncWithHub } from './position.ts'
@@ -87,11 +88,13 @@ function findMissingGuarantee({ spec }: FederatedRound, budgets: readonly Budget
 
 function reserve(observed: Observation, state: CampaignState, budgets: readonly Budget[]): Verdict {
   const { campaign } = observed
-  const fresh = createEntry(campaign)
+  const fresh = createEntry(campaign, getRevision(observed))
   // The guarantee is unreachable, which fails the campaign.
   if (!fresh) return { condition: undefined, mayProceed: false, reservations: [] }
   const demands = budgets.map((budget) => {
-    const { closed: _reopened, ...entry } = findEntry(budget.ledger, campaign.uid) ?? fresh
+    const { closed: _reopened, ...stored } = findEntry(budget.ledger, campaign.uid) ?? fresh
+    // An older release may have reserved rounds for a campaign that now starts with a newer revision.
+    const entry = state.known || stored.spent > 0 ? stored : { ...stored, mechanism: fresh.mechanism }
     return measure(budget, syncWithHub(entry, state), (synced) =>
       countWanted(synced, state, getRounds(campaign.spec)),
     )

@@ -12,6 +12,7 @@ import type { Guarantee } from '#federation/privacy/settings.ts'
 import { resolveProtection, toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import type { GroupState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { getRevision } from '../hub-support.ts'
 import { getPool } from '../participants/pool.ts'
 import { findSettingsConflict } from '../privacy-conflicts.ts'
 import { checkNoise } from '../privacy-warnings.ts'
@@ -23,7 +24,7 @@ export function buildPrivacyStatus(observed: Observation): { privacy?: PrivacySt
   const { campaign, hub } = observed
   if (!campaign.spec.privacy || hub.kind !== 'known' || !hub.state.supportsProtection) return {}
   if (findSettingsConflict(observed) !== undefined) return {}
-  const { guarantee, secureAggregation } = resolveProtection(campaign.spec) ?? {}
+  const { guarantee, secureAggregation } = resolveProtection(campaign.spec, getRevision(observed)) ?? {}
   const { current } = hub.state
   const { groups = [], ready = 0 } = current?.masking ?? {}
   return {

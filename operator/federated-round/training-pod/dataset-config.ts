@@ -43,6 +43,8 @@ export interface ModelDataConfig extends MediaSettings {
   optionalLabels?: true
   /** Makes older pods fail, which would treat a stratified split as Tail. */
   stratified?: true
+  /** Set only by commands that read the data themselves, for a campaign with a Rows guarantee. */
+  independentRows?: true
   /** The label arrives later, in another data set for the same device. */
   later?: NonNullable<Output['later']>
   /** Combines several rows into a sample. If absent, each row is a sample. */

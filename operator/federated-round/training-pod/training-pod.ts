@@ -38,6 +38,8 @@ export interface PodSettings extends EdgePodSettings {
   deletedCampaigns?: string[]
   /** Set for a training pod with secure aggregation: the public key that verifies certificates. */
   operatorKey?: string
+  /** The campaign's revision. Default: the newest. */
+  revision?: number
 }
 
 export const WORK_DIR = '/work'
@@ -107,7 +109,7 @@ function buildContainer(
     name: 'train',
     image: settings.image,
     imagePullPolicy: settings.imagePullPolicy,
-    args: ['train', ...buildProtectionArgs(campaign)],
+    args: ['train', ...buildProtectionArgs(campaign, settings)],
     env: [...env, ...buildOperatorKeyEnv(settings)],
     resources: campaign.spec.template.resources,
     // FallbackToLogsOnError would copy the log, which may contain data set values, into the pod status.
@@ -122,8 +124,8 @@ function buildContainer(
 }
 
 /** A flag and not a variable: an older image exits on an unknown flag instead of training without protection. */
-function buildProtectionArgs({ spec }: FederatedRound): string[] {
-  const protection = resolveProtection(spec)
+function buildProtectionArgs({ spec }: FederatedRound, { revision }: PodSettings): string[] {
+  const protection = resolveProtection(spec, revision)
   return protection ? ['--protection', serializeProtection(protection)] : []
 }
 

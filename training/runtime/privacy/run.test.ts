@@ -129,11 +129,6 @@ describe('DP-SGD', () => {
       request: { privacy: scriptSteps([]), measureInitialLoss: true },
       want: 'reveals no loss',
     },
-    {
-      settings: { privacy: LOOSE, batchSize: 9 },
-      request: { privacy: scriptSteps([]) },
-      want: 'at least the batch size of 9',
-    },
   ])('rejects a request: $want', async ({ settings, request, want }) => {
     await expect(train(MLP, settings, request)).rejects.toThrow(want)
   })

@@ -36,10 +36,6 @@ export async function trainPrivately(
   const { batchSize, trainableCount, privacy: settings } = manifest
   const { samples, privacy, epochs, constants = {}, memory = new BufferPool() } = request
   if (!settings) throw new RangeError('privacy was given, but the model was compiled without it')
-  if (samples.count < batchSize)
-    throw new RangeError(
-      `samples.count is ${samples.count}, expected at least the batch size of ${batchSize}`,
-    )
   memory.begin()
   const [parameters, gradient] = [memory.take(trainableCount), memory.take(trainableCount)]
   parameters.set(request.parameters)
@@ -54,7 +50,9 @@ export async function trainPrivately(
   const { steps } = privacy
   for (let step = 1; step <= steps; step++) {
     request.signal?.throwIfAborted()
-    const sum = await clipped.compute(privacy.sampleBatch(samples.count, batchSize / samples.count))
+    const sum = await clipped.compute(
+      privacy.sampleBatch(samples.count, Math.min(1, batchSize / samples.count)),
+    )
     privacy.addNoise(sum, scale)
     // Not the number of sampled rows, which is secret.
     for (let i = 0; i < sum.length; i++) gradient[i] = (sum[i] as number) / batchSize

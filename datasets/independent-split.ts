@@ -1,0 +1,91 @@
+// The split under a Rows guarantee. With Random, adding a sample leaves all others on their side. With Tail, the number
+// of held-out samples is fixed, so a new held-out sample moves exactly one other to the training set. The accounting in
+// federation/privacy/mechanism.ts relies on both.
+import { hash } from 'node:crypto'
+
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { sequentialIndices } from '#training/runtime/samples.ts'
+
+import type { Table } from './read.ts'
+import type { SplitIndices, SplitOptions } from './sample-set.ts'
+import { createInputReader } from './windows/inputs.ts'
+import { listIndices } from './windows/select.ts'
+
+const HASH_RANGE = 2 ** 53
+
+/** Returns an integer below HASH_RANGE. It must never change, because it decides which samples are held out. */
+function hashNumbers(numbers: Float64Array): number {
+  return Number(hash('sha256', numbers, 'buffer').readBigUInt64BE() >> 11n)
+}
+
+/** Splits by the samples' values, and for Tail by their times or else their order in the files. */
+export function splitTableIndependently(table: Table, split: SplitOptions, tailSize: number): SplitIndices {
+  const { rows, spans } = table
+  if (split.kind === HoldoutSplit.RANDOM) return splitByDraw(numberCopies(hashSamples(table)), split)
+  if (!spans) return splitOffLast(sequentialIndices(rows), tailSize)
+  // The order of simultaneous samples must not depend on the other rows, as the order of their groups does.
+  const hashes = hashSamples(table)
+  const compare = (one: number, other: number): number =>
+    at(spans, 2 * one) - at(spans, 2 * other) || at(hashes, one) - at(hashes, other)
+  return splitOffLast(sequentialIndices(rows).sort(compare), tailSize)
+}
+
+/** Splits by the hashes of the files' contents, so that identical copies stay together. */
+export function splitFilesIndependently(
+  contents: Float64Array,
+  split: SplitOptions,
+  tailSize: number,
+): SplitIndices {
+  if (split.kind === HoldoutSplit.RANDOM) return splitByDraw(contents, split)
+  return splitOffLast(sortByValue(contents), tailSize)
+}
+
+function hashSamples(table: Table): Float64Array {
+  const { rows, labels, featureColumns } = table
+  const width = labels.length / rows
+  const read = createInputReader(table)
+  const values = new Float64Array(featureColumns.length + width)
+  return new Float64Array(rows).map((_, row) => {
+    values.set(read(row))
+    values.set(labels.subarray(row * width, (row + 1) * width), featureColumns.length)
+    // NaN has many bit patterns, and no valid value is infinite.
+    for (let place = 0; place < values.length; place++)
+      if (Number.isNaN(values[place])) values[place] = Infinity
+    return hashNumbers(values)
+  })
+}
+
+/** Mixes in each sample's occurrence number among equal samples. A table may have only a few distinct rows. */
+function numberCopies(hashes: Float64Array): Float64Array {
+  const numbered = new Float64Array(hashes.length)
+  let [previous, occurrence] = [-1, 0]
+  for (const sample of sortByValue(hashes)) {
+    occurrence = at(hashes, sample) === previous ? occurrence + 1 : 0
+    previous = at(hashes, sample)
+    numbered[sample] = hashNumbers(Float64Array.of(previous, occurrence))
+  }
+  return numbered
+}
+
+function splitByDraw(keys: Float64Array, { seed, fraction }: SplitOptions): SplitIndices {
+  const draws = keys.map((key) => hashNumbers(Float64Array.of(seed, key)) / HASH_RANGE)
+  return {
+    training: listIndices(keys.length, (sample) => at(draws, sample) >= fraction),
+    heldOut: listIndices(keys.length, (sample) => at(draws, sample) < fraction),
+  }
+}
+
+function splitOffLast(order: Uint32Array, heldOut: number): SplitIndices {
+  const border = Math.max(0, order.length - heldOut)
+  return { training: order.subarray(0, border).sort(), heldOut: order.subarray(border).sort() }
+}
+
+function sortByValue(values: Float64Array): Uint32Array {
+  return sequentialIndices(values.length).sort(
+    (one, other) => at(values, one) - at(values, other) || one - other,
+  )
+}
+
+function at(values: Float64Array, index: number): number {
+  return values[index] as number
+}

@@ -1,0 +1,301 @@
+// A Rows guarantee assumes that one more row adds one sample, and that with Tail it moves at most one other sample to the
+// training set. These tests read and split such neighboring data sets as a pod does, and compare their samples.
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+
+import type { DatasetConfiguration } from '#datasets/configuration.ts'
+import { aPng, createFolder, SIDE, writeFiles } from '#datasets/folders/testing/folder.ts'
+import { type Cell, FORMATS } from '#datasets/formats/testing/files.ts'
+import { aManifest } from '#datasets/testing/models.ts'
+import { readAll } from '#datasets/testing/samples.ts'
+import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { markScratch } from '#lib/files/scratch.ts'
+import type { SampleSource, TrainingManifest } from '#training/index.ts'
+
+import type { GraphJob } from '../jobs.ts'
+import { createDataReader } from '../thread/data-reader.ts'
+import { CampaignSamples } from './campaign-samples.ts'
+
+type Split = 'Tail' | 'Random'
+type Settings = Partial<DatasetConfiguration>
+interface Sides {
+  readonly training: readonly string[]
+  readonly heldOut: readonly string[]
+  readonly countForMinRows: number
+}
+
+const SPLITS: readonly Split[] = ['Tail', 'Random']
+const TABLE = aManifest({ input: [2], label: [1] })
+const IMAGES = aManifest({ input: [1, SIDE, SIDE], label: [], classes: 2 })
+const NAMED = { featureColumns: ['a', 'b'] }
+const TIME = { time: { column: 't', format: 'Auto', timeZone: 'Europe/Berlin' } } as const
+
+function aJob(split: Split, revision?: number): GraphJob {
+  const rows = { minRows: 12, maximumNorm: 1 }
+  const spec = {
+    ...{ dataset: 'd', aggregation: {}, training: { batchSize: 2, epochs: 1, seed: 1 } },
+    privacy: { guarantee: { type: 'Rows', epsilon: 4, delta: 1e-5, maxRounds: 1, rows } as const },
+    evaluation: { holdoutFraction: 0.25, split },
+  }
+  return {
+    ...{ holdoutFraction: 0.25, campaignSeed: 1, graphs: { manifest: '' } },
+    holdoutSplit: split === 'Tail' ? HoldoutSplit.TAIL : HoldoutSplit.RANDOM,
+    rows: { guarantee: resolveProtection(spec, revision)?.guarantee },
+  } as GraphJob
+}
+
+async function load(dir: string, settings: Settings, job: GraphJob, manifest = TABLE): Promise<Sides> {
+  using _scratch = markScratch(dir)
+  rmSync(join(dir, '.state'), { recursive: true, force: true })
+  mkdirSync(join(dir, '.state'))
+  const dataset = JSON.stringify({ path: join(dir, 'data'), labelColumns: ['y'], cacheBytes: 0, ...settings })
+  const read = createDataReader(
+    { dataset, dataFolder: dir, samplesFile: join(dir, '.state', 's.json') },
+    () => {},
+  )
+  const { training, heldOut, countForMinRows } = await new CampaignSamples(read).load(job, manifest)
+  return { training: await list(training, manifest), heldOut: await list(heldOut, manifest), countForMinRows }
+}
+
+async function list(source: SampleSource, { input }: TrainingManifest): Promise<string[]> {
+  const width = input.shape.slice(1).reduce((product, size) => product * size)
+  const { x, y, count } = await readAll(source, width)
+  return Array.from(
+    { length: count },
+    (_, at) => `${x.subarray(at * width, (at + 1) * width).join()}:${y[at]}`,
+  )
+}
+
+function subtract(samples: readonly string[], others: readonly string[]): string[] {
+  const rest = [...samples]
+  for (const other of others) if (rest.includes(other)) rest.splice(rest.indexOf(other), 1)
+  return rest
+}
+
+function expectNeighbors(smaller: Sides, larger: Sides, split: Split): void {
+  const [gained, lost] = [
+    subtract(larger.heldOut, smaller.heldOut),
+    subtract(smaller.heldOut, larger.heldOut),
+  ]
+  const trained = subtract(larger.training, smaller.training)
+  expect(subtract(smaller.training, larger.training)).toEqual([])
+  if (split === 'Tail' && lost.length > 0)
+    expect([lost, gained.length, trained.length]).toEqual([trained, 1, 1])
+  else expect([lost, [...gained, ...trained].slice(1)]).toEqual([[], []])
+}
+
+/** Adds `extra` to the items at `place`. Returns false if either data set is rejected, which no guarantee covers. */
+async function compare<Item>(
+  { items, extra, place, split }: { items: Item[]; extra: Item; place: number; split: Split },
+  read: (items: readonly Item[], job: GraphJob) => Promise<Sides>,
+): Promise<boolean> {
+  try {
+    const smaller = await read(items, aJob(split))
+    expectNeighbors(
+      smaller,
+      await read(items.toSpliced(place % (items.length + 1), 0, extra), aJob(split)),
+      split,
+    )
+    return true
+  } catch (error) {
+    if (error instanceof TrainingFailure) return false
+    throw error
+  }
+}
+
+/** Returns the share of the pairs that were compared. */
+async function checkNeighbors<Item>(
+  { item, extra = item, numRuns }: { item: fc.Arbitrary<Item>; extra?: fc.Arbitrary<Item>; numRuns: number },
+  read: (items: readonly Item[], job: GraphJob) => Promise<Sides>,
+): Promise<number> {
+  const pair = fc.record({
+    items: fc.array(item, { minLength: 16, maxLength: 30 }),
+    extra,
+    place: fc.oneof(fc.nat(30), fc.constant(0)),
+    split: fc.constantFrom(...SPLITS),
+  })
+  let compared = 0
+  const property = fc.asyncProperty(pair, async (given) => {
+    compared += Number(await compare(given, read))
+  })
+  await fc.assert(property, { numRuns, endOnFailure: true })
+  return compared / numRuns
+}
+
+function readLines(header: string, settings: Settings) {
+  const dir = createFolder()
+  return async (lines: readonly string[], job: GraphJob): Promise<Sides> => {
+    writeFileSync(join(dir, 'data'), `${header}${lines.join('\n')}\n`)
+    return await load(dir, settings, job)
+  }
+}
+
+/** Few values, so that equal rows and equal times are common. */
+const small = fc.nat(3)
+const row = fc.record<Record<string, Cell>>({
+  a: small,
+  b: small,
+  y: small,
+  g: fc.constantFrom('p', 'q', 'P'),
+  t: fc.constantFrom('2026-10-24', '2026-10-25 02:10', '2026-10-25 02:40', '2026-10-25 04:00'),
+})
+
+describe.each(Object.entries(FORMATS))('%s', (_format, write) => {
+  it.each([{}, { groupBy: ['g'] }, { ...TIME, groupBy: ['g'] }])(
+    'changes by one row with %j',
+    async (keys) => {
+      const dir = createFolder()
+      const share = await checkNeighbors({ item: row, numRuns: 5 }, async (rows, job) => {
+        const columns = ['a', 'b', 'y', 'g', 't'].map(
+          (name) => [name, rows.map((each) => each[name] ?? null)] as const,
+        )
+        write(join(dir, 'data'), Object.fromEntries(columns))
+        return await load(dir, { ...NAMED, ...keys }, job)
+      })
+      expect(share).toBe(1)
+    },
+  )
+})
+
+describe('untidy text', () => {
+  /** In a form, each # becomes a number. */
+  const toLines = (...forms: string[]) =>
+    fc
+      .tuple(fc.constantFrom(...forms), fc.array(fc.nat(9), { minLength: 4, maxLength: 4 }))
+      .map(([form, numbers]) =>
+        numbers.reduce<string>((text, number) => text.replace('#', `${number}`), form),
+      )
+  const mostly = (usual: string, ...others: string[]) =>
+    fc.oneof({ arbitrary: toLines(usual), weight: 8 }, toLines(...others))
+
+  it.each<{ name: string; header: string; usual: string; odd: string[]; settings?: Settings }>([
+    {
+      name: 'totals',
+      header: 'n,a,b,y\n',
+      usual: 'x,#,#,#',
+      odd: ['sum,#,#,#', 'mean,#,#,#', ',Subtotal,#,#'],
+    },
+    { name: 'short rows', header: 'a,b,y,n\n', usual: '#,#,#,x', odd: ['#,#,#'] },
+    { name: 'an unnamed last column', header: 'a,b,y,\n', usual: '#,#,#,', odd: ['#,#,#,x'] },
+    {
+      name: 'stray quotes',
+      header: 'a,b,y,n\n',
+      usual: '#,#,#,x',
+      odd: ['#,#,#,"x', '#,#,#,5"', '#,#,#,"x\nx"'],
+    },
+    { name: 'a header in a comment', header: '% n,a,b,y\n', usual: 'x,#,#,#', odd: ['%x,#,#,#'] },
+    {
+      ...{ name: 'a declared header', header: '', usual: 'x,#,#,#', odd: ['5",#,#,#'] },
+      settings: { ...NAMED, csv: { header: ['n', 'a', 'b', 'y'] } },
+    },
+  ])('changes by one line with $name', async ({ header, usual, odd, settings = NAMED }) => {
+    const lines = { item: mostly(usual, ...odd), extra: toLines(usual, ...odd), numRuns: 40 }
+    expect(await checkNeighbors(lines, readLines(header, settings))).toBeGreaterThan(0.5)
+  })
+
+  it.each([
+    { name: 'order', odd: '{"b":#,"a":#,"y":#}', settings: {} },
+    {
+      name: 'spelling',
+      odd: '{"a":#,"B":#,"y":#}',
+      settings: { featureColumns: ['a', 'B'], optionalColumns: ['B'] },
+    },
+  ])('lets no JSON line set the $name of the fields of others', async ({ odd, settings }) => {
+    const usual = '{"a":#,"b":#,"y":#}'
+    const lines = { item: toLines(usual), extra: toLines(usual, usual, odd), numRuns: 40 }
+    expect(await checkNeighbors(lines, readLines('', settings))).toBeGreaterThan(0.25)
+  })
+
+  it.each([
+    {
+      name: 'carriage returns',
+      header: 'a,b,y,n\n',
+      odd: ['7,7\r,7,x', '8,8,8,x\r8,8'],
+      extra: '9,9,9,x\r9,9',
+    },
+    { name: 'hours as hhmm', header: 'a,b,y,h,t\n', odd: [], extra: '9,9,9,0130,2025-01-01' },
+  ])('lets no line decide how others are read: $name', async ({ header, odd, extra }) => {
+    const isTimed = odd.length === 0
+    const toEnd = (at: number): string => `${at < 5 ? '1' : '00:30'},2026-01-01`
+    const items = [...Array.from({ length: 60 }, (_, at) => `${at},0,0,${isTimed ? toEnd(at) : 'x'}`), ...odd]
+    const settings = { ...NAMED, ...(isTimed && { time: { ...TIME.time, timeOfDayColumn: 'h' } }) }
+    expect(await compare({ items, extra, place: 0, split: 'Tail' }, readLines(header, settings))).toBe(true)
+  })
+
+  it('changes by one sample in long form', async () => {
+    const dir = createFolder()
+    const settings = { ...NAMED, ...TIME, groupBy: ['g'], longForm: { tagColumn: 'k', valueColumn: 'v' } }
+    const read = async (samples: readonly number[], job: GraphJob): Promise<Sides> => {
+      const toKeys = (sample: number): string => `2026-01-0${1 + (sample % 3)},g${Math.floor(sample / 3)}`
+      const lines = samples.flatMap((sample) =>
+        ['a', 'b', 'y'].map((tag) => `${toKeys(sample)},${tag},${sample}\n`),
+      )
+      writeFileSync(join(dir, 'data'), `t,g,k,v\n${lines.join('')}`)
+      return await load(dir, settings, job)
+    }
+    expect(await checkNeighbors({ item: fc.integer({ min: 0, max: 59 }), numRuns: 10 }, read)).toBe(1)
+  })
+
+  it.each([
+    { settings: { csv: { skipLines: [5] } }, want: 'csv.skipLines lists line 5' },
+    {
+      settings: { window: { rows: 1, order: 'RowsFirst', everySeconds: 2 } as const },
+      want: 'cannot cover windows',
+    },
+  ])('rejects rows that are chosen by their position: $settings', async ({ settings, want }) => {
+    const [read, lines] = [readLines('a,b,y\n', settings), Array.from({ length: 30 }, (_, at) => `${at},1,1`)]
+    await expect(read(lines, aJob('Tail'))).rejects.toThrow(want)
+    expect((await read(lines, aJob('Tail', 0))).heldOut).not.toEqual([])
+  })
+})
+
+describe('folders', () => {
+  it('change by one image, even if others are copies of it', async () => {
+    const dir = createFolder()
+    const settings = {
+      labels: { type: 'Folder' } as const,
+      labelColumns: [],
+      labelClasses: ['red', 'green'],
+      image: {},
+      path: `${dir}/**/*`,
+      files: '**/*',
+    }
+    const image = fc.record({ name: fc.uuid({ version: 4 }), pixel: fc.nat(9) })
+    const share = await checkNeighbors({ item: image, numRuns: 6 }, async (images, job) => {
+      for (const name of settings.labelClasses) rmSync(join(dir, name), { recursive: true, force: true })
+      for (const { name, pixel } of images)
+        writeFiles(dir, { [`${pixel % 2 === 0 ? 'red' : 'green'}/${name}.png`]: aPng(pixel) })
+      return await load(dir, settings, job, IMAGES)
+    })
+    expect(share).toBe(1)
+  })
+})
+
+describe('the number of samples', () => {
+  const toRows = (count: number, first = 0): string[] =>
+    Array.from({ length: count }, (_, at) => `${first + at},1,1`)
+
+  it('counts for minRows as in release 0.3.0, whatever is drawn', async () => {
+    const read = readLines('a,b,y\n', {})
+    const all: Sides[] = []
+    for (let first = 0; first < 160; first += 16) all.push(await read(toRows(16, first), aJob('Random')))
+    expect(all.some(({ training }) => training.length < 12)).toBe(true)
+    expect(all.map(({ countForMinRows }) => countForMinRows)).toEqual(all.map(() => 12))
+  })
+
+  it('is about the fraction with Random, even if all rows are equal', async () => {
+    const { heldOut } = await readLines('a,b,y\n', {})(new Array<string>(2000).fill('1,1,1'), aJob('Random'))
+    expect(heldOut.length / 2000).toBeCloseTo(0.25, 1)
+  })
+
+  it('is that of a node with minRows with Tail, unless the campaign started under release 0.3.0', async () => {
+    const read = readLines('a,b,y\n', {})
+    expect((await read(toRows(40), aJob('Tail'))).heldOut).toEqual(['36,1:1', '37,1:1', '38,1:1', '39,1:1'])
+    expect((await read(toRows(40), aJob('Tail', 0))).heldOut).toHaveLength(10)
+  })
+})
