@@ -13,7 +13,7 @@ import { writeTflite } from './file/write.ts'
 import { withTfliteForm } from './form.ts'
 import { importTflite, toDescribedOnnx, toOnnx } from './import.ts'
 import { applyRecipe, FORM_KEY, readOmission, writeRecipe } from './recipe.ts'
-import { readFixture } from './testing/fixtures.ts'
+import { createFusedCnn, readFixture } from './testing/fixtures.ts'
 import { fuzzImport } from './testing/fuzz.ts'
 import { isSupported } from './translate.ts'
 
@@ -56,6 +56,13 @@ describe('importing a .tflite file', () => {
     ['two-inputs', 'keeps a shared layer shared', 'dense dense_1_1 dense_2'],
   ])('%s: %s', (name, _, layers) => {
     expect(listWeights(name)).toEqual(layers.split(' ').flatMap((each) => [`${each}.kernel`, `${each}.bias`]))
+  })
+
+  it('names fused layers correctly, and notes that release 0.3.0 did not', () => {
+    const { onnx, notes } = importTflite(createFusedCnn())
+    expect([...readModel(onnx).initializers.keys()]).toEqual(listWeights('cnn'))
+    expect(notes.join()).toContain('another layer: 2, such as "conv2d.kernel"; recheck frozenParameters')
+    expect(importTflite(readFixture('cnn')).notes.join()).not.toContain('recheck')
   })
 
   it('unfolds Rescaling, and so warns if image divides the pixels again', () => {

@@ -46,7 +46,7 @@ export function importTflite(bytes: Uint8Array, data = ''): ImportedModel {
   const source = readTflite(bytes, isSupported)
   if (data !== '') assertUnprepared(source)
   const metadata = source.metadata.filter(({ name }) => !OUTDATED_METADATA.has(name))
-  const { model, weights, addedBiases, copies, rescaled } = unfoldRescaling(
+  const { model, weights, addedBiases, copies, renamed, rescaled } = unfoldRescaling(
     withinLimit(separateWeights({ ...source, metadata }), bytes.length),
   )
   // Without an initializer, the compiler would train the Constant nodes.
@@ -64,6 +64,7 @@ export function importTflite(bytes: Uint8Array, data = ''): ImportedModel {
   const notes = [
     ...(addedBiases > 0 ? [`layers without a bias got one, starting at zero: ${addedBiases}`] : []),
     ...(copies > 0 ? [`weights that shared a constant got their own copy: ${copies}`] : []),
+    ...noteRenamed(renamed),
     ...rescaled.map(
       (name) => `${quote(name)} seems to contain Rescaling(1/255), which is now a MUL before it`,
     ),
@@ -72,6 +73,15 @@ export function importTflite(bytes: Uint8Array, data = ''): ImportedModel {
   const onnx = withMetadata(recorded, SOURCE_KEY, writeRecipe(writeTflite(model, weights)))
   const described = dropped.find(({ name }) => name === DATA_KEY)
   return { onnx, notes, description: described && Buffer.from(described.data).toString() }
+}
+
+function noteRenamed(renamed: readonly string[]): string[] {
+  const [first] = renamed
+  if (first === undefined) return []
+  return [
+    `weights that release 0.3.0 named after another layer: ${renamed.length}, such as ${quote(first)}; recheck ` +
+      'frozenParameters and other settings that were written for those names',
+  ]
 }
 
 function withinLimit<Separated extends { model: TfliteModel }>(

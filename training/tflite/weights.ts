@@ -6,6 +6,7 @@
 import { FreshNames } from '../graph/fresh-names.ts'
 import { constantTensor, listPorts, listTensors, type Operator, readValues } from './file/model.ts'
 import type { Tensor, TfliteModel } from './file/model.ts'
+import { type LayerName, nameLayers } from './layer-names.ts'
 
 export interface SeparatedModel {
   readonly model: TfliteModel
@@ -14,6 +15,8 @@ export interface SeparatedModel {
   readonly addedBiases: number
   /** The number of weights that are copies of a shared constant. */
   readonly copies: number
+  /** The weights that release 0.3.0 named after another layer. */
+  readonly renamed: readonly string[]
 }
 
 /** Input 1 is the kernel. `outputAxis` is its axis of output channels; `version` is the first that takes a bias. */
@@ -36,22 +39,23 @@ const ROLES: Readonly<Record<string, readonly (string | undefined)[]>> = {
 const ARITHMETIC_ROLES: Readonly<Record<string, string>> = { ADD: 'offset', SUB: 'offset', MUL: 'scale' }
 /** Additive attention masks use -1e4 or less. */
 const MASK_MAGNITUDE = 1e4
-const MAX_LAYER_NAME = 200
 /** The names that an earlier import gave. Manifests refer to them. */
 const IMPORTED_NAME = /\.(kernel|bias|embeddings|alpha|offset|scale)(\.\d+)?$/
 
 export function separateWeights(model: TfliteModel): SeparatedModel {
   const ports = [...listPorts(model, 'inputs'), ...listPorts(model, 'outputs')]
   const separator = new Separator([...ports, ...listTensors(model)].map(({ name }) => name))
-  const operators = model.operators.map((operator, index) => separator.rewrite(operator, index))
-  const { weights, addedBiases, copies } = separator
-  return { model: { ...model, operators }, weights, addedBiases, copies }
+  const layers = nameLayers(model.operators, ({ name }) => name in LAYERS)
+  const operators = layers.map(({ operator, ...layer }) => separator.rewrite(operator, layer))
+  const { weights, addedBiases, copies, renamed } = separator
+  return { model: { ...model, operators }, weights, addedBiases, copies, renamed }
 }
 
 class Separator {
   readonly weights = new Set<Tensor>()
   addedBiases = 0
   copies = 0
+  readonly renamed: string[] = []
   readonly #names: FreshNames
   readonly #keepable: Set<string>
   readonly #tied = new Map<Tensor, Tensor>()
@@ -71,12 +75,11 @@ class Separator {
     this.#keepable = new Set([...imported].filter(([, uses]) => uses.length === 1).map(([name]) => name))
   }
 
-  rewrite(operator: Operator, index: number): Operator {
-    const layer = findLayerName(operator) ?? `layer_${index}`
+  rewrite(operator: Operator, layer: LayerName): Operator {
     const inputs = operator.inputs.map((tensor, position) => {
       if (!tensor?.data || tensor.type !== 'float32' || tensor.shape.length === 0) return tensor
       const role = this.#findRole(operator, position, tensor)
-      return role === undefined ? tensor : this.#toWeight(tensor, `${layer}.${role}`)
+      return role === undefined ? tensor : this.#toWeight(tensor, layer, role)
     })
     const result = this.#withBias({ ...operator, inputs }, layer)
     const isLearned = inputs.some((tensor) => this.#learned.has(tensor))
@@ -96,20 +99,20 @@ class Separator {
   }
 
   /** Equal fills are a coincidence of initialization. Other equal values mean that a layer is used again. */
-  #toWeight(source: Tensor, name: string): Tensor {
-    const weight = this.#tied.get(source) ?? this.#copy(source, name)
+  #toWeight(source: Tensor, layer: LayerName, role: string): Tensor {
+    const weight = this.#tied.get(source) ?? this.#copy(source, layer, role)
     if (this.#classify(source) !== 'fill') this.#tied.set(source, weight)
     return weight
   }
 
-  #withBias(operator: Operator, layer: string): Operator {
+  #withBias(operator: Operator, layer: LayerName): Operator {
     const [form, kernel] = [LAYERS[operator.name], operator.inputs[1]]
     if (!form || !kernel || !this.weights.has(kernel) || operator.inputs.length < form.bias) return operator
     const source = operator.inputs[form.bias]
     if (source && !source.data) return operator
     const known = this.#biases.get(kernel) ?? new Map<Tensor | undefined, Tensor>()
     const bias =
-      known.get(source) ?? this.#copy(source ?? this.#zeros(kernel, form.outputAxis), `${layer}.bias`)
+      known.get(source) ?? this.#copy(source ?? this.#zeros(kernel, form.outputAxis), layer, 'bias')
     this.#biases.set(kernel, known.set(source, bias))
     const inputs = [...operator.inputs.slice(0, form.bias), bias]
     return { ...operator, inputs, version: Math.max(operator.version, form.version) }
@@ -121,13 +124,12 @@ class Separator {
     return constantTensor('', [size], new Float32Array(size))
   }
 
-  #copy(source: Tensor, name: string): Tensor {
+  #copy(source: Tensor, layer: LayerName, role: string): Tensor {
     if (this.#copied.has(source)) this.copies += 1
     this.#copied.add(source)
-    const weight = {
-      ...source,
-      name: this.#keepable.delete(source.name) ? source.name : this.#names.from(name),
-    }
+    const isKept = this.#keepable.delete(source.name)
+    const weight = { ...source, name: isKept ? source.name : this.#names.from(`${layer.name}.${role}`) }
+    if (!isKept && layer.isCorrected) this.renamed.push(weight.name)
     this.weights.add(weight)
     this.#learned.add(weight)
     return weight
@@ -146,19 +148,4 @@ function classify(values: Float32Array): ConstantKind {
   if (values.some((value) => !(Math.abs(value) < MASK_MAGNITUDE))) return 'huge'
   if (values.every((value) => value === values[0])) return 'fill'
   return values.every((value) => value === 0 || value === 1) ? 'binary' : 'other'
-}
-
-/** The converter names a tensor after the operations that it fused: `model/conv1/Relu;model/conv1/convolution`. */
-function findLayerName({ name, inputs, outputs }: Operator): string | undefined {
-  const constants = inputs.filter((tensor) => tensor?.data && tensor.type === 'float32')
-  const paths = [outputs[0], ...constants]
-    .flatMap((tensor) => tensor?.name.slice(0, 10 * MAX_LAYER_NAME).split(';') ?? [])
-    .map((path) => path.trim().split('/'))
-    .filter((path) => path.length > 2)
-  const own =
-    LAYERS[name] && paths.find((path) => /^(conv|depthwise|separable|matmul|einsum)/i.test(path.at(-1) ?? ''))
-  const scopes = (own ?? paths[0])
-    ?.slice(1, -1)
-    .filter((scope) => !/^(Tensordot|batchnorm|einsum)$/.test(scope))
-  return scopes?.length ? scopes.join('.').slice(0, MAX_LAYER_NAME) : undefined
 }
