@@ -89,15 +89,33 @@ function planSets(sets: readonly Found[], input: MediaSettings, device: string |
     notes: [
       'there are no manifests, so the labels are guessed and the samples are not checked against a model',
       ...describeOtherColumns(best),
+      ...describeClassOrder(classes),
     ],
     suggestion: formatSuggestion(described, input, suggestOutput(best.labels, classes)),
   }
 }
 
-function describeOtherColumns({ otherColumns }: Layout): string[] {
-  if (!otherColumns) return []
-  const names = otherColumns.map((name) => JSON.stringify(name)).join(', ')
-  return [`check labelColumns: no column has a name such as label or class, and the table also has ${names}`]
+function describeOtherColumns({ otherColumns, otherFileColumns }: Layout): string[] {
+  const note = (text: string, names: readonly string[] | undefined): string[] =>
+    names ? [`${text} ${names.map((name) => JSON.stringify(name)).join(', ')}`] : []
+  return [
+    ...note('check labels.fileColumn: the names of the files also fit', otherFileColumns),
+    ...note(
+      'check labelColumns: no column has a name such as label or class, and the table also has',
+      otherColumns,
+    ),
+  ]
+}
+
+/** Only the user knows the order of a trained model's outputs. The note appears where the usual orders disagree. */
+function describeClassOrder(classes: readonly string[] = []): string[] {
+  const { compare } = new Intl.Collator('en', { numeric: true })
+  const at = classes.findIndex((name, index) => compare(name, classes[index + 1] ?? name) > 0)
+  if (at < 0) return []
+  const [first, second] = classes.slice(at, at + 2).map((name) => JSON.stringify(name))
+  return [
+    `check classes: they are sorted as in torchvision's ImageFolder, which puts ${first} before ${second}; a trained model needs the order of its outputs`,
+  ]
 }
 
 /** Returns the directory itself, or its subdirectories if each is a data set. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { createFolder } from '#datasets/folders/testing/folder.ts'
-import { guessLayout } from './guess-layout.ts'
+import { guessLayout, toClasses } from './guess-layout.ts'
 
 it.each([
   [['red/a.jpg', 'red/holiday/b.jpg', 'green/c.jpg'], { type: 'Folder' }],
@@ -18,4 +18,24 @@ it.each([
   const names = { media: ['a.jpg', 'b.jpg'], tables: ['t.csv'] }
   const layout = await guessLayout(createFolder({ 't.csv': table }), names)
   expect([layout.labelColumns, layout.otherColumns]).toEqual([[label], alternatives])
+})
+
+it.each([
+  ['id,image,label|1,p/3.png,a|2,p/2.png,a|3,p/1.png,b', 'image', ['id']],
+  ['id,Bild,label|1,3.png,a|2,2.png,a|3,missing.png,b', 'Bild', ['id']],
+  ['ID,photo,label|1,3,a|2,2,a|3,1,b', 'photo', ['ID']],
+  [',id,label|1,3,a|2,2,a|4,1,b', 'id', ['']],
+  ['patient,Image ID,label|1,3,a|2,2,a|3,1,b', 'Image ID', ['patient']],
+  ['label,id|1,3|2,2|3,1', 'id', undefined],
+  ['copy_of,id,label|1.png,3,a|,2,a|,1,b', 'id', undefined],
+  ['id,label|1,a|2,a|3,b', 'id', undefined],
+])('finds the file column of %j', async (table, fileColumn, alternatives) => {
+  const names = { media: ['p/1.png', 'p/2.png', 'p/3.png'], tables: ['t.csv'] }
+  const layout = await guessLayout(createFolder({ 't.csv': table.replaceAll('|', '\n') }), names)
+  expect([layout.labels.fileColumn, layout.otherFileColumns]).toEqual([fileColumn, alternatives])
+})
+
+it("sorts classes as Python's sorted does", () => {
+  const sorted = ['1', '10', '2', 'Zebra', '_other', 'ant', 'ant 2', 'ant_1', 'éclair', 'ｚ', '🐜']
+  expect(toClasses(sorted.toReversed())).toEqual(sorted)
 })

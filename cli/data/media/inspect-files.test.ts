@@ -162,6 +162,21 @@ describe('data inspect without manifests', () => {
     expect(checked.devices).toMatchObject(both.map((device) => ({ ...device, model: 'samples' })))
   })
 
+  it.each([
+    ['ant Zebra', '[Zebra, ant]', true],
+    ['c2 c10', '[c10, c2]', true],
+    ['red green', '[green, red]', false],
+  ])(
+    'sorts the classes %s as torchvision does, with a note if that is unusual',
+    async (names, sorted, isNoted) => {
+      const [image = ''] = Object.values(IMAGES.makeFiles(0))
+      writeFiles(folder, Object.fromEntries(names.split(' ').map((name) => [`${name}/a.png`, image])))
+      const { stdout, stderr } = await inspect()
+      expect(stdout).toContain(`classes: ${sorted}`)
+      expect(`${stdout}${stderr}`.includes("torchvision's ImageFolder")).toBe(isNoted)
+    },
+  )
+
   it('compares recordings with the assumed length, because there is no model', async () => {
     writeFiles(folder, AUDIO.makeFiles(0))
     const { stdout } = await inspect()

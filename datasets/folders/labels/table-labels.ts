@@ -18,7 +18,7 @@ import { NO_FILE, NameMatcher, SEVERAL_FILES } from './name-matcher.ts'
 import { formatCount, noteCount } from '../skip-log.ts'
 
 /** Tried in order. Column names ignore case, spaces, - and _. */
-const FILE_COLUMNS = [
+export const FILE_COLUMNS = [
   ...['filepath', 'path', 'filename', 'file', 'fname', 'imagepath', 'imagename', 'image', 'imageid', 'img'],
   ...['audiopath', 'audio', 'wav', 'name', 'id'],
 ]
@@ -119,6 +119,11 @@ async function findColumns(folder: Folder): Promise<Columns> {
   if (file === undefined)
     throw new MismatchError(
       `no column has a name such as file, path or image; set labels.fileColumn${header}`,
+    )
+  // An id may number the rows, and then matches numbered files by chance.
+  if (file === 'id' && labels?.fileColumn === undefined)
+    folder.log.notes.push(
+      'the label table\'s column "id" is taken for the file names; set labels.fileColumn to confirm or change this',
     )
   if (labelColumns.length > 0) return { file, labels: labelColumns }
   const label = await findColumn(folder, LABEL_COLUMNS, [file])
