@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { buildMap } from '../generated-files.ts'
 import { getLevel, type Prediction } from './prediction.ts'
 import { planEmergencyRoute, planRoute } from './routes.ts'
+import { formatRoute } from './web/text.ts'
 
 const MAP = buildMap()
 /** Along the northern edge. Every other route is two blocks longer. */
@@ -20,8 +21,29 @@ const forecast = (changes: Record<string, Partial<Prediction>> = {}): Prediction
 describe('planRoute', () => {
   it('takes the direct road in free flow', () => {
     const route = planRoute(MAP, forecast(), TRIP)
-    expect(route).toEqual({ ...TRIP, segments: DIRECT, seconds: FREE_FLOW, withoutForecast: [], blocked: [] })
+    expect(route).toEqual({
+      ...TRIP,
+      segments: DIRECT,
+      junctions: ['A4', 'B4', 'C4'],
+      seconds: FREE_FLOW,
+      withoutForecast: [],
+      blocked: [],
+    })
     expect(route.seconds).toBeCloseTo(600 / 13.89, -1)
+  })
+
+  it.each([
+    ['1-3', '3-12'],
+    ['Main Street', 'Bridge'],
+  ])('takes the junctions from the map, whose roads are named %s and %s', (first, second) => {
+    const road = { district: 'north', length: 100, freeFlowSeconds: 10, hasSignal: false }
+    const junctions = ['1', '3', '12'].map((name, x) => ({ name, x, y: 0 }))
+    const segments = [
+      { ...road, name: first, from: '1', to: '3' },
+      { ...road, name: second, from: '3', to: '12' },
+    ]
+    const route = planRoute({ junctions, segments, station: '1' }, [], { from: '1', to: '12' })
+    expect(formatRoute(route)).toBe('1 → 3 → 12')
   })
 
   it('accepts a delay that is shorter than a detour, and adds it to the time', () => {

@@ -10,6 +10,8 @@ export interface Trip {
 
 export interface Route extends Trip {
   readonly segments: readonly string[]
+  /** The junctions in driving order, including the first and the last. */
+  readonly junctions: readonly string[]
   /** The expected travel time, without waiting at blocked lanes. */
   readonly seconds: number
   /** Segments of the route whose forecast is missing, stale or untrained. Free flow is assumed for them. */
@@ -68,6 +70,7 @@ function plan(
   const segments = path.map(({ name }) => name)
   return {
     ...{ from, to, segments },
+    junctions: [from, ...path.map((segment) => segment.to)],
     seconds: path.reduce((sum, segment) => sum + getSeconds(segment), 0),
     withoutForecast: segments.filter((name) => !slowdowns.has(name)),
     blocked: segments.filter((name) => blocked.has(name)),

@@ -107,8 +107,7 @@ export class MapDrawing {
     return svg('g', { class: 'district', transform: moveTo({ x, y }) }, ...lines)
   }
 
-  #drawRoute(kind: string, { from, segments }: Route): Element {
-    const junctions = [from, ...segments.map((name) => this.#segments.get(name)?.to)]
+  #drawRoute(kind: string, { junctions }: Route): Element {
     const points = junctions.map((name) => this.#at(name)).map(({ x, y }) => `${x},${y}`)
     return svg('polyline', { class: kind, points: points.join(' ') })
   }

@@ -14,9 +14,6 @@ export function formatDuration(seconds: number): string {
   return whole < 60 ? `${whole} s` : `${Math.floor(whole / 60)} min ${whole % 60} s`
 }
 
-/** A segment's name is that of its first junction followed by that of its last. */
-export function formatRoute({ from, segments }: Route): string {
-  const junctions = [from]
-  for (const name of segments) junctions.push(name.slice(junctions.at(-1)?.length))
+export function formatRoute({ junctions }: Route): string {
   return junctions.join(' → ')
 }
