@@ -58,9 +58,8 @@ export async function readDataset(
 
 /** Drops an unexpected pandas index column. Also drops sensor samples whose labels are invalid, and adds notes. */
 export function fitToModel(data: Dataset, manifest: TrainingManifest): Dataset {
-  const { input, label } = manifest
   const fitted = dropInvalidLabels(dropUnusedValues(data, manifest), manifest)
-  const shapes = findShapeProblems(fitted, input.shape, label.shape).filter(({ isFatal }) => !isFatal)
+  const shapes = findShapeProblems(fitted, manifest).filter(({ isFatal }) => !isFatal)
   return withReport(fitted, {
     notes: [...shapes.map(({ message }) => message), ...noteLabelScale(fitted, manifest)],
   })
@@ -101,9 +100,7 @@ export function toTableSource(read: Table, manifest: TrainingManifest): LabeledS
   checkOrder(table, manifest.input.shape)
   checkWidth(table, 'feature', manifest.input.shape)
   checkWidth(table, 'label', manifest.label.shape, suggestLabelRemedy(table, manifest))
-  const problem = findShapeProblems(table, manifest.input.shape, manifest.label.shape).find(
-    ({ isFatal }) => isFatal,
-  )
+  const problem = findShapeProblems(table, manifest).find(({ isFatal }) => isFatal)
   if (problem) throw mismatchError(table, problem.message)
   if (table.rows === 0) throw mismatchError(table, 'it has no rows; expected at least one')
   checkLabels(table, manifest)

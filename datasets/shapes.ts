@@ -1,21 +1,24 @@
 // Compares the shape of a file's samples with the model's. Merging or splitting adjacent axes keeps every value in its
-// place, so it is allowed. Axes in another order would scramble the values.
+// place, so it is allowed. Axes in another order scramble the values, which matters unless the model only flattens them.
+import { FLATTENED_INPUT } from '#training/flattened-name.ts'
+import type { TrainingManifest } from '#training/manifest.ts'
+
 import { inferArrayShape } from './table/arrays.ts'
 import type { Table } from './read.ts'
 
 type Shape = readonly number[]
 
 interface ShapeProblem {
-  /** True if the axes are in another order. Otherwise the reshape is unusual, but may be intended. */
+  /** True if the model would read the axes in the wrong order. Otherwise the reshape is unusual, but may be intended. */
   readonly isFatal: boolean
   readonly message: string
 }
 
-/** `input` and `label` are the model's shapes, including the batch axis. */
-export function findShapeProblems(table: Table, input: Shape, label: Shape): ShapeProblem[] {
+export function findShapeProblems(table: Table, { input, label }: TrainingManifest): ShapeProblem[] {
+  const isFlattened = input.name.startsWith(FLATTENED_INPUT)
   return [
-    compare('features', input, () => inferArrayShape(table.featureColumns)),
-    compare('labels', label, () => table.labelShape ?? inferArrayShape(table.labelColumns)),
+    compare('features', input.shape, () => inferArrayShape(table.featureColumns), isFlattened),
+    compare('labels', label.shape, () => table.labelShape ?? inferArrayShape(table.labelColumns)),
   ].filter((problem) => problem !== undefined)
 }
 
@@ -23,7 +26,12 @@ export function formatShape(sample: Shape): string {
   return `[${['batch', ...sample].join(', ')}]`
 }
 
-function compare(kind: string, batch: Shape, getShape: () => Shape | undefined): ShapeProblem | undefined {
+function compare(
+  kind: string,
+  batch: Shape,
+  getShape: () => Shape | undefined,
+  isFlattened = false,
+): ShapeProblem | undefined {
   const taken = squeeze(batch.slice(1))
   const shape = taken.length > 1 ? getShape() : undefined
   if (!shape || product(shape) !== product(taken) || isPlainReshape(squeeze(shape), taken)) return undefined
@@ -32,6 +40,11 @@ function compare(kind: string, batch: Shape, getShape: () => Shape | undefined):
     return {
       isFatal: false,
       message: `${both}; the values are read in row-major order: check that this is intended`,
+    }
+  if (isFlattened)
+    return {
+      isFatal: false,
+      message: `${both}; it only flattens them, so it learns the file's order: clients must reshape their samples, not transpose them`,
     }
   const remedy =
     "transpose the data, as with numpy.moveaxis, or export the model for the data's order of axes"

@@ -43,7 +43,7 @@ async function read(path: string): Promise<Reading> {
   const start = process.cpuUsage()
   const table = await readDataset(configuration)
   const model = {
-    input: { shape: [1, table.featureColumns.length] },
+    input: { name: 'x', shape: [1, table.featureColumns.length] },
     label: { shape: [1, 1], type: 'float32' },
     loss: { type: 'MeanSquaredError' },
   }

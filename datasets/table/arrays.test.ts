@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { float64, list, tableFromArrays, tableToIPC } from '@uwdata/flechette'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
+import { FLATTENED_INPUT } from '#training/flattened-name.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 import { gatherInputs } from '../windows/inputs.ts'
 import { fitToModel, toSamples } from '../dataset.ts'
@@ -182,6 +183,14 @@ describe('the shape of an array', () => {
     await expect(fit(file, model)).rejects.toThrow(
       `its features have the shape [batch, ${file.join(', ')}], the model takes [batch, ${model.join(', ')}]`,
     )
+  })
+
+  it('gets a note if its axes are in another order, but the model only flattens it', async () => {
+    const plain = aManifest({ input: [3, 8, 8], label: [1] })
+    const manifest = { ...plain, input: { ...plain.input, name: FLATTENED_INPUT } }
+    const data = fitToModel(await read(toNpz({ x: [2, 8, 8, 3], y: [2] }), ['y']), manifest)
+    expect(data.notes).toEqual([expect.stringContaining('it only flattens them')])
+    expect([...toSamples(data, manifest).x.subarray(0, 4)]).toEqual([0, 1, 2, 3])
   })
 
   it('gets a note if the reshape is unusual', async () => {

@@ -2,6 +2,7 @@
 import { probeBatchSize } from './batch-size.ts'
 import type { TrainingConfiguration } from '../configuration.ts'
 import type { Discovered } from './frontend/discover.ts'
+import { onlyFlattensInput } from './frontend/flattened-input.ts'
 import { exposeLogits } from './frontend/head.ts'
 import type { PreparedModel } from './frontend/prepare.ts'
 import { stabilizeLoss } from './frontend/stable-loss.ts'
@@ -32,7 +33,8 @@ export async function analyzeModel(
   const { discovered } = probed
   if (batchSize === 1) assertNoSingleValueStatistics(whole, discovered)
   const nodes = settings.loss.type === 'Model' ? stabilizeLoss(whole.nodes, discovered) : whole.nodes
-  const { prepared, warning } = exposeLogits({ ...whole, nodes }, settings.loss, discovered)
+  const flattensInput = onlyFlattensInput(whole, discovered)
+  const { prepared, warning } = exposeLogits({ ...whole, nodes, flattensInput }, settings.loss, discovered)
   const warnings = [...(isMixed ? [mixedRowsWarning(whole)] : []), ...(warning ? [warning] : [])]
   return { whole, prepared, discovered, settings, warnings }
 }

@@ -5,6 +5,7 @@
 import { findBatchAxes, batchFirst } from '../../onnx/batch-axis.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { int, ints, NARROW_RANGES, type Node, quote, type ValueInfo } from '../../graph/graph.ts'
+import { FLATTENED_INPUT } from '../../flattened-name.ts'
 import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import type { Model } from '../../onnx/read.ts'
 import { findUnusedInputs } from '../../onnx/transforms/unused-inputs.ts'
@@ -96,7 +97,7 @@ export function emitInputs(
   const orders = inputs.map((input, index) => batchFirst(input.shape.length, axes[index] ?? 0))
   const shapes = inputs.map(({ name }, index) => permute(builder.shape(name), orders[index]))
   const shape = samplesShape(shapes)
-  const name = builder.input('samples', shape)
+  const name = builder.input(only?.name === FLATTENED_INPUT ? only.name : 'samples', shape)
   const integers: IntegerRange[] = []
   let first = 0
   for (const [index, input] of inputs.entries()) {

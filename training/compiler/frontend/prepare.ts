@@ -41,6 +41,8 @@ export interface PreparedModel {
   /** The output's class axis, for classification losses. */
   classAxis?: number
   supervision?: Supervision
+  /** Decided once, because all graphs of a model must give their input the same name. */
+  flattensInput?: boolean
   /** Disables the faster forms for large images, which round differently and can need more memory. */
   plainForms?: boolean
 }

@@ -2,6 +2,7 @@
 import { GraphBuilder, type Shape } from '../../graph/builder.ts'
 import type { Discovered } from '../frontend/discover.ts'
 import { type ElementType, type Node, listValueNames } from '../../graph/graph.ts'
+import { markFlattenedInput } from '../frontend/flattened-input.ts'
 import { emitInputs } from '../frontend/inputs.ts'
 import { emitLabelInputs, type LabelInputs } from '../labels/label-inputs.ts'
 import { findScoredPrediction, type ScoredPrediction } from '../labels/scoring.ts'
@@ -36,12 +37,16 @@ export interface Forward {
   scored?: ScoredPrediction | undefined
 }
 
-export function emitForward(prepared: PreparedModel, discovered: Discovered, mode: Emitter['mode']): Forward {
+export function emitForward(given: PreparedModel, found: Discovered, mode: Emitter['mode']): Forward {
+  const { prepared, discovered } = markFlattenedInput(given, found)
   const { model, inputs } = prepared
   const ownLoss = prepared.supervision?.ownLoss
   const parameters = [...prepared.parameters, ...prepared.base]
   const pooled = moveReluAfterPooling(prepared.nodes, discovered.shapes, prepared.output)
-  const builder = new GraphBuilder([...listValueNames(model), ...parameters.map(({ name }) => name)])
+  const builder = new GraphBuilder([
+    ...listValueNames(model),
+    ...[...inputs, ...parameters].map(({ name }) => name),
+  ])
   const { nodes, shapes } = rewriteLastSteps(pooled.nodes, discovered, (base) => builder.fresh(base))
   builder.recordFusion('ReluAfterPooling', pooled.count)
   builder.recordFusion('LastStepAsState', shapes.size)

@@ -1,6 +1,15 @@
 // Command lines that the releases documented.
 import { type CommandCase, readCorpusFile } from './cases.ts'
 import { MODELS } from './models.ts'
+import { encodeModel, node, value, weight } from './onnx.ts'
+
+/** It takes the channels first, but channels-last.npz has them last: `x` is [20, 2, 2, 3]. */
+const FLATTENING = encodeModel({
+  inputs: [value('x', ['N', 3, 2, 2])],
+  outputs: [value('y', ['N', 2])],
+  nodes: [node('flat = Flatten x'), node('y = MatMul flat w')],
+  initializers: [weight('w', 12, 2)],
+})
 
 const SAMPLES = `a,b,c,d,label\n${Array.from({ length: 20 }, (_, n) => `${n % 3},${n % 5},${n % 2},1,${n % 2}\n`).join('')}`
 
@@ -25,6 +34,9 @@ export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefi
   'campaign/model.onnx': MODELS['dense']?.onnx,
   'campaign/data/device-1/samples.csv': SAMPLES,
   'campaign/test.csv': SAMPLES,
+  'arrays/manifests/all.yaml': readCorpusFile('campaign.yaml').toString().replace('.csv', '.npz'),
+  'arrays/model.onnx': FLATTENING,
+  'arrays/data/device-1/samples.npz': readCorpusFile('channels-last.npz'),
   'untidy/manifests/all.yaml': readCorpusFile('campaign.yaml'),
   'untidy/model.onnx': MODELS['dense']?.onnx,
   'untidy/data/device-1/samples.csv': SAMPLES,
@@ -58,6 +70,7 @@ const CASES: readonly CommandCase[] = [
   { line: `${TOOL} new digits mine --devices a b c` },
   { line: `${TOOL} simulate campaign --csv rounds.csv --plot rounds.svg` },
   { line: `${TOOL} simulate untidy` },
+  { line: `${TOOL} simulate arrays` },
   { line: `${TOOL} run campaign --out out` },
   { line: `${EDGE} --help`, prints: 'help' },
   { line: `${EDGE} agent --help`, prints: 'help' },
