@@ -8,7 +8,7 @@ import { checkoutFolder } from '#build/common/paths.ts'
 import { toBytes } from '#lib/safetensors/floats.ts'
 
 import { floats, TrainerHarness } from '../trainers/harness.ts'
-import { ensureClientsPython } from './python.ts'
+import { ensureClientsPython, ensureOldestFlower } from './python.ts'
 
 const SOURCE = join(checkoutFolder, 'python/src')
 const PROGRAMS = join(checkoutFolder, 'e2e/clients/trainers')
@@ -30,13 +30,24 @@ beforeAll(async () => {
   python = await ensureClientsPython()
 }, 300_000)
 
-it('passes the tests in python/tests', () => {
-  const { status, stdout, stderr } = spawnSync(python, ['-m', 'pytest', '-q', '-p', 'no:cacheprovider'], {
+function runPytest(files: readonly string[], packages: readonly string[] = []) {
+  return spawnSync(python, ['-m', 'pytest', '-q', '-p', 'no:cacheprovider', ...files], {
     cwd: join(checkoutFolder, 'python/tests'),
-    env: { PYTHONPATH: SOURCE, ...BYTECODE },
+    env: { PYTHONPATH: [SOURCE, ...packages].join(':'), ...BYTECODE },
     encoding: 'utf8',
     timeout: 220_000,
   })
+}
+
+it('passes the tests in python/tests', () => {
+  const { status, stdout, stderr } = runPytest([])
+  expect(status, stdout + stderr).toBe(0)
+})
+
+it("passes the Flower adapter's tests with the oldest Flower that the package accepts", async () => {
+  const packages = await ensureOldestFlower()
+  expect(packages).toHaveLength(1)
+  const { status, stdout, stderr } = runPytest(['test_flower.py'], packages)
   expect(status, stdout + stderr).toBe(0)
 })
 

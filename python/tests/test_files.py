@@ -99,15 +99,39 @@ def test_the_wheel_has_every_source_file(tmp_path: Path, monkeypatch: pytest.Mon
 
 def test_the_extras_pin_the_tested_versions() -> None:
     extras = tomli.loads((SOURCE.parent / "pyproject.toml").read_text())["project"]["optional-dependencies"]
-    assert extras["flower"] + extras["nvflare"] == [f"{name}=={version}" for name, version in TESTED_VERSIONS.items()]
+    assert extras["flower"] == ["flwr>={},<={}".format(*TESTED_VERSIONS["flwr"])]
+    assert {f"nvflare=={version}" for version in TESTED_VERSIONS["nvflare"]} == set(extras["nvflare"])
 
 
-def test_another_version_needs_the_flag(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
-    monkeypatch.setitem(TESTED_VERSIONS, "flwr", "0.1")
-    with pytest.raises(SystemExit, match="pip install flwr==0.1, or pass --allow-untested-version"):
-        prepare_framework("flwr", allow_untested=False)
-    prepare_framework("flwr", allow_untested=True)
-    assert "tested only with 0.1" in capsys.readouterr().err
+@pytest.mark.parametrize("installed", ["1.22.0", "1.26.1", "1.42.0"])
+def test_accepts_a_tested_version(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], installed: str
+) -> None:
+    monkeypatch.setattr("importlib.metadata.version", lambda _: installed)
+    prepare_framework("flwr", allow_untested=False)
+    assert capsys.readouterr().err == ""
+
+
+@pytest.mark.parametrize(
+    ("package", "installed", "tested"),
+    [("flwr", "1.42.1", "1.22.0 to 1.42.0"), ("flwr", "1.100.0", "1.22.0 to 1.42.0"), ("nvflare", "2.8.0", "2.9.0")],
+)
+def test_another_version_needs_the_flag(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], package: str, installed: str, tested: str
+) -> None:
+    monkeypatch.setattr("importlib.metadata.version", lambda _: installed)
+    with pytest.raises(SystemExit, match=f"only with {tested}: pip install {package}==.*--allow-untested-version"):
+        prepare_framework(package, allow_untested=False)
+    prepare_framework(package, allow_untested=True)
+    assert f"tested only with {tested}" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("installed", ["1.21.0", "1.9.0"])
+@pytest.mark.parametrize("allow_untested", [False, True])
+def test_names_the_oldest_flower(monkeypatch: pytest.MonkeyPatch, installed: str, allow_untested: bool) -> None:
+    monkeypatch.setattr("importlib.metadata.version", lambda _: installed)
+    with pytest.raises(SystemExit, match="the oldest supported is 1.22.0"):
+        prepare_framework("flwr", allow_untested)
 
 
 def test_refuses_a_model(tmp_path: Path) -> None:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import argparse
 import os
+import re
 from importlib import metadata
 
 from ._process import log
 
-# The adapters use private parts of the frameworks. Keep these equal to the extras in pyproject.toml.
-TESTED_VERSIONS = {"flwr": "1.42.0", "nvflare": "2.9.0"}
+# The adapters use private parts of the frameworks. Keep the oldest and newest equal to the extras in pyproject.toml.
+TESTED_VERSIONS = {"flwr": ("1.22.0", "1.42.0"), "nvflare": ("2.9.0", "2.9.0")}
 NO_TELEMETRY = {
     "FLWR_TELEMETRY_ENABLED": "0",
     "FLWR_DISABLE_UPDATE_CHECK": "1",
@@ -19,22 +20,33 @@ NO_TELEMETRY = {
 
 
 def add_version_flag(parser: argparse.ArgumentParser, package: str) -> None:
-    text = f"run with another version of {package} than {TESTED_VERSIONS[package]}"
+    text = f"run with another version of {package} than {_describe_tested(package)}"
     parser.add_argument("--allow-untested-version", action="store_true", help=text)
 
 
 def prepare_framework(package: str, allow_untested: bool) -> None:
-    """Turns telemetry off, and exits unless the tested version is installed."""
+    """Turns telemetry off, and exits unless a tested version is installed."""
     os.environ.update(NO_TELEMETRY)
-    tested = TESTED_VERSIONS[package]
-    remedy = f"pip install {package}=={tested}"
+    oldest, newest = TESTED_VERSIONS[package]
+    remedy = f"pip install {package}=={newest}"
     try:
         installed = metadata.version(package)
     except metadata.PackageNotFoundError:
         raise SystemExit(f"tributary: {package} is not installed: {remedy}") from None
-    if installed == tested:
+    if _parse(oldest) <= _parse(installed) <= _parse(newest):
         return
-    problem = f"{package} {installed} is installed, but this adapter is tested only with {tested}"
+    # Most older releases of Flower would end in an ImportError.
+    if package == "flwr" and _parse(installed) < _parse(oldest):
+        raise SystemExit(f"tributary: flwr {installed} is installed, but the oldest supported is {oldest}: {remedy}")
+    problem = f"{package} {installed} is installed, but this adapter is tested only with {_describe_tested(package)}"
     if not allow_untested:
         raise SystemExit(f"tributary: {problem}: {remedy}, or pass --allow-untested-version")
     log(problem)
+
+
+def _describe_tested(package: str) -> str:
+    return " to ".join(dict.fromkeys(TESTED_VERSIONS[package]))
+
+
+def _parse(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"[0-9]+", version)]

@@ -7,11 +7,16 @@ from typing import Any, NamedTuple
 
 from flwr.app import Array, ArrayRecord, ConfigRecord, RecordDict
 from flwr.common import Code, EvaluateIns, FitIns, ndarrays_to_parameters, parameters_to_ndarrays
-from flwr.compat.common import recorddict_compat as compat
 
 from .._process import log_once
 from .._report import round_weight
 from .._task import Task, is_numbered, require_order
+
+try:
+    from flwr.compat.common import recorddict_compat as compat
+except ImportError:
+    # Older releases of Flower have the module here.
+    from flwr.common import recorddict_compat as compat
 
 STEPS_KEY = "num-steps"
 
