@@ -76,7 +76,7 @@ def test_config_overrides_pyproject_with_the_type_of_the_default(tributary: Trib
     given = {"learning-rate": "1", "decay": "1e-2", "name": "5", "model.wide": "True", "n": "3", "id": "007"}
     run_config, sent = see_configs(tributary, run, config=given)
     expected = {"learning-rate": 1.0, "local-epochs": 1, "decay": 0.01, "name": "5", "model.wide": True}
-    assert repr(run_config) == repr({**expected, "n": 3, "id": "007"})
+    assert repr(run_config) == repr({**expected, "n": 3, "id": "007", "num-server-rounds": 5})
     assert sent == {**run_config, "lr": 1.0, "server-round": 2}
 
 
@@ -85,6 +85,16 @@ def test_training_overrides_pyproject_but_not_config(tributary: Tributary, run: 
     run_config, sent = see_configs(tributary, run, learningRate=0.5, epochs=3, batchSize=8, config=given)
     assert [run_config["learning-rate"], sent["lr"], sent["local-epochs"], sent["batch-size"]] == [0.5, 0.5, 2, 8]
     assert "local-epochs of trainer.container.config takes the place of training.epochs" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("key", ["num-server-rounds", "num_server_rounds"])
+@pytest.mark.parametrize(("given", "expected"), [(None, 5), ("9", 9)])
+def test_the_rounds_follow_the_campaign_unless_config_has_them(
+    tributary: Tributary, run: Run, key: str, given: str | None, expected: int
+) -> None:
+    Path("pyproject.toml").write_text(f"{PYPROJECT}{key} = 3")
+    run_config, sent = see_configs(tributary, run, config={key: given} if given else {})
+    assert run_config[key] == sent[key] == expected
 
 
 def test_leaves_a_read_only_directory(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

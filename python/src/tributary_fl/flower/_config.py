@@ -1,4 +1,4 @@
-"""Makes the run config and the config of a message: from pyproject.toml, then spec.training, then `config`."""
+"""Makes the run config and the config of a message: from pyproject.toml, then the campaign, then `config`."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from .._task import Task
 LEARNING_RATE_KEYS = ("lr", "learning-rate", "learning_rate")
 EPOCHS_KEYS = ("local-epochs", "local_epochs")
 BATCH_SIZE_KEYS = ("batch-size", "batch_size")
+ROUNDS_KEYS = ("num-server-rounds", "num_server_rounds")
 BOOLEANS = {"true": True, "false": False}
 NUMBER = re.compile(r"[-+]?(0|[1-9][0-9]*)(?P<fraction>(\.[0-9]+)?([eE][-+]?[0-9]+)?)")
 
@@ -41,18 +42,19 @@ def make_configs(defaults: dict[str, Any], task: Task) -> tuple[dict[str, Any], 
     given = {key: _parse(key, text, defaults.get(key)) for key, text in task.config.items()}
     run_config, sent = {**defaults, **given}, {}
     for keys, field, planned in (
-        (LEARNING_RATE_KEYS, "optimizer.learningRate", task.learning_rate and float(task.learning_rate)),
-        (EPOCHS_KEYS, "epochs", task.epochs),
-        (BATCH_SIZE_KEYS, "batchSize", task.batch_size),
+        (LEARNING_RATE_KEYS, "training.optimizer.learningRate", task.learning_rate and float(task.learning_rate)),
+        (EPOCHS_KEYS, "training.epochs", task.epochs),
+        (BATCH_SIZE_KEYS, "training.batchSize", task.batch_size),
+        (ROUNDS_KEYS, "spec.rounds", task.rounds),
     ):
         overriding = [key for key in keys if key in given]
         known = overriding or [key for key in keys if key in defaults]
         if planned is not None and overriding:
-            log_once(f"{overriding[0]} of trainer.container.config takes the place of training.{field}")
+            log_once(f"{overriding[0]} of trainer.container.config takes the place of {field}")
         elif planned is not None:
             known = known or [keys[0]]
             run_config.update(dict.fromkeys(known, planned))
-            log_once(f"training.{field} sets {known[0]} in the run config")
+            log_once(f"{field} sets {known[0]} in the run config")
         if known:
             sent[keys[0]] = run_config[known[0]]
     return run_config, {**run_config, **sent, "server-round": task.round}
