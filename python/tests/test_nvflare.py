@@ -9,9 +9,12 @@ from textwrap import dedent
 from types import SimpleNamespace
 from typing import TypeAlias
 
+import numpy as np
 import pytest
 from conftest import END, SOURCE, Tributary
+from nvflare.app_opt.tf.utils import flat_layer_weights_dict
 from nvflare.client import api
+from safetensors.numpy import save_file
 
 from tributary_fl import _loop
 from tributary_fl.nvflare import _rerun
@@ -73,6 +76,47 @@ def test_adds_a_diff_to_the_global_model(tributary: Tributary, run: Run) -> None
     """)
     assert tributary.output() == {"w": [4, 8], "b": [10, 20], "count": 7}
     assert tributary.results == [{"samples": 6, "steps": 6, "metrics": {"loss": 0.25}}]
+
+
+def offer_layers(tributary: Tributary, *without: str) -> None:
+    """The names are sorted as text, so `rnn_nvf_10` comes before `rnn_nvf_2`."""
+    layers = {"dense": [np.array([1.0]), np.array([2.0])], "rnn": [np.array([float(i)]) for i in range(11)]}
+    tensors = flat_layer_weights_dict(layers)
+    save_file(tensors, tributary.folder / "layers")
+    tributary.offer("train", parameters="layers", names=sorted(set(tensors) - set(without)), ordered=False)
+
+
+@pytest.mark.parametrize(("kind", "factor"), [("FULL", 2), ("DIFF", 3)])
+def test_exchanges_a_list_for_each_keras_layer(tributary: Tributary, run: Run, kind: str, factor: int) -> None:
+    offer_layers(tributary)
+    log = run(f"""
+        layers = flare.receive().params
+        print([int(array[0]) for array in layers["rnn"]])
+        doubled = {{name: [2 * array for array in arrays] for name, arrays in layers.items()}}
+        flare.send(flare.FLModel(params={{**doubled, "dropout": []}}, params_type="{kind}"))
+    """)
+    assert str(list(range(11))) in log
+    rnn = {f"rnn_nvf_{i}": [factor * i] for i in range(11)}
+    assert tributary.output() == {"dense_nvf_0": [factor], "dense_nvf_1": [2 * factor], **rnn}
+
+
+def test_a_script_that_makes_the_lists_itself_gets_tensors(tributary: Tributary, run: Run) -> None:
+    offer_layers(tributary)
+    run("""
+        from nvflare.app_opt.tf import utils
+        layers = utils.unflat_layer_weights_dict(flare.receive().params)
+        flare.send(flare.FLModel(params=utils.flat_layer_weights_dict({"dense": layers["dense"]})))
+    """)
+    assert tributary.output() == {"dense_nvf_0": [1], "dense_nvf_1": [2]}
+
+
+def test_rejects_what_does_not_fit_the_keras_format(tributary: Tributary, run: Run) -> None:
+    tributary.offer("train")
+    offer_layers(tributary, "dense_nvf_0")
+    offer_layers(tributary)
+    log = run('flare.send(flare.FLModel(params={"w": flare.receive().params["dense"][0]}))', "--exchange=keras")
+    assert tributary.results == [{"error": "ModelMismatch"}] * 3
+    assert "the model has 'w'" in log and "'dense' has the arrays [1]" in log and "pass --exchange numpy" in log
 
 
 @pytest.mark.parametrize(("option", "evaluated"), [("auto", False), ("never", False), ("always", True)])

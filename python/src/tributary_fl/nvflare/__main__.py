@@ -15,9 +15,9 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add(
         "--exchange",
-        choices=["auto", "pytorch", "numpy"],
+        choices=["auto", "pytorch", "numpy", "keras"],
         default="auto",
-        help="the type of the received parameters (auto: pytorch if the script has imported it)",
+        help="the type of the received parameters (auto: keras if the names fit, or pytorch if it is imported)",
     )
     add(
         "--evaluate",
@@ -43,10 +43,12 @@ def main() -> None:
         pending = chain([resume(rerun.carried["task"])], pending)
     prepare_framework("nvflare", options.allow_untested_version)
     from ._api import ClientAPI
-    from ._script import mentions_evaluation, run_script
+    from ._script import mentions, run_script
 
-    evaluate = "always" if options.evaluate == "auto" and mentions_evaluation(script) else options.evaluate
-    api = ClientAPI(pending, options.exchange, rerun.carried.get("evaluate", evaluate))
+    # The first task is an evaluation, so this must be known before the script has asked for a task's kind.
+    evaluates = options.evaluate == "auto" and mentions(script, "is_evaluate", "get_task_name")
+    evaluate = rerun.carried.get("evaluate", "always" if evaluates else options.evaluate)
+    api = ClientAPI(pending, options.exchange, evaluate, mentions(script, "unflat_layer_weights_dict"))
     run_script(script, options.arguments, api)
     rerun.request(**api.carry_over())
 

@@ -14,7 +14,7 @@ from nvflare.client.config import ConfigKey
 
 from .._process import log, log_once
 from .._task import Task, classify
-from ._models import make_model, send_model
+from ._models import choose_exchange, make_model, send_model
 
 JOB_ID = "tributary"
 TASK_NAMES = {"train": "train", "evaluate": "validate"}
@@ -24,6 +24,7 @@ TASK_NAMES = {"train": "train", "evaluate": "validate"}
 class Held:
     task: Task
     model: FLModel | None = None
+    exchange: str = ""
     logged: dict[str, Any] = field(default_factory=dict)
     # These show that the script's loop has come round without a reply. It would spin on this task forever.
     kind_asked: bool = False
@@ -36,9 +37,10 @@ class Held:
 
 
 class ClientAPI(APISpec):
-    def __init__(self, pending: Iterator[Task], exchange: str, evaluate: str) -> None:
+    def __init__(self, pending: Iterator[Task], exchange: str, evaluate: str, handles_layers: bool) -> None:
         super().__init__()
         self._pending, self._exchange, self._evaluate = pending, exchange, evaluate
+        self._handles_layers = handles_layers
         self._held: Held | None = None
         self._latest: Task | None = None
         self._stopped = False
@@ -73,14 +75,16 @@ class ClientAPI(APISpec):
                 self._held.looped, self._held.repeated = False, True
         held = self._hold()
         if held.model is None:
-            held.model = make_model(held.task, self._exchange)
+            is_auto = self._exchange == "auto"
+            held.exchange = choose_exchange(held.task, self._handles_layers) if is_auto else self._exchange
+            held.model = make_model(held.task, held.exchange)
         return held.model
 
     def send(self, model: FLModel, clear_cache: bool = True) -> None:
         held = self._held
         if held is None or held.model is None:
             raise RuntimeError("send() has no task to answer: call receive() first, and send once for each task")
-        send_model(held.task, model, held.logged)
+        send_model(held.task, model, held.logged, held.exchange)
         self._release()
 
     def log(self, key: str, value: Any, data_type: AnalyticsDataType, **kwargs: Any) -> None:

@@ -12,16 +12,25 @@ from .._files import to_array
 from .._process import log_once
 from .._report import round_weight
 from .._task import Task
+from ._layers import from_layers, has_layer_names, to_layers
 
 SAMPLES_KEY = "samples"
 
 
+def choose_exchange(task: Task, handles_layers: bool) -> str:
+    """A script that converts between layers and tensors by itself needs the tensors."""
+    exchange = "pytorch" if "torch" in sys.modules else "numpy"
+    if has_layer_names(task.names) and not handles_layers:
+        exchange = "keras"
+    log_once(f"the script receives parameters in the {exchange} format: see --exchange")
+    return exchange
+
+
 def make_model(task: Task, exchange: str) -> FLModel:
     parameters: dict[str, Any] = task.parameters()
-    if exchange == "auto":
-        exchange = "pytorch" if "torch" in sys.modules else "numpy"
-        log_once(f"the script receives parameters in the {exchange} format: see --exchange")
-    if exchange == "pytorch":
+    if exchange == "keras":
+        parameters = to_layers(parameters)
+    elif exchange == "pytorch":
         import torch
 
         parameters = {name: torch.from_numpy(array) for name, array in parameters.items()}
@@ -31,7 +40,7 @@ def make_model(task: Task, exchange: str) -> FLModel:
     return FLModel(params=parameters, current_round=task.round - 1, total_rounds=task.rounds, meta=meta)
 
 
-def send_model(task: Task, model: FLModel, logged: Mapping[str, Any]) -> None:
+def send_model(task: Task, model: FLModel, logged: Mapping[str, Any], exchange: str) -> None:
     meta = model.meta or {}
     metrics = {**logged, **(model.metrics or {})}
     steps = round_weight(MetaKey.NUM_STEPS_CURRENT_ROUND, meta.get(MetaKey.NUM_STEPS_CURRENT_ROUND))
@@ -43,27 +52,28 @@ def send_model(task: Task, model: FLModel, logged: Mapping[str, Any]) -> None:
     if model.optimizer_params is not None:
         log_once("optimizer_params is dropped: Tributary merges only params")
     if task.kind == "train":
-        task.done(_read_parameters(task, model), samples=samples, steps=steps, metrics=metrics)
+        task.done(_read_parameters(task, model, exchange), samples=samples, steps=steps, metrics=metrics)
         return
     if model.params is not None:
         log_once("the params of an evaluate reply are dropped: check flare.is_evaluate() to save the training")
     task.done(samples=samples if metrics else 0, metrics=metrics)
 
 
-def _read_parameters(task: Task, model: FLModel) -> Any:
+def _read_parameters(task: Task, model: FLModel, exchange: str) -> Any:
     if model.params is None:
         raise ValueError("the reply to a train task has no params: send FLModel(params=...)")
+    sent = from_layers(model.params) if exchange == "keras" else model.params
     if model.params_type != ParamsType.DIFF:
-        return model.params
-    if not isinstance(model.params, Mapping):
-        raise TypeError(f"params is a {type(model.params).__name__}: send a DIFF as a dict of tensors")
+        return sent
+    if not isinstance(sent, Mapping):
+        raise TypeError(f"params is a {type(sent).__name__}: send a DIFF as a dict of tensors")
     try:
         # Read again, because the script may have trained the received arrays in place.
         parameters = task.parameters()
     except FileNotFoundError:
         # The task is over, and Tributary has removed its files. It will say so.
         return {}
-    for name, tensor in model.params.items():
+    for name, tensor in sent.items():
         difference = to_array(name, tensor)
         if name not in parameters or parameters[name].shape != difference.shape:
             # Tributary rejects it, with the reason. Adding would broadcast a wrong shape.

@@ -14,10 +14,10 @@ from .._process import log
 from ._api import ClientAPI
 
 
-def mentions_evaluation(script: Path) -> bool:
-    """The first task is an evaluation, so this must be known before the script has asked for a task's kind."""
+def mentions(script: Path, *names: str) -> bool:
+    """Whether the script's own code uses one of these functions."""
     nodes = ast.walk(ast.parse(script.read_bytes(), str(script)))
-    return any(getattr(node, "attr", getattr(node, "id", "")) in ("is_evaluate", "get_task_name") for node in nodes)
+    return any(getattr(node, "attr", getattr(node, "id", "")) in names for node in nodes)
 
 
 def run_script(script: Path, arguments: list[str], api: ClientAPI) -> None:
