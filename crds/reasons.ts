@@ -238,6 +238,16 @@ export const REASONS = {
       meaning:
         "A node's [campaign directory](../guides/edge.md#campaign-directory) was deleted or damaged, so it trained without its local state: that of a container trainer, a strategy, a codec or personalization.",
     },
+    SamePartition: {
+      conditions: ['TrainerCompatible'],
+      meaning:
+        'A Flower app read its [partition](../guides/flower-nvflare.md#node-config), which is the same on every node.',
+    },
+    MissedFirstRound: {
+      conditions: ['TrainerCompatible'],
+      meaning:
+        'An NVFlare script [started after round 0](../guides/flower-nvflare.md#setup-in-round-0), so it skipped any setup of that round.',
+    },
     StatisticsOmitted: {
       conditions: ['StatisticsComplete'],
       meaning:

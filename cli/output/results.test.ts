@@ -12,6 +12,20 @@ describe('formatResults', () => {
     expect(format({ phase: 'Completed' })).toEqual([])
   })
 
+  it('says which model the metrics of the last updates describe', () => {
+    const counts = { updates: 1, wanted: 1, samples: 1, evaluations: 1, metrics: {}, completedAt: '' }
+    const last = {
+      ...counts,
+      round: 2,
+      trainingMetrics: { epsilon: 7.25 },
+      receivedMetrics: { accuracy: 0.5 },
+    }
+    expect(format({ history: [last, { ...counts, round: 1 }] }).slice(1)).toEqual([
+      '  training in round 2: epsilon 7.250',
+      '  the model that nodes received for round 2, before they trained it: accuracy 0.500',
+    ])
+  })
+
   it('prints the metrics beside their reference values, the classes and the warnings', () => {
     const at = (node: string, value: number) => ({ node, value })
     const condition = { status: 'False', lastTransitionTime: '' } as const

@@ -38,6 +38,7 @@ export function formatResults(campaign: Campaign, test?: EvaluationStatus): stri
     ...(evaluation ? formatClasses(evaluation, 'class') : []),
     ...(test ? formatClasses(test, 'class, test set') : []),
     ...formatFacts(campaign),
+    ...formatUpdateMetrics(status),
     ...describeProtection(status),
     ...formatWarnings(status, test),
   ]
@@ -123,6 +124,21 @@ function formatTrainingLoss(
   const isOnlyLoss = getContainerTrainer(spec) && evaluation?.metrics['loss'] === undefined
   const source = isOnlyLoss ? ' (from the train task; the evaluate task gave no loss)' : ''
   return [`training loss ${formatNumber(loss)}${source}`]
+}
+
+function formatUpdateMetrics({ history: [last] = [] }: FederatedRoundStatus): string[] {
+  if (!last) return []
+  const format = (title: string, metrics: Readonly<Record<string, number>> = {}): string[] => {
+    const values = orderMetrics(metrics).map((name) => `${name} ${formatNumber(metrics[name])}`)
+    return values.length === 0 ? [] : [`${title}: ${values.join(', ')}`]
+  }
+  return [
+    ...format(`training in round ${last.round}`, last.trainingMetrics),
+    ...format(
+      `the model that nodes received for round ${last.round}, before they trained it`,
+      last.receivedMetrics,
+    ),
+  ]
 }
 
 function formatFacts({ spec, status = {} }: Campaign): string[] {

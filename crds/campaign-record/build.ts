@@ -108,8 +108,10 @@ interface Known {
 
 function addProgress(summary: Summary, progress: Progress, known: Known): CampaignRecordSpec {
   const { previous, status } = known
-  // A record's rounds have no such field, so the API server would prune it.
-  const history = (status.history ?? []).map(({ cutOff: _cutOff, ...round }) => round)
+  // A record's rounds have no such fields, so the API server would prune them.
+  const history = (status.history ?? []).map(
+    ({ cutOff: _cutOff, trainingMetrics: _training, receivedMetrics: _received, ...round }) => round,
+  )
   const all = mergeRounds(history, previous?.rounds ?? [], progress.rounds)
   const best = chooseBest(all, summary, progress, status)
   const baseline = all.findLast((round) => round.baseline)?.baseline ?? status.evaluation?.baseline

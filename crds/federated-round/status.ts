@@ -38,6 +38,12 @@ const RoundSummary = z.object({
     .number()
     .optional()
     .describe("Mean of the nodes' loss while training, weighted by samples."),
+  trainingMetrics: Metrics.optional().describe(
+    'Means of the other declared metrics that container trainers sent with their updates, weighted by samples.',
+  ),
+  receivedMetrics: Metrics.optional().describe(
+    "Means of the metrics that container trainers measured before they trained, such as an NVFlare script's score. They describe the model that this round started from, or an older one for a late update.",
+  ),
   late: Late,
   cutOff: z
     .int()

@@ -3295,6 +3295,21 @@ spec:
                       trainingLoss:
                         description: Mean of the nodes' loss while training, weighted by samples.
                         type: number
+                      trainingMetrics:
+                        description: Means of the other declared metrics that container trainers sent with their updates, weighted by
+                          samples.
+                        type: object
+                        additionalProperties:
+                          type: number
+                        maxProperties: 64
+                      receivedMetrics:
+                        description: Means of the metrics that container trainers measured before they trained, such as an NVFlare
+                          script's score. They describe the model that this round started from, or an older
+                          one for a late update.
+                        type: object
+                        additionalProperties:
+                          type: number
+                        maxProperties: 64
                       late:
                         description: Late updates. Omitted if there are none.
                         type: object

@@ -274,8 +274,32 @@ describe('a result', () => {
   it('tells the trainer which metrics of its training are not used', async () => {
     const trained = harness.train()
     const { body } = await finish(await take(), TRAINED, { samples: 1, metrics: { loss: 1, train_acc: 0.5 } })
-    expect(JSON.parse(body)).toEqual({ notes: [expect.stringMatching(/stay on the node: "train_acc"$/)] })
+    expect(JSON.parse(body)).toEqual({
+      notes: [expect.stringMatching(/stay on the node: 1 \("train_acc"\)$/)],
+    })
     await trained
+  })
+
+  it('keeps the metrics of the received model apart, and repeats known warnings with each evaluation', async () => {
+    harness.settings = { metrics: ['loss', 'epsilon', 'accuracy'].map((name) => ({ name, as: name })) }
+    const trained = harness.train()
+    const metrics = { loss: 1, epsilon: 3, accuracy: 0.5, [SECRET]: 1 }
+    const warnings = ['SamePartition', SECRET]
+    const { body } = await finish(await take(), TRAINED, {
+      samples: 2,
+      metrics,
+      beforeTraining: ['accuracy'],
+      warnings,
+    })
+    expect(body).toContain('warnings other than SamePartition and MissedFirstRound are dropped')
+    expect((await trained).metrics).toEqual({
+      training: { epsilon: { sum: 6, count: 2 } },
+      received: { accuracy: { sum: 1, count: 2 } },
+    })
+    const evaluated = harness.evaluate()
+    await call(`/v1/tasks/${(await take()).id}/result`, { samples: 0, warnings: 'of an older trainer' })
+    expect((await evaluated).warnings).toEqual(['SamePartition'])
+    expect(JSON.stringify(await evaluated)).not.toContain(SECRET)
   })
 
   it('tells the trainer of unknown fields, and of a model that it did not change', async () => {

@@ -3,6 +3,7 @@
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { RowsGuarantee } from '#federation/privacy/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
+import type { TrainerWarning, UpdateMetrics } from '#federation/trainer/report.ts'
 import type { Blob, CompiledGraphs, HoldoutSplit, Statistics } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
@@ -131,6 +132,8 @@ export interface TrainJobResult {
   readonly loss: number
   /** Loss of the initial parameters on the training samples, if requested. */
   readonly initialLoss?: number
+  /** Only from a container trainer. */
+  readonly metrics?: UpdateMetrics
   /** The state vectors to commit once the update is accepted. */
   readonly state: StateVector[]
   readonly digest: string
@@ -148,6 +151,8 @@ export interface EvaluateJobResult {
   /** Absent in CPU-only campaigns. */
   readonly device?: AcceleratorUse | undefined
   readonly data?: DataReport
+  /** Only from a container trainer. */
+  readonly warnings?: TrainerWarning[]
   /** Only for a job with `rows`. */
   readonly sizes?: SplitSizes
 }

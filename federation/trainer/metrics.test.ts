@@ -6,7 +6,7 @@ import type { EvaluationSettings } from '../metrics/settings.ts'
 import { summarizeEvaluations } from '../metrics/summarize.ts'
 import { createRows, createTarget, summarizeRows } from '../metrics/testing/nodes.ts'
 import { EvaluationResult } from '../wire/generated/tributary.ts'
-import { findTrainerLoss, MetricsReport, toTrainerEvaluation } from './metrics.ts'
+import { findTrainerLoss, MetricsReport, toTrainerEvaluation, toUpdateMetrics } from './metrics.ts'
 import { TrainerSettings } from './settings.ts'
 
 const TRAINER = declare(
@@ -350,5 +350,37 @@ describe('statistics', () => {
         expect.stringContaining('auc: left out'),
       ],
     })
+  })
+})
+
+describe('the metrics of an update', () => {
+  const metrics = [
+    { name: 'train_loss', as: 'loss', scale: 1 },
+    { name: 'val_loss', as: 'loss', scale: 1 },
+    { name: 'acc', as: 'accuracy', scale: 0.01 },
+    { name: 'val_acc', as: 'accuracy', scale: 1 },
+  ]
+  const half = { sum: 2, count: 4 }
+
+  it.each([
+    { sent: { train_loss: 1 }, before: [], expected: undefined, notes: 0 },
+    { sent: { acc: 50 }, before: [], expected: { training: { accuracy: half }, received: {} }, notes: 0 },
+    {
+      sent: { acc: 50, val_acc: { sum: 1, count: 3 }, val_loss: 0.5 },
+      before: ['val_acc', 'val_loss'],
+      expected: { training: { accuracy: half }, received: { accuracy: { sum: 1, count: 3 }, loss: half } },
+      notes: 0,
+    },
+    {
+      sent: { train_loss: 1, val_loss: null, val_acc: 50 },
+      before: ['val_loss'],
+      expected: undefined,
+      notes: 2,
+    },
+    { sent: { secret: 1 }, before: ['secret'], expected: undefined, notes: 1 },
+  ])('are $expected for $sent', ({ sent, before, expected, notes }) => {
+    const result = toUpdateMetrics({ samples: 4, metrics: sent, beforeTraining: before }, { metrics })
+    expect([result.metrics, result.notes.length]).toEqual([expected, notes])
+    expect(result.notes.join()).not.toContain('secret')
   })
 })

@@ -8,6 +8,7 @@ import type { EvaluationSettings } from '../metrics/settings.ts'
 import type { Ratio, Statistics } from '../wire/generated/tributary.ts'
 import { describeDroppedMetric } from '../wire/reports/data-report.ts'
 import { TrainingFailure } from '../wire/training-failures.ts'
+import type { UpdateMetrics } from './report.ts'
 import type { DeclaredMetric, TrainerSettings } from './settings.ts'
 import { STATISTIC_NAMES, toTrainerStatistics } from './statistics.ts'
 
@@ -106,17 +107,37 @@ export function findTrainerLoss(
   )
 }
 
-/** For the trainer's own log: names the metrics of a training result that are not used. */
-export function describeUnusedInTraining(
-  { metrics }: MetricsReport,
+/** Reads a training result. Its loss travels with the update, and `findTrainerLoss` has already validated it. */
+export function toUpdateMetrics(
+  { samples, metrics, beforeTraining }: MetricsReport & { beforeTraining?: string[] | null | undefined },
   trainer: Pick<TrainerSettings, 'metrics'>,
-): string[] {
-  const used = trainer.metrics.find(({ name, as }) => as === 'loss' && Object.hasOwn(metrics ?? {}, name))
-  const names = Object.keys(metrics ?? {}).filter((name) => name !== used?.name)
-  if (names.length === 0) return []
-  return [
-    `of a train task's metrics, only the one that is declared with reportAs: loss is used; these stay on the node: ${quoteNames(names)}`,
-  ]
+): { metrics?: UpdateMetrics } & Pick<TrainerEvaluation, 'notes' | 'trainerNotes'> {
+  const before = new Set(beforeTraining)
+  const convert = (declared: DeclaredMetric[]) => {
+    const report = { samples, metrics }
+    const parse = ({ name, scale }: DeclaredMetric) => parseValue(metrics?.[name], scale)
+    const { metrics: means, ratios, notes } = readMetrics(report, { metrics: declared }, parse)
+    const sums = Object.entries(means).map(
+      ([as, mean]) => [as, { sum: mean * samples, count: samples }] as const,
+    )
+    const shadowed = describeShadowed(report, { metrics: declared })
+    return { values: { ...Object.fromEntries(sums), ...ratios }, notes, shadowed }
+  }
+  const training = convert(trainer.metrics.filter(({ name, as }) => !before.has(name) && as !== 'loss'))
+  const received = convert(trainer.metrics.filter(({ name }) => before.has(name)))
+  const notes = [...training.notes, ...received.notes]
+  const unknown = describeUnknown({ samples, metrics }, trainer)
+  const isEmpty = Object.keys({ ...training.values, ...received.values }).length === 0
+  return {
+    ...(!isEmpty && { metrics: { training: training.values, received: received.values } }),
+    notes: [...notes, ...unknown.map(({ note }) => `train task: ${note}`)],
+    trainerNotes: [
+      ...notes,
+      ...unknown.map(({ note, names }) => `train task: ${note} (${names})`),
+      ...training.shadowed,
+      ...received.shadowed,
+    ],
+  }
 }
 
 function quoteNames(names: readonly string[]): string {
@@ -141,13 +162,14 @@ function isFirst({ as }: DeclaredMetric, index: number, all: readonly DeclaredMe
 function readMetrics(
   report: MetricsReport,
   trainer: Pick<TrainerSettings, 'metrics'>,
+  parse = (declared: DeclaredMetric) => read(report, declared, CHECK_DATA),
 ): { metrics: Record<string, number>; ratios: Record<string, Ratio>; notes: string[] } {
   const metrics: Record<string, number> = {}
   const ratios: Record<string, Ratio> = {}
   const notes: string[] = []
   for (const declared of listReported(report, trainer).filter(isFirst)) {
     const { name, as } = declared
-    const reading = read(report, declared, CHECK_DATA)
+    const reading = parse(declared)
     if (typeof reading === 'string') {
       notes.push(`${describeDroppedMetric(name)} expected ${EXPECTED}`)
       continue

@@ -18,6 +18,7 @@ import {
   type MaskingState,
   type ParticipantState,
   type RoundState,
+  type TrainerResults,
 } from '#federation/wire/generated/tributary.ts'
 
 type Plan = Campaign['plan']
@@ -66,6 +67,8 @@ const masking = apply<MaskingState>({
   openMembers: isPublic,
 })
 
+const trainer = apply<TrainerResults>({ training: () => ({}), received: () => ({}), warnings: isPublic })
+
 const round = apply<RoundState>({
   round: isPublic,
   attempt: isPublic,
@@ -94,6 +97,7 @@ const round = apply<RoundState>({
   cutOff: isPublic,
   clipping: optional(clipping),
   masking: optional(masking),
+  trainer: optional(trainer),
 })
 
 const summary = apply<EvaluationSummary>({

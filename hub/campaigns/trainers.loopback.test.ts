@@ -242,6 +242,31 @@ describe('results', () => {
     ])
   })
 
+  it("averages the declared metrics of a round's own updates, and keeps warnings across rounds and restarts", async () => {
+    const changes = { training: declaring('bleu') }
+    await scenario.applyCampaign(plan(1, changes))
+    const pods = { a: connect('a'), b: connect('b') }
+    const report = (round: number, sum: number, count: number, warnings: string[] = []) => {
+      const received = { bleu: { sum: 2 * sum, count }, secret: { sum, count } }
+      return { metrics: {}, trainer: { round, training: { bleu: { sum, count } }, received, warnings } }
+    }
+    await trainAll(pods)
+    await respond(pods.a, report(1, 1, 1))
+    await respond(pods.b, report(1, 0, 3, ['MissedFirstRound', 'secret']))
+    const warnings = { MissedFirstRound: 'b' }
+    const first = { training: { bleu: 0.25 }, received: { bleu: 0.5 }, warnings }
+    expect((await waitUntilDone(1)).current).toMatchObject({ metrics: {}, trainer: first })
+    await scenario.restart()
+    await scenario.applyCampaign(plan(2, changes))
+    const again = { a: connect('a'), b: connect('b') }
+    await trainAll(again, 2)
+    await respond(again.a, report(2, 3, 1))
+    await respond(again.b, report(1, 0, 3))
+    const { current, history } = await waitUntilDone(2)
+    expect(current?.trainer).toEqual({ training: { bleu: 3 }, received: { bleu: 6 }, warnings })
+    expect(history.find(({ round }) => round === 1)?.trainer).toEqual(first)
+  })
+
   it('rejects undeclared names, even its own, and leaves out an initial evaluation that has one', async () => {
     await scenario.applyCampaign(plan(1, { training: declaring('bleu') }))
     const pods = { a: connect('a'), b: connect('b') }

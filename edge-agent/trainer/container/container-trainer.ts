@@ -4,11 +4,8 @@ import { open, readFile } from 'node:fs/promises'
 
 import type { Logger } from 'pino'
 
-import {
-  describeUnusedInTraining,
-  findTrainerLoss,
-  toTrainerEvaluation,
-} from '#federation/trainer/metrics.ts'
+import { findTrainerLoss, toTrainerEvaluation, toUpdateMetrics } from '#federation/trainer/metrics.ts'
+import { selectWarnings, type TrainerWarning } from '#federation/trainer/report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 
 import type {
@@ -70,6 +67,8 @@ class ContainerTrainer implements Trainer<ModelFiles> {
   #update = new Float32Array(0)
   /** Reported with the next evaluation. */
   #lastTraining: { readonly samples: number; readonly notes: readonly string[] } = { samples: 0, notes: [] }
+  /** All that the trainer has reported. They go with every evaluation, because one may arrive too late to count. */
+  #warnings: TrainerWarning[] = []
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -83,11 +82,12 @@ class ContainerTrainer implements Trainer<ModelFiles> {
   ): Promise<TrainJobResult> {
     await using model = await GlobalModel.open(job.graphs, job.parameters)
     const accept = async (id: string, body: string) => {
-      const report = parseResult(body)
-      const result = await this.#readTrained(job, model, id, report)
+      const report = this.#parse(body)
+      const trained = await this.#readTrained(job, model, id, report)
+      const { notes, trainerNotes, ...metrics } = toUpdateMetrics(report, getSettings(job))
       return {
-        result,
-        notes: [...report.notes, ...result.notes, ...describeUnusedInTraining(report, getSettings(job))],
+        result: { ...trained, ...metrics, notes: [...trained.notes, ...notes] },
+        notes: [...report.notes, ...trained.notes, ...trainerNotes],
       }
     }
     const handlers = { accept, onProgress: throttleProgress(onProgress) }
@@ -101,7 +101,7 @@ class ContainerTrainer implements Trainer<ModelFiles> {
   async evaluate(job: EvaluateJob<ModelFiles>, signal: AbortSignal): Promise<EvaluateJobResult> {
     await using model = await GlobalModel.open(job.graphs, job.parameters)
     const accept = async (_id: string, body: string) => {
-      const report = await Promise.resolve(body).then(parseResult)
+      const report = this.#parse(await Promise.resolve(body))
       const { trainerNotes, ...result } = toTrainerEvaluation(report, getSettings(job), job.evaluation)
       return { result: { ...result, samples: report.samples }, notes: [...report.notes, ...trainerNotes] }
     }
@@ -109,6 +109,7 @@ class ContainerTrainer implements Trainer<ModelFiles> {
     const samples = this.#lastTraining.samples + result.samples
     return {
       ...result,
+      ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
       data: { rows: samples, samples, skipped: {}, notes: [...notes, ...this.#lastTraining.notes] },
     }
   }
@@ -128,6 +129,12 @@ class ContainerTrainer implements Trainer<ModelFiles> {
   async close(): Promise<void> {
     this.#parts.stop()
     await Promise.resolve()
+  }
+
+  #parse(body: string): Result {
+    const report = parseResult(body)
+    this.#warnings = selectWarnings([...this.#warnings, ...report.warnings])
+    return report
   }
 
   /**

@@ -2,6 +2,7 @@
 import * as z from 'zod'
 
 import { MetricsReport } from '#federation/trainer/metrics.ts'
+import { TRAINER_WARNINGS } from '#federation/trainer/report.ts'
 
 import { InvalidResultError, toReportedFailure } from './failures.ts'
 import { listNames } from './match-tensors.ts'
@@ -10,7 +11,16 @@ import { listNames } from './match-tensors.ts'
 const MAX_COUNT = 1e9
 const count = z.int().min(0).max(MAX_COUNT)
 
-const Result = MetricsReport.extend({ samples: count, steps: count.nullish() })
+const Result = MetricsReport.extend({
+  samples: count,
+  steps: count.nullish(),
+  beforeTraining: z.array(z.string()).nullish(),
+  /** Any value is accepted, because a newer trainer may know more codes. */
+  warnings: z
+    .unknown()
+    .optional()
+    .transform((codes): unknown[] => [codes ?? []].flat()),
+})
 export type Result = z.infer<typeof Result> & {
   /** For the trainer's own log. */
   readonly notes: readonly string[]
@@ -21,6 +31,7 @@ const Progress = z.object({ steps: count, totalSteps: count })
 const EXPECTED: Readonly<Record<string, string>> = {
   samples: `an integer from 0 to ${MAX_COUNT}`,
   steps: `an integer from 0 to ${MAX_COUNT}`,
+  beforeTraining: 'a list of metric names',
 }
 
 /** Throws a TrainingFailure if the trainer reports an error or the result is malformed. */
@@ -28,7 +39,11 @@ export function parseResult(body: string): Result {
   const value = parseObject(body)
   if ((value['error'] ?? undefined) !== undefined) throw toReportedFailure(value['error'])
   const result = Result.safeParse(value)
-  if (result.success) return { ...result.data, notes: describeUnknownFields(value) }
+  if (result.success)
+    return {
+      ...result.data,
+      notes: [...describeUnknownFields(value), ...describeUnknownWarnings(result.data)],
+    }
   const field = String(result.error.issues[0]?.path[0])
   const problem = `${field} must be ${EXPECTED[field] ?? 'an object'}`
   const found = field in value ? JSON.stringify(value[field]).slice(0, 100) : 'missing'
@@ -61,4 +76,9 @@ function describeUnknownFields(value: object): string[] {
   return unknown.length === 0
     ? []
     : [`unknown fields are dropped: ${listNames(unknown)}; metrics belong in "metrics"`]
+}
+
+function describeUnknownWarnings({ warnings }: Pick<Result, 'warnings'>): string[] {
+  const isKnown = warnings.every((code) => TRAINER_WARNINGS.some((known) => known === code))
+  return isKnown ? [] : [`warnings other than ${TRAINER_WARNINGS.join(' and ')} are dropped`]
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 
 import * as z from 'zod'
 
+import { UpdateMetrics } from '#federation/trainer/report.ts'
 import { computeFileDigest } from '#lib/digest.ts'
 import { writeDurably } from '#lib/files/durable.ts'
 import { tryReadRecord } from '#lib/files/records.ts'
@@ -28,6 +29,8 @@ export const FinishedUpdate = z.strictObject({
   steps: z.int().min(1),
   loss: z.number(),
   initialLoss: z.number().optional(),
+  /** A container trainer's metrics. They are sent with the next evaluation. */
+  metrics: UpdateMetrics.optional(),
   /** The state vectors to commit once the update is accepted. */
   state: z.array(StateVector).max(16),
 })

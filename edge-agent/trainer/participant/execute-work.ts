@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 
 import type {
   EvaluateAssignment,
+  EvaluationResult,
   LocalTraining,
   ParticipantMessage,
   StatisticsAssignment,
@@ -13,6 +14,7 @@ import type {
 
 import type { Work } from './assignments.ts'
 import { describeDataFreeError } from '#lib/redact-errors.ts'
+import { keepWarnings } from '#federation/trainer/report.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
 import { requireField } from '#federation/wire/training-failures.ts'
 import { evaluateInitial, InitialEvaluationFile } from './initial-evaluation.ts'
@@ -179,7 +181,8 @@ async function evaluate(
     ...(await getCommonJobFields(context, prepared)),
     ...getEvaluationSettings(prepared.training),
   }
-  const result = await context.trainer.evaluate(job, signal)
+  const { warnings = [], ...evaluated } = await context.trainer.evaluate(job, signal)
+  const result = { ...evaluated, ...(await buildTrainerReport(context, warnings)) }
   const answer = result.data
     ? { ...result, data: await openStateLoss(context).annotate(result.data) }
     : result
@@ -193,6 +196,15 @@ async function evaluate(
   return {
     kind: { $case: 'evaluation', value: { round, parametersDigest, ...answer, ...(initial && { initial }) } },
   }
+}
+
+async function buildTrainerReport(
+  { outbox }: WorkContext,
+  warnings: string[],
+): Promise<Pick<EvaluationResult, 'trainer'>> {
+  const { round = 0, metrics } = (await outbox.newest()) ?? {}
+  if (metrics) return { trainer: { round, ...metrics, warnings } }
+  return warnings.length === 0 ? {} : { trainer: keepWarnings({ warnings }) }
 }
 
 async function computeStatistics(

@@ -43,6 +43,24 @@ describe('what a pod discloses', () => {
     })
   })
 
+  it.each([MASKS, { guarantee: NODES }])(
+    "has a trainer's warnings, but no metrics of its training (%#)",
+    (protection) => {
+      const ratios = { dice: { sum: 37, count: 41 } }
+      const trainer = { round: 1, training: ratios, received: ratios, warnings: ['MissedFirstRound'] }
+      const sent = discloseMessage(
+        { kind: { $case: 'evaluation', value: { ...RESULT, trainer } } },
+        protection,
+      )
+      expect(sent?.kind?.value).toHaveProperty('trainer', {
+        ...trainer,
+        round: 0,
+        training: {},
+        received: {},
+      })
+    },
+  )
+
   it.each(['DatasetTooSmall', 'TrainerFailed', 'TrainerResultInvalid', 'ReasonOfTomorrow'])(
     'has no details of %s with masks',
     (reason) => {
@@ -57,7 +75,14 @@ describe('what a pod discloses', () => {
 
   it('keeps the weight for the mask, but no loss and no steps', () => {
     const file = { digest: 'd', size: 8, state: [] }
-    const result = { ...file, samples: 164, steps: 21, loss: 0.3, initialLoss: 0.4 }
+    const result = {
+      ...file,
+      samples: 164,
+      steps: 21,
+      loss: 0.3,
+      initialLoss: 0.4,
+      metrics: { training: {}, received: {} },
+    }
     expect(discloseTraining(result, MASKS)).toStrictEqual({ ...file, samples: 164, steps: 1, loss: 0 })
   })
 

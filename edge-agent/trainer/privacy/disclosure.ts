@@ -3,6 +3,7 @@
 import type { Logger } from 'pino'
 
 import { getNominalHeldOut, type Protection } from '#federation/privacy/settings.ts'
+import { keepWarnings } from '#federation/trainer/report.ts'
 import type {
   EvaluationResult,
   ParticipantMessage,
@@ -91,7 +92,7 @@ function discloseProgress({ round, steps, totalSteps }: TrainingProgress): Train
 
 /** Under Rows the metric has its noise already. Under Nodes the hub adds it. */
 function discloseEvaluation(result: EvaluationResult, protection: Protection): EvaluationResult {
-  const { round, parametersDigest, columns, device } = result
+  const { round, parametersDigest, columns, device, trainer } = result
   const only = protection.guarantee?.metric.name
   const metrics = Object.entries(result.metrics)
     .filter(([name]) => only === undefined || name === only)
@@ -106,6 +107,7 @@ function discloseEvaluation(result: EvaluationResult, protection: Protection): E
     metrics: Object.fromEntries(metrics),
     ...(columns !== undefined && { columns }),
     ...(device && { device: { device: device.device, reason: device.reason, message: '' } }),
+    ...(trainer && { trainer: keepWarnings(trainer) }),
   }
 }
 

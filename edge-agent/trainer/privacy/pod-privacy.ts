@@ -112,8 +112,8 @@ export class PodPrivacy {
             throw error
           })
         await this.#pinSizes(result.sizes)
-        const { samples, steps, loss } = result
-        this.localLog.info({ round: job.round, samples, steps, loss }, 'training finished')
+        const { samples, steps, loss, metrics } = result
+        this.localLog.info({ round: job.round, samples, steps, loss, metrics }, 'training finished')
         return discloseTraining(result, this.#protection)
       },
       evaluate: async (job, signal) => {

@@ -21,6 +21,7 @@ import type { FailureRecord } from '../store/records.ts'
 import type { EvaluationRecord } from '../store/results.ts'
 import { getTrainer, usesTrainer } from '../planned-trainer.ts'
 import { findTrainingRound } from '../placement.ts'
+import { TrainerReport } from '#federation/trainer/report.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
@@ -112,10 +113,21 @@ async function saveEvaluation(
   // A newer release may send unknown values. Drop the affected status details, but keep the evaluation.
   const { data: device } = AcceleratorUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
+  const { data: trainer } = TrainerReport.safeParse(result.trainer)
   const stored = (statistics ?? initial) && { initial: initial !== undefined }
   if (stored) await round.statistics.write(sender.participant, { statistics, initial })
   const ratios = statistics?.ratios && { ratios: statistics.ratios.values }
-  await round.addEvaluation({ ...sender, samples, metrics, ...ratios, columns, device, data, stored })
+  await round.addEvaluation({
+    ...sender,
+    samples,
+    metrics,
+    ...ratios,
+    columns,
+    device,
+    data,
+    trainer,
+    stored,
+  })
 }
 
 /** An invalid initial evaluation must not cost the node its evaluation. It is counted as withheld instead. */

@@ -2,6 +2,7 @@
 // gets work only if they equal the campaign's, and it works only if the assignment confirms that.
 import { clamp } from '#federation/aggregation/clipping.ts'
 import { serializeProtection, type Protection } from '#federation/privacy/settings.ts'
+import { keepWarnings } from '#federation/trainer/report.ts'
 import type { Assignment, EvaluationResult, ParticipantHello } from '#federation/wire/generated/tributary.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { memoize } from '#lib/memoize.ts'
@@ -24,10 +25,16 @@ export function confirmProtection(plan: ProtectedPlan): Pick<Assignment, 'protec
 export function reduceEvaluation(plan: ProtectedPlan, result: EvaluationResult): EvaluationResult {
   const guarantee = getGuarantee(plan)
   if (!guarantee) return result
-  const { round, parametersDigest, columns, device, samples } = result
+  const { round, parametersDigest, columns, device, samples, trainer } = result
   const { name, maximum } = guarantee.metric
   const value = Object.hasOwn(result.metrics, name) ? result.metrics[name] : undefined
-  const kept = { round, parametersDigest, columns, device }
+  const kept = {
+    round,
+    parametersDigest,
+    columns,
+    device,
+    ...(trainer && { trainer: keepWarnings(trainer) }),
+  }
   if (guarantee.type === 'Rows')
     return { ...kept, samples, metrics: value === undefined ? {} : { [name]: value } }
   // Rejecting a value would tell something about it. A node without one contributes nothing.

@@ -1,6 +1,7 @@
 // The nodes' evaluations, and the results that the hub stores in a round's closed.json. Each round carries the
 // campaign-wide results forward, so one write updates all of them and old rounds can be deleted.
 import * as z from 'zod'
+import { TrainerReport } from '#federation/trainer/report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { formatVersion } from '#lib/files/format-version.ts'
@@ -17,6 +18,7 @@ export const EvaluationRecord = z.object({
   columns: z.string().optional(),
   device: AcceleratorUse.optional(),
   data: DataReport.optional(),
+  trainer: TrainerReport.optional(),
   /** Set if the node has a statistics file; says whether that includes an initial evaluation. */
   stored: z.object({ initial: z.boolean() }).optional(),
   /** The node's zone in a Statistics task. */
@@ -66,6 +68,10 @@ const ResultsRecord = z.object({
   statistics: z.string().optional(),
   /** The parameters that round 1 started from. */
   initial: SummaryRecord.optional(),
+  /** See TrainerResults in the proto. */
+  trainer: z
+    .object({ training: Metrics, received: Metrics, warnings: z.record(z.string(), z.string()) })
+    .optional(),
   /** The best of the rounds before this one. */
   earlierBest: FinishedRound.optional(),
   outliers: OutliersRecord,

@@ -241,7 +241,11 @@ export interface EvaluationResult {
     | Statistics
     | undefined;
   /** only with a node's first evaluation */
-  initial?: InitialEvaluation | undefined;
+  initial?:
+    | InitialEvaluation
+    | undefined;
+  /** absent: nothing to report, or a pod or edge controller of 0.3.0 or older */
+  trainer?: TrainerReport | undefined;
 }
 
 export interface EvaluationResult_MetricsEntry {
@@ -280,6 +284,51 @@ export interface Ratio {
   sum: number;
   /** 0 or more */
   count: number;
+}
+
+/** What a container trainer reported apart from its evaluation. See federation/trainer/report.ts. */
+export interface TrainerReport {
+  /** the round that the node's newest update was trained from; 0: no metrics */
+  round: number;
+  /** the declared metrics that came with that update, except the loss */
+  training: { [key: string]: Ratio };
+  /** those that describe the parameters before the training */
+  received: { [key: string]: Ratio };
+  /** codes */
+  warnings: string[];
+}
+
+export interface TrainerReport_TrainingEntry {
+  key: string;
+  value: Ratio | undefined;
+}
+
+export interface TrainerReport_ReceivedEntry {
+  key: string;
+  value: Ratio | undefined;
+}
+
+/** The TrainerReports of a round, combined. */
+export interface TrainerResults {
+  training: { [key: string]: number };
+  received: { [key: string]: number };
+  /** by code, the first node that reported it in this round or an earlier one */
+  warnings: { [key: string]: string };
+}
+
+export interface TrainerResults_TrainingEntry {
+  key: string;
+  value: number;
+}
+
+export interface TrainerResults_ReceivedEntry {
+  key: string;
+  value: number;
+}
+
+export interface TrainerResults_WarningsEntry {
+  key: string;
+  value: string;
 }
 
 /** A vector. If `indices` is not empty, it lists the positions of `values` in ascending order, and all others are 0. */
@@ -2557,7 +2606,11 @@ export interface RoundState {
     | ClippingState
     | undefined;
   /** with a guarantee: the standard deviation of the noise in `metrics` */
-  metricError?: number | undefined;
+  metricError?:
+    | number
+    | undefined;
+  /** only for a finished round whose container trainers reported something */
+  trainer?: TrainerResults | undefined;
 }
 
 export const RoundState_Phase = {
@@ -3343,6 +3396,7 @@ function createBaseEvaluationResult(): EvaluationResult {
     data: undefined,
     statistics: undefined,
     initial: undefined,
+    trainer: undefined,
   };
 }
 
@@ -3374,6 +3428,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
     }
     if (message.initial !== undefined) {
       InitialEvaluation.encode(message.initial, writer.uint32(74).fork()).join();
+    }
+    if (message.trainer !== undefined) {
+      TrainerReport.encode(message.trainer, writer.uint32(162).fork()).join();
     }
     return writer;
   },
@@ -3466,6 +3523,14 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
             message.initial = InitialEvaluation.decode(reader, reader.uint32());
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.trainer = TrainerReport.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3507,6 +3572,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
       : undefined;
     message.initial = (object.initial !== undefined && object.initial !== null)
       ? InitialEvaluation.fromPartial(object.initial)
+      : undefined;
+    message.trainer = (object.trainer !== undefined && object.trainer !== null)
+      ? TrainerReport.fromPartial(object.trainer)
       : undefined;
     return message;
   },
@@ -3936,6 +4004,566 @@ export const Ratio: MessageFns<Ratio> = {
     const message = createBaseRatio();
     message.sum = object.sum ?? 0;
     message.count = object.count ?? 0;
+    return message;
+  },
+};
+
+function createBaseTrainerReport(): TrainerReport {
+  return { round: 0, training: {}, received: {}, warnings: [] };
+}
+
+export const TrainerReport: MessageFns<TrainerReport> = {
+  encode(message: TrainerReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.round !== 0) {
+      writer.uint32(8).uint32(message.round);
+    }
+    globalThis.Object.entries(message.training).forEach(([key, value]: [string, Ratio]) => {
+      TrainerReport_TrainingEntry.encode({ key: key as any, value }, writer.uint32(18).fork()).join();
+    });
+    globalThis.Object.entries(message.received).forEach(([key, value]: [string, Ratio]) => {
+      TrainerReport_ReceivedEntry.encode({ key: key as any, value }, writer.uint32(26).fork()).join();
+    });
+    for (const v of message.warnings) {
+      writer.uint32(34).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrainerReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrainerReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.round = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            const entry2 = TrainerReport_TrainingEntry.decode(reader, reader.uint32());
+            if (entry2.value !== undefined) {
+              message.training[entry2.key] = entry2.value;
+            }
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            const entry3 = TrainerReport_ReceivedEntry.decode(reader, reader.uint32());
+            if (entry3.value !== undefined) {
+              message.received[entry3.key] = entry3.value;
+            }
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.warnings.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrainerReport>): TrainerReport {
+    return TrainerReport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrainerReport>): TrainerReport {
+    const message = createBaseTrainerReport();
+    message.round = object.round ?? 0;
+    message.training = (globalThis.Object.entries(object.training ?? {}) as [string, Ratio][]).reduce(
+      (acc: { [key: string]: Ratio }, [key, value]: [string, Ratio]) => {
+        if (value !== undefined) {
+          acc[key] = Ratio.fromPartial(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.received = (globalThis.Object.entries(object.received ?? {}) as [string, Ratio][]).reduce(
+      (acc: { [key: string]: Ratio }, [key, value]: [string, Ratio]) => {
+        if (value !== undefined) {
+          acc[key] = Ratio.fromPartial(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.warnings = object.warnings?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseTrainerReport_TrainingEntry(): TrainerReport_TrainingEntry {
+  return { key: "", value: undefined };
+}
+
+export const TrainerReport_TrainingEntry: MessageFns<TrainerReport_TrainingEntry> = {
+  encode(message: TrainerReport_TrainingEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== undefined) {
+      Ratio.encode(message.value, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrainerReport_TrainingEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrainerReport_TrainingEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = Ratio.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrainerReport_TrainingEntry>): TrainerReport_TrainingEntry {
+    return TrainerReport_TrainingEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrainerReport_TrainingEntry>): TrainerReport_TrainingEntry {
+    const message = createBaseTrainerReport_TrainingEntry();
+    message.key = object.key ?? "";
+    message.value = (object.value !== undefined && object.value !== null) ? Ratio.fromPartial(object.value) : undefined;
+    return message;
+  },
+};
+
+function createBaseTrainerReport_ReceivedEntry(): TrainerReport_ReceivedEntry {
+  return { key: "", value: undefined };
+}
+
+export const TrainerReport_ReceivedEntry: MessageFns<TrainerReport_ReceivedEntry> = {
+  encode(message: TrainerReport_ReceivedEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== undefined) {
+      Ratio.encode(message.value, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrainerReport_ReceivedEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrainerReport_ReceivedEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = Ratio.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrainerReport_ReceivedEntry>): TrainerReport_ReceivedEntry {
+    return TrainerReport_ReceivedEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrainerReport_ReceivedEntry>): TrainerReport_ReceivedEntry {
+    const message = createBaseTrainerReport_ReceivedEntry();
+    message.key = object.key ?? "";
+    message.value = (object.value !== undefined && object.value !== null) ? Ratio.fromPartial(object.value) : undefined;
+    return message;
+  },
+};
+
+function createBaseTrainerResults(): TrainerResults {
+  return { training: {}, received: {}, warnings: {} };
+}
+
+export const TrainerResults: MessageFns<TrainerResults> = {
+  encode(message: TrainerResults, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    globalThis.Object.entries(message.training).forEach(([key, value]: [string, number]) => {
+      TrainerResults_TrainingEntry.encode({ key: key as any, value }, writer.uint32(10).fork()).join();
+    });
+    globalThis.Object.entries(message.received).forEach(([key, value]: [string, number]) => {
+      TrainerResults_ReceivedEntry.encode({ key: key as any, value }, writer.uint32(18).fork()).join();
+    });
+    globalThis.Object.entries(message.warnings).forEach(([key, value]: [string, string]) => {
+      TrainerResults_WarningsEntry.encode({ key: key as any, value }, writer.uint32(26).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrainerResults {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrainerResults();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            const entry1 = TrainerResults_TrainingEntry.decode(reader, reader.uint32());
+            if (entry1.value !== undefined) {
+              message.training[entry1.key] = entry1.value;
+            }
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            const entry2 = TrainerResults_ReceivedEntry.decode(reader, reader.uint32());
+            if (entry2.value !== undefined) {
+              message.received[entry2.key] = entry2.value;
+            }
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            const entry3 = TrainerResults_WarningsEntry.decode(reader, reader.uint32());
+            if (entry3.value !== undefined) {
+              message.warnings[entry3.key] = entry3.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrainerResults>): TrainerResults {
+    return TrainerResults.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrainerResults>): TrainerResults {
+    const message = createBaseTrainerResults();
+    message.training = (globalThis.Object.entries(object.training ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.received = (globalThis.Object.entries(object.received ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.warnings = (globalThis.Object.entries(object.warnings ?? {}) as [string, string][]).reduce(
+      (acc: { [key: string]: string }, [key, value]: [string, string]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.String(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseTrainerResults_TrainingEntry(): TrainerResults_TrainingEntry {
+  return { key: "", value: 0 };
+}
+
+export const TrainerResults_TrainingEntry: MessageFns<TrainerResults_TrainingEntry> = {
+  encode(message: TrainerResults_TrainingEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrainerResults_TrainingEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrainerResults_TrainingEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrainerResults_TrainingEntry>): TrainerResults_TrainingEntry {
+    return TrainerResults_TrainingEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrainerResults_TrainingEntry>): TrainerResults_TrainingEntry {
+    const message = createBaseTrainerResults_TrainingEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseTrainerResults_ReceivedEntry(): TrainerResults_ReceivedEntry {
+  return { key: "", value: 0 };
+}
+
+export const TrainerResults_ReceivedEntry: MessageFns<TrainerResults_ReceivedEntry> = {
+  encode(message: TrainerResults_ReceivedEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrainerResults_ReceivedEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrainerResults_ReceivedEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrainerResults_ReceivedEntry>): TrainerResults_ReceivedEntry {
+    return TrainerResults_ReceivedEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrainerResults_ReceivedEntry>): TrainerResults_ReceivedEntry {
+    const message = createBaseTrainerResults_ReceivedEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseTrainerResults_WarningsEntry(): TrainerResults_WarningsEntry {
+  return { key: "", value: "" };
+}
+
+export const TrainerResults_WarningsEntry: MessageFns<TrainerResults_WarningsEntry> = {
+  encode(message: TrainerResults_WarningsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TrainerResults_WarningsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTrainerResults_WarningsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TrainerResults_WarningsEntry>): TrainerResults_WarningsEntry {
+    return TrainerResults_WarningsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TrainerResults_WarningsEntry>): TrainerResults_WarningsEntry {
+    const message = createBaseTrainerResults_WarningsEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? "";
     return message;
   },
 };
@@ -22202,6 +22830,7 @@ function createBaseRoundState(): RoundState {
     cutOff: undefined,
     clipping: undefined,
     metricError: undefined,
+    trainer: undefined,
   };
 }
 
@@ -22287,6 +22916,9 @@ export const RoundState: MessageFns<RoundState> = {
     }
     if (message.metricError !== undefined) {
       writer.uint32(233).double(message.metricError);
+    }
+    if (message.trainer !== undefined) {
+      TrainerResults.encode(message.trainer, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -22523,6 +23155,14 @@ export const RoundState: MessageFns<RoundState> = {
             message.metricError = reader.double();
             continue;
           }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.trainer = TrainerResults.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22585,6 +23225,9 @@ export const RoundState: MessageFns<RoundState> = {
       ? ClippingState.fromPartial(object.clipping)
       : undefined;
     message.metricError = object.metricError ?? undefined;
+    message.trainer = (object.trainer !== undefined && object.trainer !== null)
+      ? TrainerResults.fromPartial(object.trainer)
+      : undefined;
     return message;
   },
 };

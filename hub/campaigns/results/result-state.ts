@@ -29,7 +29,10 @@ export function buildCampaignResults(
 export function buildRoundResults(
   { rounds }: Campaign,
   round: Round,
-): Pick<RoundState, 'metrics' | 'metricError' | 'evaluations' | 'details' | 'noMetrics' | 'partlyEvaluated'> {
+): Pick<
+  RoundState,
+  'metrics' | 'metricError' | 'evaluations' | 'details' | 'noMetrics' | 'partlyEvaluated' | 'trainer'
+> {
   const summary = getSummary(round)
   const isSuperseded = [...rounds.values()].some(
     ({ number, closed }) => number > round.number && closed?.results?.summary.details !== undefined,
@@ -40,6 +43,7 @@ export function buildRoundResults(
     evaluations: summary.evaluations,
     details: isSuperseded ? undefined : decodeDetails(summary),
     noMetrics: round.closed?.results?.noMetrics,
+    trainer: round.closed?.results?.trainer,
     ...(isPartlyEvaluated(round) && { partlyEvaluated: true }),
   }
 }

@@ -18,6 +18,7 @@ import { StatisticsAggregator } from '#federation/statistics/summarize.ts'
 import { explainMissingMetrics } from './no-metrics.ts'
 import { summarizePrivately } from './private-summary.ts'
 import { addRoundOutliers } from './round-outliers.ts'
+import { summarizeTrainers } from './trainer-results.ts'
 
 const CONCURRENT_READS = 16
 
@@ -40,14 +41,16 @@ export async function summarizeRound(
   }
   const earlier = findNewestResults(campaign)
   const earlierBest = findBestRound(campaign) ?? earlier?.earlierBest
+  const trainers = summarizeTrainers(campaign, round, earlier)
   if (isPrivate(campaign.plan))
-    return { ...summarizePrivately(campaign, round, createNoiseKey), outliers, earlierBest }
+    return { ...summarizePrivately(campaign, round, createNoiseKey), ...trainers, outliers, earlierBest }
   const summary = await summarize(campaign, listEvaluations(round), (record, { statistics }) => ({
     ...record,
     statistics,
   }))
   return {
     summary,
+    ...trainers,
     outliers,
     noMetrics:
       Object.keys(summary.metrics).length === 0

@@ -224,6 +224,14 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
     "A node's campaign directory was deleted or damaged, so it trained without its local state.",
     'Check the disk and the cleanup jobs of the node that the message names (docs/guides/edge.md).',
   ),
+  SamePartition: warning(
+    'The Flower app read its partition, which is the same on every node.',
+    'Load the data from node_config["data-path"], or use --node-config (docs/guides/flower-nvflare.md).',
+  ),
+  MissedFirstRound: warning(
+    'The NVFlare script started after round 0, so it skipped any setup of that round.',
+    'If it sets up a protection there, do that in its first training instead, and train again.',
+  ),
   StatisticsOmitted: warning(
     'The statistics leave out part of the data.',
     'Use fewer or wider bins in spec.task.statistics.',

@@ -18,6 +18,7 @@ import type { Situation } from '../situation.ts'
 import { listDeclaredMetrics } from '../trainer-plan.ts'
 import { buildPrivacyStatus, toMetricError, toRoundClipping } from './privacy.ts'
 import { buildSurveyStatus } from './survey.ts'
+import { toTrainerMetrics } from './trainer-results.ts'
 import { buildWaitingStatus } from './waiting.ts'
 import { buildZonesStatus } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
@@ -258,6 +259,7 @@ function buildHistory(
       ...(isTraining &&
         Number.isFinite(round.trainingLoss) &&
         toStatusMetrics({ trainingLoss: round.trainingLoss })),
+      ...toTrainerMetrics(round),
       ...buildLateStatus(round),
       ...(round.cutOff ? { cutOff: round.cutOff } : {}),
       completedAt: formatTimestamp(round.closedUnixMs),

@@ -1,6 +1,7 @@
 // What the status says about the results of a container trainer.
 import { describe, expect, it } from 'vitest'
 import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.ts'
+import { TRAINER_WARNINGS } from '#federation/trainer/report.ts'
 import {
   EvaluationDetails,
   FleetData,
@@ -10,6 +11,7 @@ import type { CampaignState, RoundState } from '#federation/wire/generated/tribu
 import { describeDroppedMetric } from '#federation/wire/reports/data-report.ts'
 import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
 import { buildResults } from './evaluation.ts'
+import { toTrainerMetrics } from './trainer-results.ts'
 import { buildWarnings } from './warnings.ts'
 
 const container = { image: 'r.io/trainer:1', metrics: [{ name: 'acc', reportAs: 'accuracy' }] }
@@ -49,6 +51,32 @@ describe('a missing metric', () => {
       'round 3 has no accuracy',
       expect.stringContaining("no trainer's evaluation has acc"),
       cause,
+    ])
+  })
+})
+
+describe('what trainers report with their updates', () => {
+  const none = { training: {}, received: {}, warnings: {} }
+
+  it.each([
+    { kind: 'training', field: 'trainingMetrics' },
+    { kind: 'received', field: 'receivedMetrics' },
+  ])('is in $field, and is not missed in the evaluation', ({ kind, field }) => {
+    const trainer = { ...none, [kind]: { accuracy: 2 / 3 } }
+    expect(toTrainerMetrics(aRoundState({ trainer }))).toEqual({ [field]: { accuracy: 0.666667 } })
+    expect(report({ trainer }).warnings).toEqual([])
+  })
+
+  it('does not serve until, which needs the metric of the merged model', () => {
+    const spec = { ...withTrainer, until: { metric: 'accuracy', patience: 2 } }
+    const { warnings } = report({ trainer: { ...none, received: { accuracy: 1 } } }, {}, spec)
+    expect(warnings).toMatchObject([{ reason: 'MetricMissing' }])
+  })
+
+  it.each(TRAINER_WARNINGS)('warns with %s', (reason) => {
+    const trainer = { ...none, warnings: { OfTomorrow: 'a', [reason]: 'b' } }
+    expect(report({ trainer, metrics: { accuracy: 1 } }).warnings).toMatchObject([
+      { type: 'TrainerCompatible', reason, message: expect.stringMatching(/^first on node b: /) as unknown },
     ])
   })
 })

@@ -27,6 +27,7 @@ import type { Observation } from '../types.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
 import { checkNoiseLevel } from './privacy.ts'
 import { listFlaws } from './statistics.ts'
+import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
 
 /** These conditions are False when present. */
 export const WARNING_TYPES = [
@@ -35,6 +36,7 @@ export const WARNING_TYPES = [
   'PersonalizationServed',
   'SplitRepresentative',
   'LocalStateIntact',
+  'TrainerCompatible',
   'CompiledCleanly',
   'FitsMemory',
   'StatisticsComplete',
@@ -64,6 +66,7 @@ export function buildWarnings(
     PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
     SplitRepresentative: checkNote(data, UNEVEN_SPLIT, 'SortedByLabel'),
     LocalStateIntact: checkNote(data, LOCAL_STATE_LOST, 'LocalStateLost'),
+    TrainerCompatible: checkTrainer(findLastDoneRound(observed)),
     CompiledCleanly: checkCompiler(observed),
     NoiseTolerable: checkNoiseLevel(observed),
     FitsMemory: checkLimits(observed, isComplete),
@@ -103,10 +106,7 @@ function checkMetrics(
   evaluation: EvaluationStatus | undefined,
 ): Warning {
   const { spec } = observed.campaign
-  // A trainer may declare the loss only for its training.
-  const declared = listDeclaredMetrics(spec).filter(
-    (name) => name !== 'loss' || !Number.isFinite(done.trainingLoss),
-  )
+  const declared = listDeclaredMetrics(spec).filter((name) => !listUpdateMetrics(done).includes(name))
   const missing = listWantedMetrics(spec, declared).filter((name) => getMetric(done, name) === undefined)
   const threshold = listBlockedThreshold(observed, evaluation)
   const causes = getContainerTrainer(spec) ? listTrainerCauses(evaluation, declared) : listCauses(evaluation)

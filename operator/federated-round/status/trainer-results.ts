@@ -1,0 +1,37 @@
+// Builds the parts of the status that come from what container trainers report apart from their evaluations. Pure.
+import { TRAINER_WARNINGS, type TrainerWarning } from '#federation/trainer/report.ts'
+import type { RoundState } from '#federation/wire/generated/tributary.ts'
+import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
+
+const WARNINGS: Record<TrainerWarning, string> = {
+  SamePartition:
+    'the Flower app read partition-id or num-partitions, and every node gets partition 0 of 1, so all may train on the same data: load the data from node_config["data-path"], or set both keys with --node-config',
+  MissedFirstRound:
+    "the NVFlare script started after round 0, so it trained without whatever it sets up in that round, such as differential privacy: do the setup in the script's first training, whichever round that is",
+}
+
+export function toTrainerMetrics({
+  trainer,
+}: RoundState): Partial<Record<'trainingMetrics' | 'receivedMetrics', Record<string, number>>> {
+  const { training = {}, received = {} } = trainer ?? {}
+  return {
+    ...(Object.keys(training).length > 0 && { trainingMetrics: toStatusMetrics(training) }),
+    ...(Object.keys(received).length > 0 && { receivedMetrics: toStatusMetrics(received) }),
+  }
+}
+
+/** The declared metrics that came with the round's updates. An evaluation need not have them too. */
+export function listUpdateMetrics({ trainer, trainingLoss }: RoundState): string[] {
+  const names = Object.keys({ ...trainer?.training, ...trainer?.received })
+  return Number.isFinite(trainingLoss) ? ['loss', ...names] : names
+}
+
+export function checkTrainer(
+  done: RoundState | undefined,
+): { reason: TrainerWarning; message: string } | undefined {
+  const nodes = done?.trainer?.warnings ?? {}
+  const codes = TRAINER_WARNINGS.filter((code) => Object.hasOwn(nodes, code))
+  const [reason] = codes
+  const message = codes.map((code) => `first on node ${nodes[code]}: ${WARNINGS[code]}`).join('; ')
+  return reason && { reason, message }
+}
