@@ -52,6 +52,15 @@ class Tributary:
 
     @property
     def results(self) -> list[Any]:
+        """Without their warnings."""
+        return [{key: value for key, value in body.items() if key != "warnings"} for body in self._sent]
+
+    @property
+    def warnings(self) -> list[list[str]]:
+        return [body.get("warnings", []) for body in self._sent]
+
+    @property
+    def _sent(self) -> list[Any]:
         return [body for path, body in self.requests if path.endswith("/result")]
 
     def output(self, task: int = 1) -> dict[str, Any]:
@@ -105,6 +114,7 @@ def tributary(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Tribu
         monkeypatch.chdir(tmp_path)
         monkeypatch.syspath_prepend(tmp_path)
         _process.already_logged.clear()
+        _process.warnings.clear()
         server = Tributary(Path(folder))
         server.listen()
         yield server

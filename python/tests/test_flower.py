@@ -97,6 +97,56 @@ def test_the_rounds_follow_the_campaign_unless_config_has_them(
     assert run_config[key] == sent[key] == expected
 
 
+def read_node_config(tributary: Tributary, run: Run, read: Callable[[Any], Any], *options: str) -> list[Any]:
+    seen = []
+
+    def train(message: Message, context: Context) -> Message:
+        seen.append(read(context.node_config))
+        return echo(message, context)
+
+    tributary.offer("train", "evaluate")
+    run(make_app(train), *options)
+    return seen
+
+
+@pytest.mark.parametrize(
+    ("read", "expected", "warned"),
+    [
+        (lambda config: "partition-id" in config or "num-partitions" in config.keys(), False, False),
+        (lambda config: [*config, *dict(config), len(config)], ["data-path", "data-path", 1], False),
+        (lambda config: (Path(config["data-path"]).name, config.get("other", 3)), ("data", 3), False),
+        (lambda config: (config["partition-id"], config["num-partitions"]), (0, 1), True),
+        (lambda config: (config.get("partition-id"), config.get("num-partitions", 10)), (0, 1), True),
+    ],
+)
+def test_hides_the_partition_and_warns_an_app_that_reads_it(
+    tributary: Tributary, run: Run, read: Any, expected: Any, warned: bool
+) -> None:
+    assert read_node_config(tributary, run, read) == [expected]
+    assert tributary.warnings == [["SamePartition"] if warned else []] * 2
+
+
+def test_takes_the_node_config_from_pairs_and_files(tributary: Tributary, run: Run, tmp_path: Path) -> None:
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data" / "edge-a.toml").write_text("partition-id = 3\nnum-partitions = 4")
+    options = ['--node-config=data-path="{data}/train" site="{node}" gpu=true', "--node-config={data}/{node}.toml"]
+    [seen] = read_node_config(tributary, run, lambda config: {key: config[key] for key in config}, *options)
+    given = {"data-path": f"{tmp_path}/data/train", "site": "edge-a", "gpu": True}
+    assert seen == {**given, "partition-id": 3, "num-partitions": 4}
+    assert tributary.warnings == [[], []]
+
+
+@pytest.mark.parametrize(
+    ("option", "logged"),
+    [("a=1", "has no 'site', only ['data-path', 'a']"), ("site", "--node-config is 'site'"), ("no.toml", "no.toml")],
+)
+def test_explains_a_wrong_node_config(
+    tributary: Tributary, run: Run, capsys: Capture, option: str, logged: str
+) -> None:
+    assert read_node_config(tributary, run, lambda config: config["site"], f"--node-config={option}") == []
+    assert tributary.results[0] == {"error": "Failed"} and logged in capsys.readouterr().err
+
+
 def test_leaves_a_read_only_directory(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "access", lambda *_: False)
     run(make_app())

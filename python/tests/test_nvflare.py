@@ -16,7 +16,7 @@ from nvflare.app_opt.tf.utils import flat_layer_weights_dict
 from nvflare.client import api
 from safetensors.numpy import save_file
 
-from tributary_fl import _loop
+from tributary_fl import _loop, _process
 from tributary_fl.nvflare import _rerun
 from tributary_fl.nvflare.__main__ import main
 
@@ -43,6 +43,7 @@ def run(tributary: Tributary, monkeypatch: pytest.MonkeyPatch, capsys: Capture) 
             while True:
                 monkeypatch.setattr(sys, "argv", ["nvflare", *options, "client.py", "--evaluate", "own"])
                 monkeypatch.setattr(_loop, "_current", None)
+                _process.warnings.clear()
                 api.context_dict.clear()
                 api.default_context = None
                 main()
@@ -124,7 +125,7 @@ def test_a_script_that_ignores_the_kind(tributary: Tributary, run: Run, option: 
     tributary.offer("evaluate", "train")
     log = run(ALWAYS_TRAINS, "--evaluate", option)
     sent = {"samples": 1, "metrics": {"accuracy": 50}}
-    assert tributary.results == [sent if evaluated else SKIPPED, sent]
+    assert tributary.results == [sent if evaluated else SKIPPED, {**sent, "beforeTraining": ["accuracy"]}]
     assert ("evaluate reply are dropped" if evaluated else "gets no evaluate tasks") in log
 
 
@@ -132,7 +133,49 @@ def test_a_script_that_ignores_the_kind(tributary: Tributary, run: Run, option: 
 def test_a_script_may_receive_before_its_loop(tributary: Tributary, run: Run, peek: str) -> None:
     tributary.offer("train", "train")
     run(peek + ALWAYS_TRAINS)
-    assert tributary.results == [{"samples": 1, "metrics": {"accuracy": 50}}] * 2
+    assert tributary.results == [{"samples": 1, "metrics": {"accuracy": 50}, "beforeTraining": ["accuracy"]}] * 2
+
+
+def test_only_the_metrics_of_the_reply_describe_the_received_model(tributary: Tributary, run: Run) -> None:
+    tributary.offer("train")
+    run("""
+        from nvflare.client.tracking import SummaryWriter
+        model = flare.receive()
+        SummaryWriter().add_scalar("epsilon", 3)
+        flare.send(flare.FLModel(params=model.params, metrics={"accuracy": 0.5}))
+    """)
+    metrics = {"epsilon": 3, "accuracy": 0.5}
+    assert tributary.results == [{"samples": 1, "metrics": metrics, "beforeTraining": ["accuracy"]}]
+
+
+TRAINS_ONCE = "flare.send(flare.receive())"
+FAILS_IN_ROUND_1 = """
+while flare.is_running():
+    model = flare.receive()
+    assert model.current_round != 1
+    flare.send(model)
+"""
+
+
+@pytest.mark.parametrize(
+    ("body", "rounds", "warned"),
+    [
+        (ALWAYS_TRAINS, [1, 2, 4], [False, False, False]),
+        (ALWAYS_TRAINS, [2, 3], [True, True]),
+        (TRAINS_ONCE, [1, 2, 3], [False, False, False]),
+        (TRAINS_ONCE, [2, 3], [True, True]),
+        (f"{TRAINS_ONCE}\n{TRAINS_ONCE}", [1, 2, 3], [False, False, True]),
+        (FAILS_IN_ROUND_1, [1, 2, 3], [False, False, True]),
+    ],
+)
+def test_warns_if_the_script_misses_round_0(
+    tributary: Tributary, run: Run, body: str, rounds: list[int], warned: list[bool]
+) -> None:
+    for number in rounds:
+        tributary.offer("train", round=number)
+    log = run(body)
+    assert tributary.warnings == [["MissedFirstRound"] if each else [] for each in warned]
+    assert log.count("skips any setup of round 0") == any(warned)
 
 
 def test_rounds_a_fractional_weight(tributary: Tributary, run: Run) -> None:

@@ -9,6 +9,8 @@ import sys
 
 MAX_REMEMBERED = 1024
 already_logged: set[str] = set()
+# The codes go with every result of this process.
+warnings: set[str] = set()
 
 
 def log(message: str) -> None:
@@ -21,6 +23,12 @@ def log_once(message: str) -> None:
         log(message)
     if len(already_logged) < MAX_REMEMBERED:
         already_logged.add(message)
+
+
+def warn(code: str, message: str) -> None:
+    """The code reaches the campaign's status. The message stays in the log."""
+    warnings.add(code)
+    log_once(f"warning: {message}")
 
 
 def prepare_process() -> None:

@@ -14,7 +14,7 @@ from urllib.parse import quote
 from ._connection import Connection
 from ._files import ModelMismatch, read_tensors, replacing, write_tensors
 from ._health import exit_if_broken, record_failure, record_success
-from ._process import log, log_once
+from ._process import log, log_once, warnings
 from ._report import to_count, to_json, to_metrics
 
 if TYPE_CHECKING:
@@ -93,18 +93,24 @@ class Task:
         samples: int,
         steps: int | None = None,
         metrics: Mapping[str, Any] | None = None,
+        before_training: Sequence[str] = (),
         statistics: Mapping[str, Any] | None = None,
         state: bytes | None = None,
     ) -> bool:
         """Sends the result, and returns whether Tributary took it. If not, the log says why.
 
         `parameters` holds arrays or PyTorch tensors: by name, or as a list in the order of `names`.
+        `before_training` names those of the `metrics` that describe the model as it was received.
         """
         if not self._expects_result():
             return False
         result: dict[str, Any] = {"samples": to_count("samples", samples), "metrics": to_metrics(metrics or {})}
         if steps is not None:
             result["steps"] = to_count("steps", steps)
+        if before_training:
+            result["beforeTraining"] = [str(name) for name in before_training]
+        if warnings:
+            result["warnings"] = sorted(warnings)
         if statistics is not None:
             result["statistics"] = to_json(statistics)
         if self.kind == "train":

@@ -14,6 +14,7 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("app", metavar="MODULE:ATTRIBUTE", help="the ClientApp, such as app.client_app:app")
     add("--pyproject", type=Path, help="the file with the run config (default: the nearest above the module)")
+    add("--node-config", action="append", default=[], help="KEY=VALUE pairs or a .toml file; may use {node} and {data}")
     add("--arrays-key", default="arrays", help="the name of the ArrayRecord (default: %(default)s)")
     add("--config-key", default="config", help="the name of the ConfigRecord (default: %(default)s)")
     add("--weight-key", default="num-examples", help="the metric that counts samples (default: %(default)s)")

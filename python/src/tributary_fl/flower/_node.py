@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import os
 import time
 from argparse import Namespace
 from typing import Any
@@ -17,6 +16,7 @@ from .._process import log_once
 from .._task import Task
 from ._config import make_configs
 from ._messages import STEPS_KEY, make_content, make_legacy_content, read_legacy_reply, read_reply
+from ._node_config import make_node_config
 
 RUN_ID = 1
 SERVER_NODE_ID = 1
@@ -38,7 +38,7 @@ class Node:
         run_config, config = make_configs(self._defaults, task)
         stored = task.state()
         state = self._evaluated[1] if self._evaluated and self._evaluated[0] == stored else stored
-        context = _make_context(task, run_config, state)
+        context = _make_context(task, run_config, make_node_config(task, self._options.node_config), state)
         content = self._call(task, config, context)
         reply = read_legacy_reply(task, content) if self._is_legacy else read_reply(task, content, self._options)
         if reply is None:
@@ -86,10 +86,7 @@ class Node:
         return reply.content
 
 
-def _make_context(task: Task, run_config: dict[str, Any], state: bytes | None) -> Context:
-    node_config: dict[str, Any] = {"partition-id": 0, "num-partitions": 1}
-    if os.environ.get("TRIBUTARY_DATA"):
-        node_config["data-path"] = str(task.data)
+def _make_context(task: Task, run_config: dict[str, Any], node_config: dict[str, Any], state: bytes | None) -> Context:
     node_id = int.from_bytes(hashlib.sha256(task.node.encode()).digest()[:7], "big")
     records = recorddict_from_proto(ProtoRecordDict.FromString(state or b""))
     return Context(run_id=RUN_ID, node_id=node_id, node_config=node_config, state=records, run_config=run_config)

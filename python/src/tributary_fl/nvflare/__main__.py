@@ -49,6 +49,7 @@ def main() -> None:
     evaluates = options.evaluate == "auto" and mentions(script, "is_evaluate", "get_task_name")
     evaluate = rerun.carried.get("evaluate", "always" if evaluates else options.evaluate)
     api = ClientAPI(pending, options.exchange, evaluate, mentions(script, "unflat_layer_weights_dict"))
+    api.has_begun = rerun.carried.get("begun", False)
     run_script(script, options.arguments, api)
     rerun.request(**api.carry_over())
 

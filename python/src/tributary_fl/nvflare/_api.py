@@ -12,7 +12,7 @@ from nvflare.app_common.abstract.fl_model import FLModel
 from nvflare.client.api_spec import APISpec
 from nvflare.client.config import ConfigKey
 
-from .._process import log, log_once
+from .._process import log, log_once, warn
 from .._task import Task, classify
 from ._models import choose_exchange, make_model, send_model
 
@@ -44,7 +44,11 @@ class ClientAPI(APISpec):
         self._held: Held | None = None
         self._latest: Task | None = None
         self._stopped = False
+        self._trainings = 0
+        self._failed = False
         self.finished = 0
+        # Whether the next training may be of a later round than the first without a warning.
+        self.has_begun = False
 
     def init(self, rank: str | None = None) -> None:
         if rank not in (None, "0"):
@@ -75,6 +79,8 @@ class ClientAPI(APISpec):
                 self._held.looped, self._held.repeated = False, True
         held = self._hold()
         if held.model is None:
+            if held.task.kind == "train":
+                self._begin_training(held.task)
             is_auto = self._exchange == "auto"
             held.exchange = choose_exchange(held.task, self._handles_layers) if is_auto else self._exchange
             held.model = make_model(held.task, held.exchange)
@@ -138,7 +144,7 @@ class ClientAPI(APISpec):
 
     def script_ended(self, error: BaseException | None) -> None:
         """A task that the script has not received waits for its next run, unless the script failed."""
-        held = self._held
+        held, self._failed = self._held, error is not None
         if held and error is not None:
             if held.task.open:
                 held.task.fail(classify(error))
@@ -148,7 +154,15 @@ class ClientAPI(APISpec):
 
     def carry_over(self) -> dict[str, Any]:
         """What the script's next run needs."""
-        return {"task": self._held.task._fields if self._held else None, "evaluate": self._evaluate}
+        # A script that ends after each training is written to start anew. Any other one loses its setup.
+        has_begun = self.has_begun and self._trainings <= 1 and not self._failed
+        return {"task": self._held.task._fields if self._held else None, "evaluate": self._evaluate, "begun": has_begun}
+
+    def _begin_training(self, task: Task) -> None:
+        if task.round > 1 and not self.has_begun:
+            warn("MissedFirstRound", f"the script starts in round {task.round - 1}, so it skips any setup of round 0")
+        self.has_begun = True
+        self._trainings += 1
 
     def _expect_evaluation(self) -> None:
         if self._evaluate == "auto":

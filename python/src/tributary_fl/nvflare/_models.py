@@ -52,7 +52,9 @@ def send_model(task: Task, model: FLModel, logged: Mapping[str, Any], exchange: 
     if model.optimizer_params is not None:
         log_once("optimizer_params is dropped: Tributary merges only params")
     if task.kind == "train":
-        task.done(_read_parameters(task, model, exchange), samples=samples, steps=steps, metrics=metrics)
+        parameters = _read_parameters(task, model, exchange)
+        # NVFlare takes the metrics beside params as an evaluation of the global model.
+        task.done(parameters, samples=samples, steps=steps, metrics=metrics, before_training=list(model.metrics or {}))
         return
     if model.params is not None:
         log_once("the params of an evaluate reply are dropped: check flare.is_evaluate() to save the training")

@@ -15,7 +15,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from .._process import already_logged
+from .._process import already_logged, warnings
 from .._workdir import enter_writable_directory
 
 VARIABLE = "TRIBUTARY_RERUN"
@@ -27,6 +27,7 @@ class Rerun:
     def __init__(self) -> None:
         self.carried = _take_carried()
         already_logged.update(self.carried.get("logged", []))
+        warnings.update(self.carried.get("warnings", []))
         self._start, self._environment = Path.cwd(), dict(os.environ)
         enter_writable_directory(self.carried.get("directory"))
         self._directory = str(Path.cwd())
@@ -36,7 +37,7 @@ class Rerun:
 
     def request(self, **carried: Any) -> None:
         """The next run starts when Python exits."""
-        self._next = {**carried, "directory": self._directory, "logged": list(already_logged)}
+        self._next = {**carried, "directory": self._directory, "logged": list(already_logged), "warnings": [*warnings]}
 
     def _exec(self) -> None:
         if self._next is None:

@@ -1,0 +1,47 @@
+"""Makes `context.node_config`: the path of the node's data, and what --node-config sets."""
+
+from __future__ import annotations
+
+import os
+from typing import Any
+
+from flwr.common.config import parse_config_args
+
+from .._process import warn
+from .._task import Task
+
+PARTITION = {"partition-id": 0, "num-partitions": 1}
+
+
+class NodeConfig(dict[str, Any]):
+    """The partition keys can be read, but `in` and iteration do not find them.
+
+    Flower's guide has apps take these keys as the sign of a simulation, in which they load demo data.
+    """
+
+    def __missing__(self, key: str) -> int:
+        if key not in PARTITION:
+            raise KeyError(f"node_config has no {key!r}, only {list(self)}: set it with --node-config")
+        warn("SamePartition", f"the app reads {key}, but every node gets partition 0 of 1: see --node-config")
+        return PARTITION[key]
+
+    def get(self, key: str, default: Any = None) -> Any:
+        # Many apps read the partition this way, as Flower itself does for `client_fn(cid)`, and fail without it.
+        return self[key] if key in self or key in PARTITION else default
+
+
+def make_node_config(task: Task, options: list[str]) -> NodeConfig:
+    """All nodes run the same command, so `{node}` and `{data}` stand for what differs between them."""
+    config = NodeConfig({"data-path": str(task.data)} if os.environ.get("TRIBUTARY_DATA") else {})
+
+    def expand(text: str) -> str:
+        text = text.replace("{node}", task.node)
+        return text.replace("{data}", str(task.data)) if "{data}" in text else text
+
+    for option in options:
+        is_file = option.endswith(".toml")
+        given = parse_config_args([expand(option) if is_file else option])
+        if not given and not is_file:
+            raise ValueError(f"--node-config is {option!r}: use pairs such as 'key=\"text\" count=2', or a .toml file")
+        config.update({key: expand(value) if isinstance(value, str) else value for key, value in given.items()})
+    return config
