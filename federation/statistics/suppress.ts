@@ -1,6 +1,8 @@
 // Disclosure rules that a node applies before it sends statistics. docs/guides/statistics.md explains their limits.
 import { sum } from './response.ts'
 
+export const DEFAULT_MIN_CELL_COUNT = 10
+
 /** The mean and deviation are withheld if one value accounts for more than this share of the spread. */
 const DOMINANT_SHARE = 0.9
 
@@ -24,13 +26,27 @@ export function suppressSmallCounts(counts: readonly number[], floor: number): n
 export function isRevealing(values: Float32Array, floor: number): boolean {
   if (values.length < floor) return true
   if (floor === 1) return false
-  const median = values.toSorted()[values.length >> 1] ?? 0
+  const median = getMedian(values)
+  const squares = new Float64Array(values).map((value) => (value - median) ** 2)
+  return isConcentrated(squares, floor)
+}
+
+export function getMedian(values: Float32Array): number {
+  return values.toSorted()[values.length >> 1] ?? 0
+}
+
+/**
+ * Whether only a few rows differ from the median, or one row dominates.
+ * @param squares each row's squared distance from the median
+ */
+export function isConcentrated(squares: Float64Array, floor: number): boolean {
   let [differing, total, largest] = [0, 0, 0]
-  for (const value of values) {
-    const square = (value - median) ** 2
+  for (const square of squares) {
     if (square > 0) differing += 1
     total += square
     largest = Math.max(largest, square)
   }
-  return differing > 0 && (differing < Math.min(floor, values.length - 1) || largest > DOMINANT_SHARE * total)
+  return (
+    differing > 0 && (differing < Math.min(floor, squares.length - 1) || largest > DOMINANT_SHARE * total)
+  )
 }

@@ -2,11 +2,10 @@
 import { type Dataset, toDataReport } from '#datasets/dataset.ts'
 import { countColumns } from '#federation/statistics/count.ts'
 import { StatisticsRequest } from '#federation/statistics/request.ts'
+import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
 import type { Statistics } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-
-const DEFAULT_MIN_CELL_COUNT = 10
 
 export interface StatisticsResponse {
   readonly samples: number
