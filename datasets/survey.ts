@@ -11,15 +11,28 @@ import { createInputReader } from './windows/inputs.ts'
 export function summarizeTable(table: Table, samples: Uint32Array, request: SurveyRequest): Summary {
   const { featureSizes, window, classes } = table
   const owners = featureSizes?.flatMap((size, column) => new Array<number>(size).fill(column))
-  const columnOf = (value: number): number => {
-    const place = getColumnIndex(value, owners?.length ?? request.columns, window)
-    return owners?.[place] ?? place
+  const ownerOf = (place: number): number => owners?.[place] ?? place
+  const columnOf = (value: number): number =>
+    ownerOf(getColumnIndex(value, owners?.length ?? request.columns, window))
+  const width = table.featureColumns.length
+  const source = {
+    ...{ values: table.features, width: width / (window?.rows ?? 1) },
+    ...{ rows: listRows(table, samples), columnOf: ownerOf },
   }
   const read = createInputReader(table)
-  const x = { width: table.featureColumns.length, read: (sample: number) => read(samples[sample] ?? 0) }
+  const x = { width, source, read: (sample: number) => read(samples[sample] ?? 0) }
   const y = selectRows(table.labels, table.rows, samples)
   return summarize(
     { x, y, count: samples.length },
-    { classes, ...request, columnOf, countsSamples: owners !== undefined },
+    { classes, ...request, columnOf, countsSamples: owners !== undefined, steps: table.labelShape?.[0] },
   )
+}
+
+/** Returns each row of the samples once. */
+function listRows({ window, starts }: Table, samples: Uint32Array): Uint32Array {
+  if (!window || !starts) return samples
+  const rows: number[] = []
+  for (const start of samples.map((sample) => starts[sample] ?? 0).sort())
+    for (let row = Math.max(start, (rows.at(-1) ?? -1) + 1); row < start + window.rows; row++) rows.push(row)
+  return Uint32Array.from(rows)
 }

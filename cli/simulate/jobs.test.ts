@@ -8,6 +8,7 @@ import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import { prepareSimulation } from '#simulation/prepare.ts'
+import { formatResultsCsv } from '#simulation/report/report.ts'
 import { simulate } from '#simulation/simulate.ts'
 import { int, ints } from '#training/graph/graph.ts'
 import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
@@ -83,6 +84,22 @@ describe('simulated jobs', () => {
     )
     expect(output).toContain('test set, global model')
     expect(runs[0]?.final?.test?.['loss']).toBeGreaterThan(8)
+  })
+
+  it('publishes a coarse scale for a column in which one cell dominates, and warns about it', async () => {
+    const columns = ['p', 'q'].map((name) => ({ name, scale: { type: 'Standard' } }))
+    const { runs, output } = await simulateJob({
+      ...REGRESSION,
+      modelSpec: { inputs: [{ columns }] },
+      rounds: { sparse: { ...train('MeanSquaredError', 0.01), rounds: 1 } },
+      row: (index) => ({ p: index % 7, q: index === 17 ? 7731.94 : 0, label: index % 7 }),
+    })
+    expect(runs[0]?.round.status?.survey?.columns[1]).toMatchObject({ mean: 0, coarseNodes: 1 })
+    expect(output).toContain('only a coarse mean and deviation for column "q", because')
+    // Scripts read the columns by position. This is the header of 0.3.0, and new columns must follow it.
+    expect(formatResultsCsv(runs)).toMatch(
+      /^campaign,round,loss,meanAbsoluteError,meanSquaredError,r2,rootMeanSquaredError,seconds,sentBytes,fetchedBytes,updates,late,dropped,parameters,trainingLoss[,\n]/,
+    )
   })
 
   it('surveys the labels of a forecast, and builds a model that returns raw units', async () => {

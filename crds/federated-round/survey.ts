@@ -22,6 +22,11 @@ const SurveyedColumn = z.object({
   mean: z.number().describe('Mean of all values.'),
   deviation: z.number().describe('Standard deviation of all values.'),
   missing: z.string().max(8).describe('Percentage of missing values.'),
+  coarseNodes: z
+    .int()
+    .min(1)
+    .optional()
+    .describe('Nodes that sent a rounded mean and deviation, because the exact ones would reveal a cell.'),
 })
 
 /** Keeps the status small. */
@@ -32,7 +37,7 @@ export const SurveyStatus = z
     nodes: z.int().min(0).describe('Nodes that reported statistics.'),
     samples: z.int().min(0).describe('Total training samples.'),
     columns: z.array(SurveyedColumn).max(MAX_SURVEY_COLUMNS).describe('The first columns of the input.'),
-    label: SurveyedColumn.pick({ mean: true, deviation: true })
+    label: SurveyedColumn.pick({ mean: true, deviation: true, coarseNodes: true })
       .optional()
       .describe('The label values, if their scale is Standard.'),
     classes: z

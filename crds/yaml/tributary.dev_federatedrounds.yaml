@@ -4131,6 +4131,10 @@ spec:
                             type: string
                             maxLength: 8
                             description: Percentage of missing values.
+                          coarseNodes:
+                            description: Nodes that sent a rounded mean and deviation, because the exact ones would reveal a cell.
+                            type: integer
+                            minimum: 1
                         required:
                           - name
                           - mean
@@ -4147,6 +4151,10 @@ spec:
                         deviation:
                           type: number
                           description: Standard deviation of all values.
+                        coarseNodes:
+                          description: Nodes that sent a rounded mean and deviation, because the exact ones would reveal a cell.
+                          type: integer
+                          minimum: 1
                       required:
                         - mean
                         - deviation

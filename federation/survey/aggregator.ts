@@ -20,6 +20,7 @@ interface Sums {
   values: bigint
   squares: bigint
   missing: number
+  coarseNodes: number
 }
 
 const MAX_FLOAT32 = 3.5e38
@@ -73,7 +74,7 @@ export class SurveyAggregator {
 }
 
 function createSums(length: number): Sums[] {
-  return Array.from({ length }, () => ({ count: 0n, values: 0n, squares: 0n, missing: 0 }))
+  return Array.from({ length }, () => ({ count: 0n, values: 0n, squares: 0n, missing: 0, coarseNodes: 0 }))
 }
 
 function isValid({ count, mean, squares, missing }: ColumnSummary): boolean {
@@ -87,18 +88,19 @@ function isValid({ count, mean, squares, missing }: ColumnSummary): boolean {
 }
 
 function addColumns(totals: readonly Sums[], columns: readonly ColumnSummary[]): void {
-  for (const [index, { count, mean, squares, missing }] of columns.entries()) {
+  for (const [index, { count, mean, squares, missing, coarse }] of columns.entries()) {
     const sums = totals[index]
     if (!sums) continue
     const [number, fixedMean] = [BigInt(count), toFixedPoint(mean)]
     sums.count += number
     sums.missing += missing
+    if (coarse) sums.coarseNodes += 1
     sums.values += number * fixedMean
     sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * fixedMean * fixedMean
   }
 }
 
-function toStatistics({ count, values, squares, missing }: Sums): ColumnStatistics {
+function toStatistics({ count, values, squares, missing, coarseNodes }: Sums): ColumnStatistics {
   if (count === 0n) return { count: 0, mean: 0, deviation: 0, missing }
   const variance = ratio(squares * count - values * values, (count * count) << (2n * SCALE_BITS))
   return {
@@ -106,5 +108,6 @@ function toStatistics({ count, values, squares, missing }: Sums): ColumnStatisti
     missing,
     mean: ratio(values, count << SCALE_BITS),
     deviation: Math.sqrt(variance),
+    ...(coarseNodes > 0 && { coarseNodes }),
   }
 }

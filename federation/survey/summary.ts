@@ -1,5 +1,6 @@
 // Summarizes a node's training samples: count, mean and spread per column, and the count per class. The survey's
-// minimum sample count keeps the summary from revealing an individual sample's values.
+// minimum sample count and the rule in coarse.ts keep the summary from revealing an individual sample's values.
+import { type Cells, protectMoments } from './coarse.ts'
 
 export interface ColumnSummary {
   /** Number of non-missing values. */
@@ -8,6 +9,8 @@ export interface ColumnSummary {
   /** Sum of squared deviations from the mean. */
   readonly squares: number
   readonly missing: number
+  /** Set if `mean` and `squares` are rounded, because the exact ones would reveal a cell. */
+  readonly coarse?: boolean | undefined
 }
 
 export interface Summary {
@@ -26,6 +29,8 @@ type Values = Float32Array | Int32Array
 interface RowReader {
   readonly width: number
   readonly read: (sample: number) => Values
+  /** The rows that the samples are made of. Overlapping windows share them. */
+  readonly source: Omit<Cells, 'places'> & Pick<SurveyOptions, 'columnOf'>
 }
 
 export interface SurveySamples {
@@ -47,6 +52,8 @@ export interface SurveyOptions {
   readonly countsSamples?: boolean
   /** 1 to summarize the label values, which share one scale. */
   readonly labels?: number | undefined
+  /** The number of consecutive rows in a sample's values. Only for the labels of a forecast, which overlap. */
+  readonly steps?: number | undefined
 }
 
 const EMPTY_COLUMN: ColumnSummary = { count: 0, mean: 0, squares: 0, missing: 0 }
@@ -63,12 +70,12 @@ interface Sums {
 }
 
 export function summarize({ x, y, count }: SurveySamples, options: SurveyOptions): Summary {
-  const { minimum, classes, labels = 0 } = options
+  const { minimum, classes, labels = 0, steps } = options
   if (count < minimum) return { samples: 0, columns: [], classes: [] }
-  const labelOptions = { minimum, columns: 1, columnOf: () => 0, countsSamples: true }
+  const labelOptions = { minimum, columns: 1, columnOf: () => 0, countsSamples: true, steps }
   return {
     samples: count,
-    columns: summarizeColumns(x, count, options),
+    columns: summarizeColumns(x, count, { ...options, steps: 1 }),
     classes: classes === 0 ? [] : countClasses(y, classes),
     ...(labels > 0 && { labels: { columns: summarizeColumns(y, count, labelOptions) } }),
   }
@@ -77,7 +84,7 @@ export function summarize({ x, y, count }: SurveySamples, options: SurveyOptions
 function summarizeColumns(
   values: Values | RowReader,
   count: number,
-  { minimum, columns, columnOf, countsSamples }: Omit<SurveyOptions, 'classes'>,
+  { minimum, columns, columnOf, countsSamples, steps = 1 }: Omit<SurveyOptions, 'classes'>,
 ): ColumnSummary[] {
   if (columns === 0) return []
   const sums = Array.from({ length: columns }, (): Sums => ({
@@ -88,15 +95,21 @@ function summarizeColumns(
     sum: 0,
     squares: 0,
   }))
-  const { width, read } = toRowReader(values, count)
+  const { width, read, source } = toRowReader(values, count, columnOf)
   const places = Array.from({ length: width }, (_, value) => sums[columnOf(value)])
   for (const column of places) if (column) column.all += count
   for (let sample = 0; sample < count; sample++) addValues(read(sample), places, sample)
   // Use two passes, because the one-pass variance formula loses precision for large values.
   for (let sample = 0; sample < count; sample++) addSquares(read(sample), places)
-  return sums.map((column) =>
-    (countsSamples ? column.samples : column.count) < minimum ? EMPTY_COLUMN : toColumnSummary(column),
-  )
+  const positions = Map.groupBy(new Array<number>(source.width).keys(), (place) => source.columnOf(place))
+  return sums.map((column, index) => {
+    if ((countsSamples ? column.samples : column.count) < minimum) return EMPTY_COLUMN
+    const byStep = Map.groupBy(positions.get(index) ?? [], (place) =>
+      Math.floor((place * steps) / source.width),
+    )
+    const parts = [...byStep.values()].map((own) => ({ ...source, places: own }))
+    return protectMoments(toColumnSummary(column), parts, minimum) ?? EMPTY_COLUMN
+  })
 }
 
 function toColumnSummary({ all, count, sum, squares }: Sums): ColumnSummary {
@@ -109,10 +122,15 @@ function countClasses(labels: Values, classes: number): number[] {
   return Array.from({ length: classes }, (_, number) => counts.get(number) ?? 0)
 }
 
-function toRowReader(values: Values | RowReader, count: number): RowReader {
+function toRowReader(
+  values: Values | RowReader,
+  count: number,
+  columnOf: SurveyOptions['columnOf'],
+): RowReader {
   if ('read' in values) return values
   const width = values.length / count
-  return { width, read: (sample) => values.subarray(sample * width, (sample + 1) * width) }
+  const source = { values, width, rows: new Uint32Array(count).map((_, row) => row), columnOf }
+  return { width, source, read: (sample) => values.subarray(sample * width, (sample + 1) * width) }
 }
 
 function addValues(row: Values, places: readonly (Sums | undefined)[], sample: number): void {

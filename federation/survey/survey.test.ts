@@ -22,14 +22,15 @@ describe('data survey', () => {
       [1, 10, 0],
       [3, NaN, 1],
       [5, 30, 1],
+      [3, 20, 1],
     ] as const
     expect(summarize(toSamples(rows), PLAIN)).toEqual({
-      samples: 3,
+      samples: 4,
       columns: [
-        { count: 3, mean: 3, squares: 8, missing: 0 },
-        { count: 2, mean: 20, squares: 200, missing: 1 },
+        { count: 4, mean: 3, squares: 8, missing: 0 },
+        { count: 3, mean: 20, squares: 200, missing: 1 },
       ],
-      classes: [1, 2],
+      classes: [1, 3],
     })
   })
 
@@ -55,10 +56,11 @@ describe('data survey', () => {
     const both = { ...PLAIN, columns: 1, columnOf: () => 0 }
     const rows = [
       [1, 2, 0],
+      [5, 6, 0],
       [3, 4, 0],
     ] as const
     expect(summarize(toSamples(rows), both).columns).toEqual([
-      { count: 4, mean: 2.5, squares: 5, missing: 0 },
+      { count: 6, mean: 3.5, squares: 17.5, missing: 0 },
     ])
   })
 
@@ -84,6 +86,16 @@ describe('data survey', () => {
       expect(Math.abs(mean / expected.mean - 1)).toBeLessThan(1e-14)
       expect(Math.abs(deviation / expected.deviation - 1)).toBeLessThan(1e-9)
     }
+  })
+
+  it.each([1e-44, 7731.94, 3.4e38])('accepts and counts the coarse summary of the outlier %d', (outlier) => {
+    const rows = [-outlier, outlier, -outlier].map((value, row) => [row, value, 0] as const)
+    const summary = summarize(toSamples(rows), PLAIN)
+    expect(new SurveyAggregator(2, 2).validate(summary)).toBeUndefined()
+    expect(aggregate([summary, summary]).columns.map(({ coarseNodes }) => coarseNodes)).toEqual([
+      undefined,
+      2,
+    ])
   })
 
   it('rejects impossible summaries', () => {
@@ -123,13 +135,13 @@ describe('label survey', () => {
 
   it('pools all label values of all nodes in any order, without the ignored ones', () => {
     const summaries = [
-      summarizeLabels([4e6, NaN, 4e6 + 2, 4e6 + 4], 2),
-      summarizeLabels([4e6 + 6, 4e6 + 8], 2),
+      summarizeLabels([4e6, NaN, 4e6 + 2, 4e6 + 4], 4),
+      summarizeLabels([4e6 + 6, 4e6 + 8, 4e6 + 10, 4e6 + 12], 4),
     ]
     for (const ordered of [summaries, summaries.toReversed()]) {
       const total = new SurveyAggregator(0, 0, 1)
       for (const summary of ordered) total.add(summary)
-      const pooled = { count: 5, mean: 4e6 + 4, deviation: Math.sqrt(8), missing: 1 }
+      const pooled = { count: 7, mean: 4e6 + 6, deviation: 4, missing: 1 }
       expect(total.statistics().labels).toEqual({ columns: [pooled] })
     }
   })

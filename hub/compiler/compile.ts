@@ -6,6 +6,7 @@ import { compileForPod, estimateEvaluationPod, type PodModel } from '#training/c
 import { localRanges } from '#training/local-ranges.ts'
 import { assertNoRunningStatistics, FREEZE_STATISTICS } from '#training/compiler/privacy.ts'
 import { listUnlearnedScales, withLearnedScales } from '#training/data/data.ts'
+import { listSurveyedColumns } from '#training/data/learned-scales.ts'
 import {
   type CompiledModel,
   compileEvaluation,
@@ -46,14 +47,33 @@ export async function compile(
   const scaled = await output(
     withLearnedScales(await readFile(path), survey.data, survey.columns, survey.labels),
   )
-  return { ...(await compileFile(scaled.path, others, output)), model: scaled }
+  const compiled = await compileFile(scaled.path, others, output)
+  return {
+    ...compiled,
+    model: scaled,
+    warnings: [...warnOfCoarseScales(survey), ...(compiled.warnings ?? [])],
+  }
 }
 
-function warnOfUnlearnedScales([first, ...others]: readonly string[]): string[] {
-  if (first === undefined) return []
-  const names = others.length === 0 ? first : `${first} and ${others.length} more`
+const formatNames = ([first = '', ...others]: readonly string[]): string =>
+  others.length === 0 ? first : `${first} and ${others.length} more`
+
+function warnOfCoarseScales({ data, columns, labels }: NonNullable<CompileSettings['survey']>): string[] {
+  const names = listSurveyedColumns(data)
+    .filter(({ place }) => columns[place]?.coarseNodes)
+    .map(({ name }) => `column ${JSON.stringify(name)}`)
+  if (labels?.[0]?.coarseNodes) names.push('the label')
+  if (names.length === 0) return []
   return [
-    `no campaign has learned scale Standard or missing Mean for this version (${names}), so it is evaluated on ` +
+    `the survey has only a coarse mean and deviation for ${formatNames(names)}, because the exact ones would reveal ` +
+      'a cell; check the data for outliers, or declare Fixed numbers in the EdgeModel',
+  ]
+}
+
+function warnOfUnlearnedScales(names: readonly string[]): string[] {
+  if (names.length === 0) return []
+  return [
+    `no campaign has learned scale Standard or missing Mean for this version (${formatNames(names)}), so it is evaluated on ` +
       'unscaled values, with 0 for missing ones; train it first, or declare Fixed numbers',
   ]
 }

@@ -7,6 +7,8 @@ export interface ColumnStatistics {
   /** Standard deviation of all values. */
   readonly deviation: number
   readonly missing: number
+  /** Nodes that sent a rounded mean and deviation, because the exact ones would reveal a cell. */
+  readonly coarseNodes?: number | undefined
 }
 
 /** Marks which of a column's settings are placeholders until the survey completes. */

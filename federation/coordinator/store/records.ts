@@ -47,6 +47,7 @@ const ColumnStatistics = z.object({
   mean: z.number(),
   deviation: z.number(),
   missing: z.number(),
+  coarseNodes: z.number().optional(),
 })
 
 /** A campaign's graphs and initial parameters. Written once, when it starts. */

@@ -396,6 +396,8 @@ export interface ColumnSummary {
   /** sum of squared deviations from the mean */
   squares: number;
   missing: number;
+  /** mean and squares are rounded, because the exact ones would reveal a cell */
+  coarse?: boolean | undefined;
 }
 
 export interface ParticipantFailure {
@@ -2519,6 +2521,8 @@ export interface SurveyedColumn {
   /** standard deviation */
   deviation: number;
   missing: number;
+  /** nodes whose ColumnSummary is coarse; absent: none */
+  coarseNodes?: number | undefined;
 }
 
 /** A node sent different bytes for an already accepted update. Only the first conflict per round and node is kept. */
@@ -5257,7 +5261,7 @@ export const LabelSummary: MessageFns<LabelSummary> = {
 };
 
 function createBaseColumnSummary(): ColumnSummary {
-  return { count: 0, mean: 0, squares: 0, missing: 0 };
+  return { count: 0, mean: 0, squares: 0, missing: 0, coarse: undefined };
 }
 
 export const ColumnSummary: MessageFns<ColumnSummary> = {
@@ -5273,6 +5277,9 @@ export const ColumnSummary: MessageFns<ColumnSummary> = {
     }
     if (message.missing !== 0) {
       writer.uint32(32).uint64(message.missing);
+    }
+    if (message.coarse !== undefined) {
+      writer.uint32(40).bool(message.coarse);
     }
     return writer;
   },
@@ -5322,6 +5329,14 @@ export const ColumnSummary: MessageFns<ColumnSummary> = {
             message.missing = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.coarse = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5343,6 +5358,7 @@ export const ColumnSummary: MessageFns<ColumnSummary> = {
     message.mean = object.mean ?? 0;
     message.squares = object.squares ?? 0;
     message.missing = object.missing ?? 0;
+    message.coarse = object.coarse ?? undefined;
     return message;
   },
 };
@@ -22446,7 +22462,7 @@ export const SurveyedLabels: MessageFns<SurveyedLabels> = {
 };
 
 function createBaseSurveyedColumn(): SurveyedColumn {
-  return { count: 0, mean: 0, deviation: 0, missing: 0 };
+  return { count: 0, mean: 0, deviation: 0, missing: 0, coarseNodes: undefined };
 }
 
 export const SurveyedColumn: MessageFns<SurveyedColumn> = {
@@ -22462,6 +22478,9 @@ export const SurveyedColumn: MessageFns<SurveyedColumn> = {
     }
     if (message.missing !== 0) {
       writer.uint32(32).uint64(message.missing);
+    }
+    if (message.coarseNodes !== undefined) {
+      writer.uint32(40).uint32(message.coarseNodes);
     }
     return writer;
   },
@@ -22511,6 +22530,14 @@ export const SurveyedColumn: MessageFns<SurveyedColumn> = {
             message.missing = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.coarseNodes = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22532,6 +22559,7 @@ export const SurveyedColumn: MessageFns<SurveyedColumn> = {
     message.mean = object.mean ?? 0;
     message.deviation = object.deviation ?? 0;
     message.missing = object.missing ?? 0;
+    message.coarseNodes = object.coarseNodes ?? undefined;
     return message;
   },
 };

@@ -27,13 +27,13 @@ it("reports survey statistics under the EdgeModel's column and class names", () 
     ...{ nodes: 3, samples: 300, classes: [290, 10] },
     columns: [
       { count: 300, mean: 0.5, deviation: 0.5, missing: 0 },
-      { count: 270, mean: 13.888_889, deviation: 2.000_01, missing: 30 },
+      { count: 270, mean: 13.888_889, deviation: 2.000_01, missing: 30, coarseNodes: 1 },
     ],
   }
   const { status } = decide(anObservation({ model, hub: aHubState({ survey, current: aRoundState() }) }))
   expect(status?.survey).toEqual({
     ...{ nodes: 3, samples: 300 },
-    columns: [{ name: 'speed', mean: 13.89, deviation: 2, missing: '10.0 %' }],
+    columns: [{ name: 'speed', mean: 13.89, deviation: 2, missing: '10.0 %', coarseNodes: 1 }],
     classes: [
       { name: 'free', samples: 290 },
       { name: 'jammed', samples: 10 },

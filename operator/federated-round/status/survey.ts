@@ -37,8 +37,16 @@ function formatMissingShare({ count, missing }: SurveyedColumn): string {
   return `${((100 * missing) / Math.max(1, count + missing)).toFixed(1)} %`
 }
 
-function roundMoments({ mean, deviation }: SurveyedColumn): Pick<SurveyedColumn, 'mean' | 'deviation'> {
-  return { mean: roundForDisplay(mean), deviation: roundForDisplay(deviation) }
+function roundMoments({ mean, deviation, coarseNodes }: SurveyedColumn): {
+  mean: number
+  deviation: number
+  coarseNodes?: number
+} {
+  return {
+    mean: roundForDisplay(mean),
+    deviation: roundForDisplay(deviation),
+    ...(coarseNodes ? { coarseNodes } : {}),
+  }
 }
 
 function roundForDisplay(value: number): number {

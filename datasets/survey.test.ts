@@ -1,0 +1,75 @@
+// What the survey discloses about single cells, for each way in which rows become samples.
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { describe, expect, it } from 'vitest'
+
+import { sequentialIndices } from '#training/runtime/samples.ts'
+import { readTable, type TableOptions } from './read.ts'
+import { summarizeTable } from './survey.ts'
+
+type Cell = (row: number) => number | null
+
+interface Layout {
+  readonly name: string
+  readonly options?: Partial<TableOptions>
+  readonly isArray?: boolean
+  readonly isLabel?: boolean
+}
+
+const ROWS = 200
+const LAYOUTS: Layout[] = [
+  { name: 'a column' },
+  { name: 'an array', isArray: true },
+  { name: 'windows', options: { window: { rows: 24, order: 'RowsFirst' } } },
+  { name: 'windows by column', options: { window: { rows: 24, order: 'ColumnsFirst' } } },
+  { name: 'a label', isLabel: true },
+  { name: "a forecast's label", isLabel: true, options: { ahead: 1, steps: 12 } },
+]
+
+async function survey({ options, isArray, isLabel }: Layout, cell: Cell) {
+  await using dir = await mkdtempDisposable(join(tmpdir(), 'survey-'))
+  const lines = Array.from({ length: ROWS }, (_, row) => {
+    const x = isArray ? new Array<number | null>(16).fill(cell(row)) : cell(row)
+    return `${JSON.stringify({ age: row, x, y: cell(row) ?? 0 })}\n`
+  })
+  const path = join(dir.path, 'rows.jsonl')
+  await writeFile(path, lines.join(''))
+  const columns = { featureColumns: ['age', 'x'], optionalColumns: ['x'] }
+  const table = await readTable(path, ['y'], {
+    maximumBytes: 2 ** 26,
+    maximumRows: ROWS,
+    ...columns,
+    ...options,
+  })
+  const summary = summarizeTable(table, sequentialIndices(table.rows), { minimum: 20, columns: 2, labels: 1 })
+  expect(summary.columns[0]).not.toHaveProperty('coarse')
+  return isLabel ? summary.labels?.columns[0] : summary.columns[1]
+}
+
+describe.each(LAYOUTS)('the survey of $name', (layout) => {
+  it.each<[string, Cell]>([
+    ['zeros', () => 0],
+    ['ordinary values', (row) => 30 + (row % 7)],
+  ])('is the same for different outliers among %s', async (_, others) => {
+    const withOutlier = (value: number) => survey(layout, (row) => (row === 100 ? value : others(row)))
+    const summary = await withOutlier(7731.94)
+    expect(summary).toEqual(await withOutlier(31_000))
+    expect(summary).toMatchObject({ coarse: true, mean: 0, squares: summary!.count * 1000 ** 2 })
+  })
+
+  it.each([
+    [9, true],
+    [10, undefined],
+  ])('needs ten rows that differ from the others: %d', async (count, coarse) => {
+    const summary = await survey(layout, (row) => (row >= 100 && row < 100 + count ? 38 : 37))
+    expect(summary?.coarse).toBe(coarse)
+    expect(summary?.mean).toBeCloseTo(37, 0)
+  })
+})
+
+it('withholds a lone cell, although windows repeat it often enough', async () => {
+  const summary = await survey(LAYOUTS[2]!, (row) => (row === 100 ? 7731.94 : null))
+  expect(summary).toEqual({ count: 0, mean: 0, squares: 0, missing: 0 })
+})

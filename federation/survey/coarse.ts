@@ -1,0 +1,79 @@
+// Applies the Statistics task's disclosure rule to a surveyed column. The model still needs a scale, so a column that
+// fails the rule is reported coarsely: an outlier then affects only the order of magnitude of the deviation.
+import { DEFAULT_MIN_CELL_COUNT, getMedian, isConcentrated } from '../statistics/suppress.ts'
+
+/** The cells of one column. No cell occurs twice, because a repeated outlier would not seem to dominate. */
+export interface Cells {
+  /** Row-major. NaN marks a missing value. */
+  readonly values: Float32Array | Int32Array
+  readonly width: number
+  readonly rows: Uint32Array
+  /** The column's positions within a row. An array has several. */
+  readonly places: readonly number[]
+}
+
+interface Moments {
+  readonly count: number
+  readonly mean: number
+  readonly squares: number
+}
+
+/** The largest power of ten in float32. */
+const MAX_EXPONENT = 38
+
+/**
+ * Returns `exact` if it passes the rule, and undefined if it comes from too few rows.
+ * @param parts one entry, or one for each step of a forecast's label
+ */
+export function protectMoments<Column extends Moments>(
+  exact: Column,
+  parts: readonly Cells[],
+  minimum: number,
+): (Column & { readonly coarse?: true }) | undefined {
+  const floor = Math.min(minimum, DEFAULT_MIN_CELL_COUNT)
+  let [rows, center] = [0, undefined as number | undefined]
+  for (const cells of parts) {
+    const median = findMedian(cells)
+    const squares = listSquares(cells, median)
+    rows = Math.max(rows, squares.length)
+    if (isConcentrated(squares, floor)) center ??= median
+  }
+  if (rows < floor) return undefined
+  if (center === undefined || exact.squares === 0) return exact
+  const exponent = Math.round(Math.log10(exact.squares / exact.count) / 2)
+  const deviation = 10 ** Math.min(exponent, MAX_EXPONENT)
+  // The median does not follow an outlier, but it is a cell itself.
+  const step = deviation / 10
+  return {
+    ...exact,
+    mean: Math.round(center / step) * step,
+    squares: exact.count * deviation ** 2,
+    coarse: true,
+  }
+}
+
+/** Takes one element from each row of an array, at a changing position, so that the array is not copied. */
+function findMedian({ values, width, rows, places }: Cells): number {
+  const picked = new Float32Array(rows.length)
+  let count = 0
+  for (const row of rows) {
+    const value = values[row * width + (places[row % places.length] as number)] as number
+    if (!Number.isNaN(value)) picked[count++] = value
+  }
+  return getMedian(picked.subarray(0, count))
+}
+
+/** Returns the squared distance from the median of each row that has a value. */
+function listSquares({ values, width, rows, places }: Cells, median: number): Float64Array {
+  const squares = new Float64Array(rows.length)
+  let count = 0
+  for (const row of rows) {
+    let sum: number | undefined
+    for (const place of places) {
+      const value = values[row * width + place] as number
+      if (!Number.isNaN(value)) sum = (sum ?? 0) + (value - median) ** 2
+    }
+    if (sum !== undefined) squares[count++] = sum
+  }
+  return squares.subarray(0, count)
+}
