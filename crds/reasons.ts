@@ -45,6 +45,11 @@ export const REASONS = {
       meaning:
         'A round has too few updates for the noise of a `Nodes` guarantee. The message says how many it needs.',
     },
+    GroupsChange: {
+      conditions: ['UpdatesHidden'],
+      meaning:
+        '`participants.perRound` changes the groups of secure aggregation, so the hub can [solve their sums](../guides/secure-aggregation.md). Remove it, or add a `Rows` guarantee.',
+    },
     TrainerNotAllowed: {
       conditions: ['ParticipantsAvailable'],
       meaning:

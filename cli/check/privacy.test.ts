@@ -42,3 +42,10 @@ it.each([
   const checked = manifests.map((manifest) => ({ file: 'a.yaml', object: validate({ ...manifest }).object }))
   expect(checkPrivacy(checked)).toEqual(want === undefined ? [] : [expect.stringContaining(want)])
 })
+
+it('warns that perRound may change the groups of secure aggregation', () => {
+  const round = minimalRound({ ...PROTECTIONS.masked, participants: { profiles: ['gateway'], perRound: 9 } })
+  expect(checkPrivacy([{ file: 'a.yaml', object: validate({ ...round }).object }])).toEqual([
+    expect.stringContaining('warning: participants.perRound is 9: if more nodes match, the masked groups'),
+  ])
+})

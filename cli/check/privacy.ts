@@ -9,7 +9,7 @@ import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import { formatKindAndName } from '#local/folder/manifests.ts'
 import { findDatasetConflict, findModelConflict } from '#operator/federated-round/privacy-conflicts.ts'
-import { checkReleasedMetric } from '#operator/federated-round/privacy-warnings.ts'
+import { checkChangingGroups, checkReleasedMetric } from '#operator/federated-round/privacy-warnings.ts'
 import { getModelDataConfig, getSurveyShape } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { listBudgetConflicts } from './budgets.ts'
 import { toManifest, type Checked } from './checked.ts'
@@ -33,6 +33,7 @@ export function checkPrivacy(valid: readonly Checked[]): string[] {
         (conflict) => `the campaign would not start: ${conflict}`,
       ),
       checkReleasedMetric(campaign.spec) ?? [],
+      checkChangingGroups(campaign.spec) ?? [],
     ]
       .flat()
       .map((message) => escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`))

@@ -1,4 +1,4 @@
-// Warns about a guarantee that holds, but makes the campaign useless. `check` and `plan` use this too. Pure.
+// Warns about privacy settings that make a campaign useless, or hide less than they seem to. `check` and `plan` use this too. Pure.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { findUnreachableEpsilon, resolveProtection } from '#federation/privacy/settings-from-spec.ts'
@@ -50,4 +50,16 @@ export function checkReleasedMetric(spec: FederatedRoundSpec): string | undefine
   return metric === 'accuracy' && listLosses('Numbers').some((each) => each === loss)
     ? `${start}, which does not apply to loss ${loss}: set privacy.guarantee.maxMetric to release the loss`
     : undefined
+}
+
+/**
+ * Sums over overlapping groups are linear equations in the members' weights and updates.
+ * @param nodes the number of matching nodes, if it is known
+ */
+export function checkChangingGroups(spec: FederatedRoundSpec, nodes?: number): string | undefined {
+  const { privacy, participants } = spec
+  const { perRound = Infinity } = participants
+  if (!privacy?.secureAggregation || privacy.guarantee || perRound >= (nodes ?? Infinity)) return undefined
+  const cause = nodes === undefined ? ': if more nodes match,' : ` of ${nodes} nodes, so`
+  return `participants.perRound is ${perRound}${cause} the masked groups change between rounds, and the hub can solve their sums for each node's approximate update and, up to aggregation.maxSamples, its exact sample count; remove perRound, or add privacy.guarantee with type Rows`
 }

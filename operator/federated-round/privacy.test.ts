@@ -294,6 +294,31 @@ describe('the status', () => {
 
 describe('warnings', () => {
   it.each([
+    [
+      'fewer nodes than match',
+      masked,
+      4,
+      /^participants.perRound is 4 of 5 nodes, so the masked groups change/,
+    ],
+    ['every node', masked, 5, /^$/],
+    ['no limit', masked, undefined, /^$/],
+    [
+      'a guarantee',
+      {
+        ...masked,
+        privacy: { ...withGuarantee({}).privacy, secureAggregation: {} },
+        aggregation: Nodes.aggregation,
+      },
+      4,
+      /^$/,
+    ],
+    ['no masks', {}, 4, /^$/],
+  ])('say when perRound changes masked groups: %s', (_, spec, perRound, message) => {
+    const decision = decide(observe({ ...spec, participants: { profiles: ['gateway'], perRound } }))
+    expect(findCondition(decision, 'UpdatesHidden')?.message ?? '').toMatch(message)
+  })
+
+  it.each([
     [Nodes, undefined, /need at least 2\d updates per round with this guarantee, and a round has 5;/],
     [Nodes, 100, /^$/],
     [Rows, undefined, /^$/],

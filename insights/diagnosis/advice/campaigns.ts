@@ -54,6 +54,11 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
     'Add nodes or raise spec.participants.perRound, or recreate the campaign with fewer trained parameters, fewer maxRounds or type Rows.',
     DESCRIBE_CAMPAIGN,
   ),
+  GroupsChange: warning(
+    "The masked groups change between rounds, so the hub can estimate each node's update from their sums.",
+    'Remove spec.participants.perRound, or recreate the campaign with a Rows guarantee (docs/guides/secure-aggregation.md).',
+    DESCRIBE_CAMPAIGN,
+  ),
   TrainerNotAllowed: critical(
     'The container trainer is not allowed to run, or to read the data set.',
     "Add its image to the chart's trainers.allowed, and set allowTrainers on the profile's data set.",

@@ -15,7 +15,7 @@ import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.
 import { getRevision } from '../hub-support.ts'
 import { getPool } from '../participants/pool.ts'
 import { findSettingsConflict } from '../privacy-conflicts.ts'
-import { checkNoise } from '../privacy-warnings.ts'
+import { checkChangingGroups, checkNoise } from '../privacy-warnings.ts'
 import { findLastDoneRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
 
@@ -82,4 +82,10 @@ export function checkNoiseLevel(observed: Observation): { reason: Reason; messag
     Math.min(getPool(observed).length, spec.participants.perRound ?? Infinity)
   const message = checkNoise(spec, parameters, updates)
   return message === undefined ? undefined : { reason: 'NoiseDrownsLearning', message }
+}
+
+export function checkGroups(observed: Observation): { reason: Reason; message: string } | undefined {
+  const { spec } = observed.campaign
+  const message = spec.privacy && checkChangingGroups(spec, getPool(observed).length)
+  return message === undefined ? undefined : { reason: 'GroupsChange', message }
 }

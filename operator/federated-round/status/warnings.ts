@@ -25,7 +25,7 @@ import { findBestRound, findLastDoneRound, getMetric, getParticipantStates } fro
 import { listDeclaredMetrics } from '../trainer-plan.ts'
 import type { Observation } from '../types.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
-import { checkNoiseLevel } from './privacy.ts'
+import { checkGroups, checkNoiseLevel } from './privacy.ts'
 import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
 
@@ -41,6 +41,7 @@ export const WARNING_TYPES = [
   'FitsMemory',
   'StatisticsComplete',
   'NoiseTolerable',
+  'UpdatesHidden',
 ] as const
 
 export const listWarnings = (status: FederatedRoundStatus | undefined): Condition[] =>
@@ -69,6 +70,7 @@ export function buildWarnings(
     TrainerCompatible: checkTrainer(findLastDoneRound(observed)),
     CompiledCleanly: checkCompiler(observed),
     NoiseTolerable: checkNoiseLevel(observed),
+    UpdatesHidden: checkGroups(observed),
     FitsMemory: checkLimits(observed, isComplete),
     StatisticsComplete:
       isComplete && observed.campaign.spec.task?.statistics ? checkStatistics(statistics) : undefined,
