@@ -1,5 +1,5 @@
 // Learning curves. A record is up to 30 s old and a status has only the last ten rounds, so a live curve needs both.
-import type { RecordedRound } from '#crds/campaign-record/round.ts'
+import { getKnownSamples, type RecordedRound } from '#crds/campaign-record/round.ts'
 import type { CampaignSource } from './campaign-source.ts'
 
 export interface CurvePoint {
@@ -11,7 +11,8 @@ export interface CurvePoint {
   trainingLoss?: number | undefined
   updates: number
   wanted: number
-  samples: number
+  /** Absent if `privacy` withholds it. */
+  samples?: number | undefined
   /** Nodes whose evaluation is in the metrics. */
   evaluations: number
   /** RFC 3339. */
@@ -60,7 +61,8 @@ export function getStartTime({ campaign, record }: CampaignSource): string | und
 }
 
 function toPoint(recorded: RecordedRound, startMs: number): CurvePoint {
-  const { round, metrics, trainingLoss, updates, wanted, samples, completedAt, partialTotals } = recorded
+  const { round, metrics, trainingLoss, updates, wanted, completedAt, partialTotals } = recorded
+  const samples = getKnownSamples(recorded)
   return {
     ...{ round, metrics, trainingLoss, updates, wanted, samples, completedAt, partialTotals },
     evaluations: recorded.evaluations,

@@ -69,3 +69,7 @@ export type RecordedRound = z.output<typeof RecordedRound>
 /** In the hub's log, a round has its baseline and the spread of every metric. */
 export const LoggedRound = RecordedRound.extend({ baseline: Baseline.optional() })
 export type LoggedRound = z.output<typeof LoggedRound>
+
+/** Stored rounds have 0 where `privacy` withholds the count. Exports must not present that as a count. */
+export const getKnownSamples = ({ samples }: Pick<RecordedRound, 'samples'>): number | undefined =>
+  samples === 0 ? undefined : samples

@@ -184,6 +184,13 @@ describe('CSV', () => {
     ])
   })
 
+  it("appends a noised metric's error, and leaves a withheld count empty", () => {
+    const noised = round(1, { metrics: { accuracy: 0.87 }, metricError: 0.03, samples: 0 })
+    expect(comparisonToCsv(compareCampaigns([recorded(campaign(), [noised])]))).toMatch(
+      /,metrics.accuracy,metricError\r\n.*,3,3,,3,,,0.87,0.03\r\n$/,
+    )
+  })
+
   it.each([
     ['=1+1', "'=1+1"],
     ['+1', "'+1"],

@@ -12,10 +12,14 @@ const COLUMNS = [
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?$/
 
 export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): string {
+  const isNoised = campaigns.some(({ curve }) =>
+    curve.points.some((point) => point.metricError !== undefined),
+  )
   const header = [
     ...COLUMNS,
     ...metrics.map(({ name }) => `metrics.${name}`),
     ...settings.map(({ path }) => `spec.${path}`),
+    ...(isNoised ? ['metricError'] : []),
   ]
   const rows = campaigns.flatMap(({ namespace, name, uid, curve, baseVersion }, index) =>
     curve.points.map((point): Cell[] => [
@@ -23,6 +27,7 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
       ...[point.updates, point.wanted, point.samples, point.evaluations, point.trainingLoss, baseVersion],
       ...metrics.map((metric) => getMetric(point, metric.name)),
       ...settings.map(({ values }) => values[index] ?? undefined),
+      ...(isNoised ? [point.metricError] : []),
     ]),
   )
   return [header, ...rows].map((cells) => `${cells.map(formatCell).join(',')}\r\n`).join('')

@@ -43,9 +43,12 @@ export function listCampaignSamples(campaign: FederatedRoundResource): ObjectSam
 }
 
 export function listResultSamples({ status }: FederatedRoundResource): ObjectSample[] {
-  const { metrics, trainingLoss } = status?.history?.[0] ?? {}
+  const { metrics, trainingLoss, metricError } = status?.history?.[0] ?? {}
   const results = Object.entries({ trainingLoss, ...metrics })
-  return results.map(([metric, value]) => ['tributary_campaign_metric', value, { metric }])
+  return [
+    ...results.map(([metric, value]): ObjectSample => ['tributary_campaign_metric', value, { metric }]),
+    ['tributary_campaign_metric_noise', metricError],
+  ]
 }
 
 export function getCampaignPriority(campaign: FederatedRoundResource, nowSeconds: number): Priority {

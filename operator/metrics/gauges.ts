@@ -31,6 +31,10 @@ export const OBJECT_GAUGES = {
   },
   tributary_campaign_failure_timestamp_seconds: { help: 'When the campaign failed.', labels: ['reason'] },
   tributary_campaign_metric: { help: 'Metrics of the last completed round.', labels: ['metric'] },
+  tributary_campaign_metric_noise: {
+    help: "Standard deviation of a guarantee's noise in the metric of the last completed round.",
+    labels: [],
+  },
   tributary_model_info: {
     help: 'Always 1. The phase of an EdgeModel and the reason of its Ready condition.',
     labels: ['phase', 'reason'],

@@ -115,6 +115,12 @@ describe('campaigns', () => {
     expect(await scrape('campaign_')).toEqual([])
   })
 
+  it("have the deviation of a guarantee's noise", async () => {
+    const { campaigns, scrape } = setUp()
+    put(campaigns, campaign('a', { ...status, history: [{ ...ROUND, metricError: 0.03 }] }))
+    expect((await scrape('campaign_')).at(-1)).toBe('metric_noise{name="a"} 0.03')
+  })
+
   it('have no results if campaignMetrics is false', async () => {
     const { campaigns, scrape } = setUp({ campaignMetrics: false })
     put(campaigns, campaign('a', status))

@@ -38,6 +38,15 @@ it('exports the columns of a Statistics task, without the values that were withh
   expect(values).not.toHaveProperty(['_columns/age/deviation'])
 })
 
+it("exports a noised metric's error, and no count that is withheld", () => {
+  const plain = listValues(recordedCampaign(COMPLETED), loggedRound(1, { samples: 7 }))
+  expect(plain).toHaveProperty(['_round/samples'], 7)
+  expect(Object.keys(plain).join()).not.toContain('metricError')
+  const noised = listValues(recordedCampaign(COMPLETED), loggedRound(1, { samples: 0, metricError: 0.03 }))
+  expect(noised).toMatchObject({ '_round/metricError': 0.03, '_best/_metricError': 0.03 })
+  expect(noised).not.toHaveProperty(['_round/samples'])
+})
+
 it('marks totals that are lower bounds', () => {
   const rounds = [loggedRound(1, { partialTotals: true })]
   const { run } = planRun('city', buildRecord(recordedCampaign(), { nowMs: FIRST_ROUND_MS, rounds }))

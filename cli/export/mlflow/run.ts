@@ -2,7 +2,7 @@
 // MLflow only appends to a metric.
 import { hash } from 'node:crypto'
 import type { CampaignRecordSpec } from '#crds/campaign-record/campaign-record.ts'
-import type { RecordedRound } from '#crds/campaign-record/round.ts'
+import { getKnownSamples, type RecordedRound } from '#crds/campaign-record/round.ts'
 import type { Entry, Point, RunStatus } from './api.ts'
 import { Limits } from './limits.ts'
 
@@ -98,12 +98,29 @@ function toPoints(values: Values, step: number, time: string): Point[] {
 }
 
 function listRoundValues(round: RecordedRound): Values {
-  const { metrics, spread = [], trainingLoss, updates, wanted, samples, evaluations, attempts = 1 } = round
+  const {
+    metrics,
+    spread = [],
+    trainingLoss,
+    metricError,
+    updates,
+    wanted,
+    evaluations,
+    attempts = 1,
+  } = round
   const { late, bytesUp, bytesDown, totalBytesUp, totalBytesDown, totalSeconds } = round
   return Object.assign(
     { ...metrics },
     prefix('round', {
-      ...{ trainingLoss, updates, wanted, samples, evaluations, attempts },
+      ...{
+        trainingLoss,
+        metricError,
+        updates,
+        wanted,
+        samples: getKnownSamples(round),
+        evaluations,
+        attempts,
+      },
       ...{ lateCounted: late?.counted ?? 0, lateDropped: late?.dropped ?? 0, bytesUp, bytesDown },
     }),
     prefix('total', { bytesUp: totalBytesUp, bytesDown: totalBytesDown, seconds: totalSeconds }),
@@ -111,10 +128,11 @@ function listRoundValues(round: RecordedRound): Values {
   ) as Values
 }
 
-function listResults({ best, baseline, statistics }: CampaignRecordSpec): Values {
+function listResults({ best, baseline, statistics, rounds }: CampaignRecordSpec): Values {
+  const bestError = best?.metricError ?? rounds.find(({ round }) => round === best?.round)?.metricError
   const { nodes, rows, suppressedRows, columns = [] } = { ...statistics }
   return Object.assign(
-    prefix('best', best?.metrics ?? {}),
+    prefix('best', { ...best?.metrics, [`${OWN}metricError`]: bestError }),
     prefix('baseline', baseline?.metrics ?? {}),
     prefix('statistics', { nodes, rows, suppressedRows }),
     ...columns.map(({ name, count, missing, mean, deviation }) =>

@@ -15,6 +15,9 @@ import { parseS3Variables } from '#federation/storage/s3/settings.ts'
 import { call } from '../../testing/clients.ts'
 import { operatorToken } from '../../testing/fakes.ts'
 import { Scenario, until } from '../../testing/scenario.ts'
+import { bytesContent } from '#federation/storage/content.ts'
+import { openBucket } from '../open-bucket.ts'
+import { getFileKey } from './layout.ts'
 import { RoundExport } from './round-export.ts'
 import { toLine } from './row.ts'
 import { createRoundTable, type RoundTable } from './table.ts'
@@ -84,12 +87,32 @@ it('gives DuckDB one table of all campaigns, days and metrics', async () => {
   expect(await queryDuckDb(s3, inferred)).toEqual([{ n: 1502, type: 'TIMESTAMP' }])
 })
 
+it('gives DuckDB one table of noised rounds and of the rows of 0.3.0', async () => {
+  const [uri, { signal }] = ['s3://models/mixed', new AbortController()]
+  const campaign = { uid: 'a', namespace: 'city', name: 'a', task: 'Training' } as const
+  const old = toLine(campaign, aRound(1, { samples: 7 })).replace(',"metric_error":null', '')
+  expect(old).not.toContain('metric_error')
+  const send = createSend({})
+  const settings = parseS3Variables(s3.variables)
+  const bucket = openBucket('models', { settings, send, now: Date.now, logger, secretValue: '' })
+  const key = `mixed/${getFileKey(campaign, aRound(1))}`
+  await bucket.putObject(key, bytesContent(Buffer.from(old)), { type: 'application/x-ndjson', signal })
+  await openTable(uri).append(campaign, [aRound(2, { samples: 0, metricError: 0.03 })], signal)
+  expect(await query(uri, 'SELECT samples, metric_error FROM rounds ORDER BY round')).toEqual([
+    { samples: 7, metric_error: null },
+    { samples: null, metric_error: 0.03 },
+  ])
+  const inferred = `SELECT count(*) AS n FROM '${uri}/campaign_rounds/**/*.jsonl' WHERE round > 0`
+  expect(await queryDuckDb(s3, inferred)).toEqual([{ n: 2 }])
+})
+
 it("declares every column in each of the guide's tables, in order", () => {
   const line = toLine({ uid: 'a', namespace: 'a', name: 'a', task: 'Training' }, aRound(1))
   const declared = [duckDbSql, ...otherSql].map((sql) =>
     [
       ...sql
         .slice(sql.indexOf('format_version'))
+        .replace(/struct[(<][^)>]*/i, 'struct')
         .matchAll(/(\w+):? '?(?:int|bigint|varchar|string|timestamp|double|struct|array)/gi),
     ].map(([, name]) => name),
   )

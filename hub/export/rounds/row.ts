@@ -1,7 +1,7 @@
 // The row of one round. Every row has the same columns, so that engines which infer a schema agree on it. Names are
 // lowercase for Athena, and differ from the partition keys. Metric names are values, because users choose them.
 import * as z from 'zod'
-import type { LoggedRound } from '#crds/campaign-record/round.ts'
+import { getKnownSamples, type LoggedRound } from '#crds/campaign-record/round.ts'
 import { name, uid } from '#federation/coordinator/plan/fields.ts'
 import { ROW_FORMAT_VERSION } from './layout.ts'
 
@@ -31,13 +31,14 @@ export function toLine(campaign: ExportedCampaign, round: LoggedRound): string {
     wanted: round.wanted,
     late_counted: round.late?.counted ?? 0,
     late_dropped: round.late?.dropped ?? 0,
-    samples: round.samples,
+    samples: getKnownSamples(round),
     evaluations: round.evaluations,
     bytes_up: round.bytesUp,
     bytes_down: round.bytesDown,
     training_loss: round.trainingLoss,
     baseline_type: round.baseline?.type,
     metrics: listMetrics(round),
+    metric_error: round.metricError,
   }
   return `${JSON.stringify(row, (_key, value: unknown) => value ?? null)}\n`
 }
