@@ -51,11 +51,26 @@ it('shows what each guarantee costs beside one campaign without it, and is repea
     /nodes \(Nodes, epsilon 8\): test accuracy [\d.]+, against [\d.]+ in nodes-plain: [\d.]+ points/,
   )
   expect(text).toMatch(/rows \(Rows, epsilon 8\): .* in nodes-plain[^]*no guarantee[^]*Secure aggregation/)
+  expect(text.match(/rows.maximumNorm 1 clips \d+ % of \d+ measured samples/g)).toHaveLength(1)
+  const measured = (gradientNorms: number[]) =>
+    formatPrivacy(
+      runs.map((each) => ({ ...each, gradientNorms })),
+      new Map([['rows', 'nodes-plain']]),
+    )[2]
+  expect(measured(Array.from({ length: 100 }, (_, index) => index / 10))).toMatch(
+    /clips 89 % of 100 measured samples; try 9, .* lower learning rate$/,
+  )
+  expect(measured([0.01, 0.02])).toMatch(/clips 0 % .*; try 0.02, which would clip 10 %$/)
+  for (const norms of [
+    [0, 0],
+    [0.5, 1.5],
+  ])
+    expect(measured(norms)).toMatch(/ measured samples$/)
   for (const { final } of runs.slice(0, 3)) {
     expect([Object.keys(final?.metrics ?? {}), final?.trainingLoss]).toEqual([['accuracy'], undefined])
     expect(final?.metricError).toBeGreaterThan(0)
   }
-  const digests = ({ final }: RunResult) => [final?.parameters, final?.metrics]
+  const digests = ({ final, gradientNorms }: RunResult) => [final?.parameters, final?.metrics, gradientNorms]
   expect((await run(rounds, '', 2)).runs.map(digests)).toEqual(runs.map(digests))
 })
 

@@ -8,6 +8,10 @@ import { ProcessGroup } from '../testing/process-group.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
 
 const FLEET = 'devices: 6'
+/** The header of 0.3.0. Scripts read columns by position, so append new columns and never change this. */
+const RELEASED_COLUMNS =
+  'campaign,round,accuracy,loss,test accuracy,test balancedAccuracy,test loss,test macroF1,' +
+  'seconds,sentBytes,fetchedBytes,updates,late,dropped,parameters,trainingLoss'
 
 let folder: string
 let tool: ProcessGroup | undefined
@@ -25,23 +29,32 @@ const start = (...flags: string[]): ProcessGroup =>
 describe('tributary simulate', () => {
   it('compares campaigns and writes the --csv, --plot and --out files', async () => {
     const scaffold = { aggregation: { strategy: { type: 'Scaffold' } } }
-    writeTestFolder(folder, { rounds: { average: {}, scaffold }, data: { a: 30, b: 30 }, fleet: FLEET })
+    const aggregation = { clipping: { type: 'Fixed', fixed: { maximumNorm: 0.05 } } }
+    const privacy = { guarantee: { type: 'Nodes', epsilon: 8, delta: 1e-5, maxRounds: 3 } }
+    const rounds = { average: {}, noised: { aggregation, privacy }, scaffold }
+    writeTestFolder(folder, { rounds, data: { a: 30, b: 30 }, test: 30, fleet: FLEET })
     const addresses = start(
       `--csv=${join(folder, 'rounds.csv')}`,
       `--plot=${join(folder, 'rounds.svg')}`,
       '--out=out',
     ).watchAddresses()
     expect(await tool?.ended, tool?.errors).toBe(0)
-    expect(tool?.output).toMatch(/^Simulating average, scaffold on 6 virtual devices\n/)
-    expect(tool?.output).toMatch(/\naccuracy after round +average +scaffold\n1 +0\.\d{3} +0\.\d{3}\n/)
-    expect(readFileSync(join(folder, 'rounds.csv'), 'utf8').trim().split('\n')).toHaveLength(1 + 2 * 3)
-    expect(readFileSync(join(folder, 'rounds.svg'), 'utf8')).toMatch(/^<svg /)
-    expect(globSync('*', { cwd: join(folder, 'out') }).sort()).toEqual([
-      'average.onnx',
-      'average.status.json',
-      'scaffold.onnx',
-      'scaffold.status.json',
-    ])
+    expect(tool?.output).toMatch(/^Simulating average, noised, scaffold on 6 virtual devices\n/)
+    expect(tool?.output).toMatch(
+      /\ntest accuracy after round +average +noised +scaffold\n1( +[01]\.\d{3}){3}\n/,
+    )
+    const [header, ...rows] = readFileSync(join(folder, 'rounds.csv'), 'utf8').trim().split('\n')
+    expect(header).toBe(`${RELEASED_COLUMNS},metricError,notice`)
+    expect(rows.map((row) => /,\d+\.\d+,[^,]*no privacy guarantee$/.test(row))).toEqual(
+      [false, true, false].flatMap((has) => [has, has, has]),
+    )
+    expect(readFileSync(join(folder, 'rounds.svg'), 'utf8')).toMatch(/^<svg [^]*no privacy guarantee/)
+    const listFiles = (name: string) => ['onnx', 'status.json', 'test.json'].map((type) => `${name}.${type}`)
+    const saved = globSync('*', { cwd: join(folder, 'out') }).sort()
+    expect(saved).toEqual(Object.keys(rounds).flatMap(listFiles))
+    const hasNotice = (name: string) =>
+      readFileSync(join(folder, 'out', name)).includes('no privacy guarantee')
+    expect(saved.filter(hasNotice)).toEqual(listFiles('noised'))
     expect([...addresses]).toEqual([])
   })
 

@@ -14,6 +14,7 @@ import { InvalidFolderError } from '#local/folder/errors.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { addComparisons, type Comparisons } from '#simulation/comparisons.ts'
 import { FleetError } from '#simulation/fleet/fleet.ts'
+import { getNotice, withNotice } from '#simulation/report/notice.ts'
 import { renderPlot } from '#simulation/report/plot.ts'
 import { prepareSimulation } from '#simulation/prepare.ts'
 import type { SimulationInput } from '#simulation/input.ts'
@@ -110,12 +111,16 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
   if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, renderPlot(runs)))
   if (out === undefined) return
   const files = new Map<string, string | Uint8Array>()
-  for (const { name, round, final } of runs) {
-    files.set(`${name}.status.json`, toJson(round.status))
+  for (const run of runs) {
+    const { name, round, final } = run
+    const notice = getNotice(run)
+    files.set(`${name}.status.json`, toJson({ notice, ...round.status }))
     if (final?.testStatus)
-      files.set(`${name}.test.json`, toJson({ ...final.testStatus, anomalies: final.anomalies }))
-    if (final?.model) files.set(`${name}.onnx`, final.model)
-    const tflite = final?.model && extractTflite(final.model)
+      files.set(`${name}.test.json`, toJson({ notice, ...final.testStatus, anomalies: final.anomalies }))
+    if (!final?.model) continue
+    const model = withNotice(final.model, notice)
+    files.set(`${name}.onnx`, model)
+    const tflite = extractTflite(model)
     if (tflite) files.set(`${name}.tflite`, tflite)
   }
   await withFileErrors(out, 'write', async () => {

@@ -56,6 +56,8 @@ export interface RowsJob {
   readonly guarantee: RowsGuarantee
   /** 32 random bytes for this job alone. Anyone who knows them can remove the noise. */
   readonly secret: Uint8Array
+  /** Set only by simulations. A pod must never set it: the norms have no noise. */
+  readonly measuresNorms?: true
 }
 
 /** The numbers of samples, which must not change under a Rows guarantee. They stay on the node. */
@@ -134,6 +136,8 @@ export interface TrainJobResult {
   readonly initialLoss?: number
   /** Only from a container trainer. */
   readonly metrics?: UpdateMetrics
+  /** Only for a job with `rows.measuresNorms`. */
+  readonly gradientNorms?: readonly number[] | undefined
   /** The state vectors to commit once the update is accepted. */
   readonly state: StateVector[]
   readonly digest: string

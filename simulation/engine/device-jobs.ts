@@ -77,7 +77,7 @@ async function runGraphs(
     ...getSplitSettings(training),
     state: await state.vectors(),
     ...(guarantee?.type === 'Rows' && {
-      rows: { guarantee, secret: secrets.derive(kind, device, value.round) },
+      rows: { guarantee, secret: secrets.derive(kind, device, value.round), measuresNorms: true as const },
     }),
   }
   const settings = getEvaluationSettings(training)
@@ -101,7 +101,9 @@ async function runGraphs(
   // As on a pod, a failure of this evaluation does not fail training.
   unsent.initial ??= await evaluateInitial(pool, job, settings.evaluation, signal).catch(() => undefined)
   const result = await pool.train(job, signal)
-  return protection ? discloseTraining(result, protection) : result
+  return protection
+    ? { ...discloseTraining(result, protection), gradientNorms: result.gradientNorms }
+    : result
 }
 
 export function getUpdateFileName(device: string, round: number): string {

@@ -8,6 +8,8 @@ export interface DeviceWarning {
 }
 
 export class DeviceReports {
+  /** Of all devices and rounds under a Rows guarantee. */
+  readonly gradientNorms: number[] = []
   /** By device and reason. Only the first message is kept, because later ones differ only in details. */
   readonly #failures = new Map<string, DeviceWarning>()
   readonly #data = new Map<string, DataReport>()
@@ -18,6 +20,10 @@ export class DeviceReports {
     const { reason, message } = kind.value
     const key = `${device} ${reason}`
     if (!this.#failures.has(key)) this.#failures.set(key, { device, message: `${reason}: ${message}` })
+  }
+
+  addGradientNorms(norms: readonly number[] = []): void {
+    this.gradientNorms.push(...norms)
   }
 
   /** Lists the devices that failed in any round. */

@@ -199,7 +199,9 @@ export class Device {
     if ('digest' in outcome.answer) {
       const path = join(this.#context.updateFolder, getUpdateFileName(this.name, round))
       if (this.#unsent && this.#unsent.path !== path) await rm(this.#unsent.path, { force: true })
-      const update = { ...outcome.answer, node: this.name, round, parameters: parameters?.digest ?? '', path }
+      const { gradientNorms, ...trained } = outcome.answer
+      this.#context.reports.addGradientNorms(gradientNorms)
+      const update = { ...trained, node: this.name, round, parameters: parameters?.digest ?? '', path }
       this.#unsent = { ...update, key: running.key }
       this.#trainedRound = round
       this.#scheduleUpload(running, this.#unsent)

@@ -76,6 +76,8 @@ export interface RunResult {
   readonly notes: readonly DeviceWarning[]
   /** What the devices skipped, summed. */
   readonly skipped?: SkipCounts | undefined
+  /** With a Rows guarantee: the unclipped gradient norms of random samples, from all devices and rounds. */
+  readonly gradientNorms?: readonly number[]
   readonly planning?: PlanningSummary | undefined
   /** Absent unless the campaign completed. */
   readonly final?: FinalResult | undefined
@@ -183,7 +185,12 @@ async function runToCompletion(
   })
   const ended = await run.run()
   const results = { name, round: ended, endedMs: eventQueue.now(), rounds, events: events.all() }
-  return { ...results, ...listWarnings(reports), planning: log.summarize() }
+  return {
+    ...results,
+    ...listWarnings(reports),
+    gradientNorms: reports.gradientNorms,
+    planning: log.summarize(),
+  }
 }
 
 /** The operator fails a campaign whose epsilon is unreachable before any device works. */

@@ -1,5 +1,6 @@
 // Plots each campaign's metric as SVG.
 import { chooseCurves } from './curves.ts'
+import { getNotice } from './notice.ts'
 import type { RunResult } from '../engine/engine.ts'
 import { chooseTimeUnit } from './units.ts'
 
@@ -33,11 +34,16 @@ export function renderPlot(runs: readonly RunResult[]): string {
     return { name: run.name, points }
   })
   const metrics = curves.filter(({ values }) => values.length > 0).map(({ label }) => label)
-  return renderLines(lines, `virtual time, ${unit.name}`, metrics)
+  return renderLines(lines, `virtual time, ${unit.name}`, metrics, runs.map(getNotice).find(Boolean))
 }
 
 /** `metrics` names the y axis; duplicates are dropped. */
-export function renderLines(lines: readonly Line[], xTitle: string, metrics: readonly string[]): string {
+export function renderLines(
+  lines: readonly Line[],
+  xTitle: string,
+  metrics: readonly string[],
+  notice?: string,
+): string {
   const points = lines.flatMap((line) => line.points)
   const x = createAxis([0, ...points.map((point) => point.x)], AREA.left, AREA.right)
   const y = createAxis(
@@ -53,6 +59,7 @@ export function renderLines(lines: readonly Line[], xTitle: string, metrics: rea
     ...y.ticks.map((tick) => renderYTick(y.place(tick), formatTick(tick))),
     renderText((AREA.left + AREA.right) / 2, AREA.bottom + 38, xTitle, 'middle'),
     renderText(AREA.left, AREA.top - 16, [...new Set(metrics)].join(', '), 'start'),
+    ...(notice ? [renderText(AREA.right, AREA.top - 16, notice, 'end')] : []),
     ...lines.flatMap((line, index) => renderLine(line, index, { x, y })),
     '</svg>\n',
   ].join('\n')

@@ -7,12 +7,16 @@ import { formatNumber } from './units.ts'
 const SEEDED =
   'The noise follows from the seed in fleet.yaml: try other seeds to see how much it matters. Simulated results, ' +
   'including saved models, have no guarantee.'
+const MORE_NOISE = '. The noise grows with the norm, so also try it with a lower learning rate'
 const MASKING = 'Secure aggregation is simulated without the time and bytes of keys, shares and masking.'
+
+/** The median is too low: most samples soon fit the model and have tiny gradients, while the others drive learning. */
+const SUGGESTED_QUANTILE = 0.9
 
 export function formatPrivacy(runs: readonly RunResult[], comparisons: Comparisons): string[] {
   const costs = runs.flatMap((run) => {
     const plain = runs.find(({ name }) => name === comparisons.get(run.name))
-    return plain ? `  ${describeCost(run, plain)}` : []
+    return plain ? [`  ${describeCost(run, plain)}`, ...describeClipping(run)] : []
   })
   return [
     ...(costs.length > 0 ? ['\nCost of the guarantees:', ...costs, `  ${SEEDED}`] : []),
@@ -28,6 +32,18 @@ function describeCost(run: RunResult, plain: RunResult): string {
       ? compare({ ...run, final }, { ...plain, final: plain.final })
       : `unknown, because ${final ? plain.name : name} did not complete`
   return `${name} (${type}, epsilon ${epsilon}): ${cost}`
+}
+
+function describeClipping({ round, gradientNorms = [] }: RunResult): string[] {
+  const norm = round.spec.privacy?.guarantee?.rows?.maximumNorm
+  if (norm === undefined || gradientNorms.length === 0) return []
+  const sorted = Float64Array.from(gradientNorms).sort()
+  const clipped = sorted.filter((each) => each > norm).length
+  const share = `rows.maximumNorm ${norm} clips ${Math.round((100 * clipped) / sorted.length)} % of ${sorted.length} measured samples`
+  const suggested = Number((sorted[Math.floor(SUGGESTED_QUANTILE * sorted.length)] ?? 0).toPrecision(2))
+  // A norm of 0 is invalid, and one within a factor of two is not worth another run.
+  if (suggested === 0 || Math.abs(Math.log2(suggested / norm)) < 1) return [`    ${share}`]
+  return [`    ${share}; try ${suggested}, which would clip 10 %${suggested > norm ? MORE_NOISE : ''}`]
 }
 
 type Completed = RunResult & { readonly final: FinalResult }

@@ -43,6 +43,15 @@ it('writes one CSV row per round', () => {
   ])
 })
 
+it('appends new CSV columns after cutOff, the last column of 0.3.0', () => {
+  const { round, rounds, ...run } = createRunResult('a', [0.5])
+  const spec = { ...round.spec, privacy: { guarantee: { type: 'Rows' } } } as typeof round.spec
+  const noised = rounds.map((each) => ({ ...each, cutOff: 2, metricError: 0.03 }))
+  expect(formatResultsCsv([{ ...run, round: { ...round, spec }, rounds: noised }])).toMatch(
+    /,parameters,trainingLoss,cutOff,metricError,notice\n.*,0\.5,2,0\.03,Simulated /,
+  )
+})
+
 it('plots one line per campaign over virtual time', () => {
   const svg = renderPlot(runs)
   const lines = [...svg.matchAll(/<polyline points="([^"]*)"/g)].map(([, points = '']) =>

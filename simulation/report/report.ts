@@ -1,6 +1,7 @@
 import type { FinishedRound } from '../engine/simulation-run.ts'
 import type { RunResult } from '../engine/engine.ts'
 import { chooseCurves, hasPersonalModels } from './curves.ts'
+import { getNotice } from './notice.ts'
 import { chooseSizeUnit, chooseTimeUnit, formatNumber, type Unit } from './units.ts'
 
 const GAP = '  '
@@ -75,9 +76,12 @@ const getSelection = ({ round }: RunResult) => round.spec.participants.selection
 const formatDevices = ({ devices }: FinishedRound): string =>
   devices ? `${devices.asked} / ${devices.merged}` : ''
 
-/** One row per round of each campaign. */
+/** One row per round of each campaign. Scripts read columns by position, so new ones go last, also new default metrics. */
 export function formatResultsCsv(runs: readonly RunResult[]): string {
-  const all = runs.flatMap(({ name, rounds }) => rounds.map((round) => ({ name, round })))
+  const all = runs.flatMap((run) =>
+    run.rounds.map((round) => ({ name: run.name, round, notice: getNotice(run) })),
+  )
+  const hasGuarantee = runs.some(getNotice)
   const getMetricNames = (metrics: FinishedRound['test']): string[] => Object.keys(metrics ?? {})
   const metrics = [...new Set(all.flatMap(({ round }) => getMetricNames(round.metrics)))].sort()
   const tests = [...new Set(all.flatMap(({ round }) => getMetricNames(round.test)))].sort()
@@ -93,11 +97,19 @@ export function formatResultsCsv(runs: readonly RunResult[]): string {
     ...(runs.some(hasCutOff) ? (['cutOff'] as const) : []),
   ] as const
   return [
-    ['campaign', 'round', ...metrics, ...tests.map((metric) => `test ${metric}`), ...fields],
-    ...all.map(({ name, round }) => [
+    [
+      'campaign',
+      'round',
+      ...metrics,
+      ...tests.map((metric) => `test ${metric}`),
+      ...fields,
+      ...(hasGuarantee ? ['metricError', 'notice'] : []),
+    ],
+    ...all.map(({ name, round, notice }) => [
       ...[name, round.round, ...metrics.map((metric) => round.metrics[metric] ?? '')],
       ...tests.map((metric) => round.test?.[metric] ?? ''),
       ...fields.map((field) => round[field] ?? (field === 'cutOff' ? 0 : '')),
+      ...(hasGuarantee ? [round.metricError ?? '', notice ?? ''] : []),
     ]),
   ]
     .map((line) => `${line.join(',')}\n`)

@@ -16,6 +16,8 @@ export interface Progress {
 /** The randomness of one DP-SGD run. All of it must be secret, and new for each run. */
 export interface PrivateSteps {
   readonly steps: number
+  /** Only for simulations: the result then has `gradientNorms`, which no guarantee covers. */
+  readonly measuresNorms?: boolean | undefined
   /** Returns the next batch: each index below `count`, independently, with probability `rate`. */
   sampleBatch: (count: number, rate: number) => Uint32Array
   /** Adds new Gaussian noise with a standard deviation of sensitivity · noiseMultiplier to each value. */
@@ -51,6 +53,8 @@ export interface TrainResult {
   epochLosses: number[]
   /** Mean loss of the initial parameters in inference mode. Set only if `measureInitialLoss` was requested. */
   initialLoss?: number
+  /** The unclipped gradient norms of a few random samples after training. Set only with `measuresNorms`. */
+  gradientNorms?: readonly number[]
   /** The samples trained on. Excludes those whose labels are all ignored. */
   samples: number
   steps: number

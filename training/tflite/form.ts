@@ -9,7 +9,7 @@ import { type GraphProto, type NodeProto, NodeProtoSchema, type ValueInfoProto }
 import { ModelError } from '../errors.ts'
 import { quote } from '../graph/graph.ts'
 import { writeNode } from '../onnx/proto/graph-proto.ts'
-import { DATA_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
+import { DATA_KEY, NOTICE_KEY, readMetadata, withMetadata } from '../onnx/proto/metadata.ts'
 import { readNode } from '../onnx/proto/node-proto.ts'
 import { toDataType } from '../onnx/proto/tensor-proto.ts'
 import { decodeModel, DEFAULT_LIMITS } from '../onnx/read.ts'
@@ -49,8 +49,10 @@ function buildForm(onnx: Uint8Array): Piece[] {
   const weights = findWeights(source, graph)
   const model = extend(source, graph, locateSource(source, weights, graph))
   // A device needs the classes and thresholds, so the .tflite file has the description too.
-  const description = readMetadata(onnx, DATA_KEY)
-  const described = description === undefined ? [] : [{ name: DATA_KEY, data: Buffer.from(description) }]
+  const described = [DATA_KEY, NOTICE_KEY].flatMap((name) => {
+    const text = readMetadata(onnx, name)
+    return text === undefined ? [] : { name, data: Buffer.from(text) }
+  })
   return writeTflite({ ...model, metadata: [...model.metadata, ...described] }, weights)
 }
 

@@ -88,7 +88,8 @@ describe('what a pod discloses', () => {
 
   it.each([{}, MASKS])('has no count under Rows, in an update or a failure (%#)', (others) => {
     const protection = { ...others, guarantee: ROWS }
-    const result = { digest: 'd', size: 8, state: [], samples: 777, steps: 21, loss: 0.3 }
+    const result = { digest: 'd', size: 8, state: [], samples: 777, steps: 21, loss: 0.3, gradientNorms: [2] }
+    expect(discloseTraining(result, protection)).not.toHaveProperty('gradientNorms')
     expect(discloseTraining(result, protection).samples).toBe(400)
     const value = { round: 1, reason: 'DatasetTooSmall', message: '399 samples' }
     expect(discloseMessage({ kind: { $case: 'failure', value } }, protection)?.kind?.value).toMatchObject({

@@ -39,10 +39,14 @@ export function checkSampleCount(count: number, { guarantee: { minRows } }: Rows
  * Every node takes the same number of steps, so a larger one only samples at a lower rate, which costs less. A node
  * that has drawn fewer than minRows training samples must not exceed the rate that the accounting assumes.
  */
-export function createSteps({ guarantee, secret }: RowsJob): PrivateSteps {
+export function createSteps({ guarantee, secret, measuresNorms }: RowsJob): PrivateSteps {
   const { samplingRate, stepsPerRound } = getSampling(guarantee)
   const steps = createSecretSteps(secret, stepsPerRound)
-  return { ...steps, sampleBatch: (count, rate) => steps.sampleBatch(count, Math.min(rate, samplingRate)) }
+  return {
+    ...steps,
+    measuresNorms,
+    sampleBatch: (count, rate) => steps.sampleBatch(count, Math.min(rate, samplingRate)),
+  }
 }
 
 /**

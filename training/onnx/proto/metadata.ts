@@ -6,6 +6,8 @@ import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'
 /** The key of a model's data description. */
 export const DATA_KEY = 'tributary.data'
 
+/** Free text for people. No program reads it. */
+export const NOTICE_KEY = 'tributary.notice'
 const METADATA = ModelProtoSchema.field.metadataProps.number
 
 export function readMetadata(model: Uint8Array, key: string): string | undefined {

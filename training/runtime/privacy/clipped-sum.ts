@@ -22,6 +22,9 @@ interface Data {
   readonly signal?: AbortSignal
 }
 
+/** The graph weighs a gradient before it clips it, so with this weight it clips only beyond 2²⁰ clipping norms. */
+const PROBE_WEIGHT = 2 ** -20
+
 export class ClippedSum {
   readonly #manifest: TrainingManifest
   readonly #graph: LoadedGraph
@@ -69,6 +72,19 @@ export class ClippedSum {
       for (let i = 0; i < sum.length; i++) sum[i] = (sum[i] as number) + (outputs[i] as number)
     }
     return sum
+  }
+
+  /** Returns the norm of each sample's gradient before clipping. These norms have no noise. */
+  async measureNorms(indices: Uint32Array): Promise<number[]> {
+    const [{ weight }, norms] = [this.#batch, [] as number[]]
+    for (const index of indices) {
+      this.#data.signal?.throwIfAborted()
+      if ((await this.#load(Uint32Array.of(index))) === 0) continue
+      weight[0] = (weight[0] as number) * PROBE_WEIGHT
+      freeOutputCopies(await this.#graph.run(this.#feeds, this.#fetches), this.#fetches)
+      norms.push(Math.sqrt(this.#outputs.reduce((sum, value) => sum + value ** 2, 0)) / PROBE_WEIGHT)
+    }
+    return norms
   }
 
   /** Returns the number of rows whose label counts. They come first, because the graph stops after them. */

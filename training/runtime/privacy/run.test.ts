@@ -81,6 +81,21 @@ describe('DP-SGD', () => {
     expect(Math.hypot(...change)).toBeCloseTo(0.5, 5)
   })
 
+  it('measures unclipped gradient norms only if asked to', async () => {
+    const weighted = { classWeights: [1, 1, 7] }
+    const settings = { ...weighted, privacy: { clippingNorm: 0.01, noiseMultiplier: 1 } }
+    const whole = await train(
+      MLP,
+      { ...weighted, privacy: LOOSE },
+      { privacy: scriptSteps([[2]]), learningRate: COUNT },
+    )
+    const privacy = scriptSteps([[], [2]], { steps: 1, measuresNorms: true })
+    expect((await train(MLP, settings, { privacy })).gradientNorms).toEqual([
+      expect.closeTo(Math.hypot(...whole.change), 3),
+    ])
+    expect(whole).not.toHaveProperty('gradientNorms')
+  })
+
   it.each([NaN, 3e38])('treats a row with the value %d like a row that was not sampled', async (value) => {
     const model = load('regression.onnx')
     const settings = {

@@ -1,7 +1,8 @@
 /*
  * DP-SGD (Abadi et al., 2016, algorithm 1). Each step samples a batch, sums its clipped gradients in the graph, adds
  * noise and divides by the batch size. Everything after the noise is post-processing: the objective's term, gradient
- * clipping and the optimizer see no data. Nothing else that depends on the data is returned, not even the loss.
+ * clipping and the optimizer see no data. Nothing else that depends on the data is returned, not even the loss,
+ * unless a simulation asks for gradient norms.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
@@ -21,6 +22,9 @@ import { addObjectiveTerm, clipGradient } from './post-processing.ts'
  * errs by at most 2⁻¹² norms between two neighbors, and the rest of this margin is for the rounding of factors and products.
  */
 const ROUNDING_MARGIN = 1 + 2 ** -10
+
+/** Each norm costs about as much as a step. */
+const MAX_MEASURED_SAMPLES = 16
 
 export interface PrivateRequest extends TrainRequest {
   readonly samples: SampleSource
@@ -63,5 +67,9 @@ export async function trainPrivately(
     await nextTurn()
   }
   checkFinite(manifest, parameters, steps)
-  return { parameters, loss: 0, epochLosses: [], samples: samples.count, steps }
+  const result = { parameters, loss: 0, epochLosses: [], samples: samples.count, steps }
+  if (!privacy.measuresNorms) return result
+  // After the last step, so that the draws do not change the training.
+  const rate = Math.min(MAX_MEASURED_SAMPLES, steps, batchSize) / samples.count
+  return { ...result, gradientNorms: await clipped.measureNorms(privacy.sampleBatch(samples.count, rate)) }
 }
