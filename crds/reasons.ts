@@ -1,6 +1,7 @@
 // Every condition reason that the operator may set. This file is the source of docs/reference/api.md's tables.
 
 import { MODEL_REASONS } from './edge-model/reasons.ts'
+import { PRIVACY_REASONS } from './federated-round/privacy-reasons.ts'
 import { BUDGET_REASONS, CAMPAIGN_BUDGET_REASONS } from './privacy-budget/reasons.ts'
 import { PROFILE_REASONS } from './device-profile/reasons.ts'
 
@@ -35,21 +36,7 @@ export const REASONS = {
       meaning:
         'The data set, the EdgeModel and `training.augmentation` do not fit together, such as an image model and a table. The message names the field.',
     },
-    PrivacyConflict: {
-      conditions: ['ParticipantsAvailable', 'Failed'],
-      meaning:
-        '`privacy` cannot hold with this EdgeModel, data set or epsilon. The message has the [remedy](../guides/privacy.md#what-is-rejected).',
-    },
-    NoiseDrownsLearning: {
-      conditions: ['NoiseTolerable'],
-      meaning:
-        'A round has too few updates for the noise of a `Nodes` guarantee. The message says how many it needs.',
-    },
-    GroupsChange: {
-      conditions: ['UpdatesHidden'],
-      meaning:
-        '`participants.perRound` changes the groups of secure aggregation, so the hub can [solve their sums](../guides/secure-aggregation.md). Remove it, or add a `Rows` guarantee.',
-    },
+    ...PRIVACY_REASONS,
     TrainerNotAllowed: {
       conditions: ['ParticipantsAvailable'],
       meaning:
