@@ -220,6 +220,11 @@ export const REASONS = {
       conditions: ['PersonalizationServed'],
       meaning: 'An `Evaluation` task measured the global model of a version that nodes serve personalized.',
     },
+    GroupsDivided: {
+      conditions: ['SplitRepresentative'],
+      meaning:
+        'Rows of one group (`groupBy`) are both trained on and held out, so the metrics may be too good for new groups. Use `evaluation.split: Groups`.',
+    },
     SortedByLabel: {
       conditions: ['SplitRepresentative'],
       meaning:

@@ -65,6 +65,8 @@ const Fields = z.strictObject({
   scaledLabels: z.literal(true).optional(),
   /** Makes a random split stratified. Older pods reject this key, and edge controllers relay the split as RANDOM. */
   stratified: z.literal(true).optional(),
+  /** Makes a random split hold out whole groups. Pods of 0.3.0 and older reject this key. */
+  splitsGroups: z.literal(true).optional(),
   /** No line decides how another one is read. A pod takes this from its Rows guarantee. */
   independentRows: z.literal(true).optional(),
   /** Builds each sample from several rows. Default: one row per sample. */

@@ -14,7 +14,7 @@ import { listIndices } from './windows/select.ts'
 const HASH_RANGE = 2 ** 53
 
 /** Returns an integer below HASH_RANGE. It must never change, because it decides which samples are held out. */
-function hashNumbers(numbers: Float64Array): number {
+export function hashNumbers(numbers: Float64Array): number {
   return Number(hash('sha256', numbers, 'buffer').readBigUInt64BE() >> 11n)
 }
 

@@ -26,7 +26,7 @@ export interface LastRows {
 export interface TableOptions
   extends
     Omit<SourceSettings, 'labelColumns' | 'lastRow'>,
-    Omit<SampleSettings, 'maximumBytes' | 'mayLackValues'>,
+    Omit<SampleSettings, 'maximumBytes' | 'mayLackValues' | 'groupIds'>,
     Limits {
   /** The model takes no labels. The label columns are then neither read nor used as default features. */
   readonly unlabeled?: boolean | undefined
@@ -54,6 +54,8 @@ export interface Table extends SampleRows {
   readonly scaledLabels?: boolean
   /** Number of values per row in each named feature. Absent unless one of them is an array. */
   readonly featureSizes?: readonly number[]
+  /** Whether a random split holds out whole groups. */
+  readonly splitsGroups?: true
   /** Number of declared classes; 0 for numeric labels. */
   readonly classes: number
 }
@@ -81,7 +83,7 @@ async function readSamples(
   let file = path
   try {
     const rowSettings = { ...settings, lastRow: ends?.rows, ...(labelsFrom && { labelColumns: [] }) }
-    const { rows, isPivoted } = await readSeries(createSource(path), rowSettings)
+    const { rows, isPivoted, groupIds } = await readSeries(createSource(path), rowSettings)
     const delayed =
       labelsFrom &&
       (await readDelayedLabels(
@@ -95,11 +97,12 @@ async function readSamples(
       ))
     file = path
     onRows?.(rows)
-    const forSamples = { ...settings, mayLackValues: isPivoted || model.collected }
+    const forSamples = { ...settings, groupIds, mayLackValues: isPivoted || model.collected }
     return {
       ...{ path, classes: countClasses(model), rowsRead: rows.rows },
       ...describeLabels(expandArrays(labelColumns, rows.arrays), model),
       ...measureFeatures(rows, model),
+      ...(model.splitsGroups && { splitsGroups: true }),
       ends: { rows: rows.lastRow ?? rows.rows, ...(delayed && { labels: delayed.lastRow }) },
       ...buildSamples(delayed ? withReport(rows, delayed.report) : rows, forSamples, delayed?.labels),
     }

@@ -21,6 +21,7 @@ it.each([
   { traits: { grows: true }, want: 'is reread' },
   { traits: { sharesRows: true }, want: 'samples share rows' },
   { traits: { ignoresLabels: true }, want: "the EdgeModel's ignore" },
+  { traits: { splitsGroups: true }, want: 'Groups' },
   { traits: { stratified: true }, want: 'Stratified' },
 ])('rejects $traits', ({ traits, want }) => {
   expect(() => assertRowsProtectable(traits)).toThrow(want)

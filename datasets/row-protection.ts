@@ -26,6 +26,7 @@ interface Traits {
   readonly grows?: boolean | undefined
   readonly sharesRows?: boolean | undefined
   readonly stratified?: boolean | undefined
+  readonly splitsGroups?: boolean | undefined
   readonly ignoresLabels?: boolean | undefined
 }
 
@@ -34,7 +35,13 @@ function reject(problem: string): never {
 }
 
 /** Reads only settings, so a rejection reveals nothing about the data. */
-export function assertRowsProtectable({ grows, sharesRows, stratified, ignoresLabels }: Traits): void {
+export function assertRowsProtectable({
+  grows,
+  sharesRows,
+  stratified,
+  splitsGroups,
+  ignoresLabels,
+}: Traits): void {
   if (ignoresLabels)
     reject(
       "the EdgeModel's ignore, which chooses the rows that count; remove such rows from the data instead",
@@ -47,6 +54,7 @@ export function assertRowsProtectable({ grows, sharesRows, stratified, ignoresLa
     reject(
       'windows, forecasts, delayed labels or frames, because samples share rows; store one sample per row, or use Nodes',
     )
+  if (splitsGroups) reject('a Groups split, because one row can move a whole group; use Random or Tail')
   if (stratified)
     reject("a Stratified split, because one row's label can move another row; use Random or Tail")
 }

@@ -5,6 +5,7 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { splitByGroup } from './groups.ts'
 import type { SplitIndices, SplitOptions } from './sample-set.ts'
 import { chooseStratified, isOneClassEach } from './stratified.ts'
 import { listIndices } from './windows/select.ts'
@@ -13,6 +14,8 @@ import { areWindows, splitAtTime } from './windows/time-split.ts'
 export interface Split extends SplitOptions {
   /** Start and end time of each sample. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array | undefined
+  /** Set for a Groups split: the id of each sample's group. */
+  readonly groups?: Float64Array | undefined
 }
 
 type Labeled = Pick<SampleSource, 'count' | 'labels'>
@@ -39,6 +42,7 @@ export function splitIndices(samples: Labeled, split: Split, path: string): Spli
   const heldOut = countHeldOut(count, fraction)
   if (heldOut >= count)
     throw mismatchError(path, `holding out ${heldOut} of its ${count} rows leaves none to train on`)
+  if (split.groups) return splitByGroup(split.groups, heldOut, seed, path)
   if (isShuffled(kind)) {
     if (spans && areWindows(spans)) throw sharedRowsError(path)
     if (kind === HoldoutSplit.RANDOM) return splitRandomly(count, heldOut, seed)

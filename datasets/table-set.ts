@@ -7,11 +7,12 @@ import type { TrainingManifest } from '#training/index.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
 import { type Dataset, fitToModel, toDataReport, toTableSource } from './dataset.ts'
+import { noteDividedGroups } from './groups.ts'
 import { splitTableIndependently } from './independent-split.ts'
 import { hasClassLabels, noteUnevenSplit } from './label-notes.ts'
 import type { Table } from './read.ts'
 import { assertNoRowsChosen, assertRowsProtectable } from './row-protection.ts'
-import type { Division, LabeledSource, SampleSet, SplitOptions } from './sample-set.ts'
+import type { Division, LabeledSource, SampleSet, SplitIndices, SplitOptions } from './sample-set.ts'
 import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from './split.ts'
 import { summarizeTable } from './survey.ts'
 import { withReport } from './table/report.ts'
@@ -59,7 +60,18 @@ export function divideTable(
   const indices = splitTable(data, source, split)
   const couldStratify = !grows && !(spans && areWindows(spans)) && hasClassLabels(manifest)
   const notes = couldStratify && !isShuffled(split.kind) ? noteUnevenSplit(source, indices) : []
-  return { source, ...indices, columns: columnsDigest(data), notes }
+  return {
+    source,
+    ...indices,
+    columns: columnsDigest(data),
+    notes: [...notes, ...noteGroups(data, split, indices)],
+  }
+}
+
+/** A split by time measures the groups' future, so it is meant to divide them. */
+function noteGroups({ groups, timeFormat }: Dataset, { kind }: Split, indices: SplitIndices): string[] {
+  const isByTime = timeFormat !== undefined && !isShuffled(kind)
+  return groups && !isByTime ? noteDividedGroups(groups, indices) : []
 }
 
 function splitTable(
@@ -72,7 +84,9 @@ function splitTable(
   return { ...splitTableIndependently(data, split, split.independent.tailSize), countForMinRows }
 }
 
-function toSplit({ stratified, spans }: Dataset, options: SplitOptions): Split {
+function toSplit({ stratified, spans, splitsGroups, groups }: Dataset, options: SplitOptions): Split {
+  // Without groupBy there are no groups, which the split reports.
+  if (splitsGroups) return { ...options, groups: groups ?? new Float64Array() }
   const isStratified = options.kind === HoldoutSplit.RANDOM && stratified === true
   return { ...options, spans, kind: isStratified ? HoldoutSplit.STRATIFIED : options.kind }
 }

@@ -1,7 +1,7 @@
 // Compiles a campaign's model in this process, for baselines and for data inspection.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import { buildTrainingConfig } from '#operator/federated-round/plan.ts'
+import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { buildTrainingConfig, SPLITS } from '#operator/federated-round/plan.ts'
 import { BatchSizeError } from '#training/compiler/batch-size.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import {
@@ -12,7 +12,6 @@ import {
 } from '#training/index.ts'
 
 const EVALUATION_BATCH = 200
-const SPLITS = { Tail: HoldoutSplit.TAIL, Random: HoldoutSplit.RANDOM, Stratified: HoldoutSplit.STRATIFIED }
 
 /** Without `classWeights`, all classes weigh the same. */
 export async function compileCampaign(

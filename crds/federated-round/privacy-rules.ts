@@ -146,6 +146,11 @@ const ROWS: readonly Requirement[] = [
     "with Stratified, one row's label moves other rows between training and evaluation, which guarantee type Rows does not cover: use Random or Tail",
   ],
   [
+    'evaluation.split',
+    "self.evaluation.split != 'Groups'",
+    'with Groups, one row can move a whole group between training and evaluation, which guarantee type Rows does not cover: use Random or Tail',
+  ],
+  [
     'training.device',
     "!has(self.training) || !has(self.training.device) || self.training.device == 'CPU'",
     'guarantee type Rows trains only on the CPU: remove training.device',

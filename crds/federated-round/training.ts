@@ -109,10 +109,10 @@ export const Evaluation = z
         "Fraction of each node's samples held out from training, to evaluate the merged model after each round.",
       ),
     split: z
-      .enum(['Tail', 'Random', 'Stratified'])
+      .enum(['Tail', 'Random', 'Stratified', 'Groups'])
       .default('Tail')
       .describe(
-        'Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed. Stratified: like Random, with the same fraction of each class; needs one class label per sample, and no windows or reread.',
+        'Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed. Stratified: like Random, with the same fraction of each class; needs one class label per sample, and no windows or reread. Groups: hold out whole groups of the data set, such as patients, drawn with the seed; needs groupBy, and no reread.',
       ),
     metrics: z
       .array(MetricName)

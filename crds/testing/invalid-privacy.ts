@@ -110,6 +110,7 @@ const CASES: Record<string, readonly (readonly [Spec, string, string])[]> = {
     ],
     [{ personalization: { type: 'Ditto', ditto: { lambda: 1 } } }, 'personalization.type', 'without noise'],
     [training({ batchSize: 1001 }), 'privacy.guarantee.rows.minRows', 'twice training.batchSize'],
+    [{ evaluation: { split: 'Groups' } }, 'evaluation.split', 'can move a whole group'],
     [{ evaluation: { split: 'Stratified' } }, 'evaluation.split', 'use Random or Tail'],
     [training({ device: 'Auto' }), 'training.device', 'only on the CPU'],
   ],

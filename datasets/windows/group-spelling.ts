@@ -1,5 +1,7 @@
 // Merges groups whose ids differ only in case, Unicode form or a trailing .0. (pandas adds .0 if a column has a missing
 // value.) Ids are compared as strings, so 007, 1.10 and long integers keep their digits.
+import { hash } from 'node:crypto'
+
 import type { Rows } from '../table/table.ts'
 import { withReport } from '../table/report.ts'
 import { forEachAdjacentPair, sortRows } from './row-order.ts'
@@ -23,10 +25,19 @@ export function mergeSpellings(table: Rows, cells: readonly (readonly string[])[
   return withReport({ ...table, groups: mergeAll() }, { notes })
 }
 
+/** Returns a number for each group that is the same for all spellings of its id, in any file and on any node. */
+export function hashGroupIds(cells: readonly (readonly string[])[]): Float64Array {
+  return Float64Array.from(cells, (texts) => hash('sha256', toId(texts), 'buffer').readUIntBE(0, 6))
+}
+
+function toId(texts: readonly string[]): string {
+  return JSON.stringify(texts.map(normalize))
+}
+
 function mapToFirstSpelling(cells: readonly (readonly string[])[]): Uint32Array {
   const first = new Map<string, number>()
   return Uint32Array.from(cells, (texts, group) => {
-    const id = JSON.stringify(texts.map(normalize))
+    const id = toId(texts)
     if (!first.has(id)) first.set(id, group)
     return first.get(id) ?? group
   })

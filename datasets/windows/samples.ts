@@ -36,6 +36,10 @@ export interface SampleSettings extends LabelEncoding {
   readonly stepSeconds?: number | undefined
   readonly optionalColumns?: readonly string[] | undefined
   readonly independentRows?: boolean | undefined
+  /** Whether a random split holds out whole groups. */
+  readonly splitsGroups?: boolean | undefined
+  /** An id for each group number. With them, the samples get `groups`. */
+  readonly groupIds?: Float64Array | undefined
 }
 
 /** A table of samples. Read their inputs with the functions of inputs.ts. */
@@ -43,6 +47,8 @@ export interface SampleRows
   extends TableInputs, Omit<Rows, keyof TableInputs | 'times' | 'groups' | 'lastRow' | 'clockChanges'> {
   /** Start and end time of each sample in milliseconds. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array
+  /** The id of each sample's group. */
+  readonly groups?: Float64Array
   /** For forecasts: the label columns at each sample's last input row. NaN if missing or ignored. */
   readonly lastKnown?: Float32Array
 }
@@ -86,6 +92,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     rows: cut.begins.length,
     labels,
     ...gatherLastKnown(table, cut),
+    ...gatherGroups(table, cut, settings),
     spans: computeSpans(cut),
   }
 }
@@ -224,6 +231,16 @@ function gatherLastKnown(
   if (form.ahead === 0 || labels.length === 0) return {}
   const lastInputs = begins.map((begin) => order.rows[begin + form.rows - 1] as number)
   return { lastKnown: pickRows(labels, rows, lastInputs) }
+}
+
+function gatherGroups(
+  { groups }: Rows,
+  { order, begins }: WindowSet,
+  { groupIds }: SampleSettings,
+): Pick<SampleRows, 'groups'> {
+  if (!groups || !groupIds) return {}
+  const getId = (begin: number): number => groupIds[groups[order.rows[begin] as number] as number] as number
+  return { groups: new Float64Array(begins).map(getId) }
 }
 
 /** Returns each sample's time range, from its first input row to its last label row. */

@@ -7,11 +7,12 @@ export interface PerSample {
   readonly starts?: Uint32Array
   readonly labels: Float32Array
   readonly spans?: Float64Array
+  readonly groups?: Float64Array
   readonly lastKnown?: Float32Array
 }
 
 export function selectSamples<Table extends PerSample>(table: Table, samples: Uint32Array): Table {
-  const { rows, features, starts, labels, spans, lastKnown } = table
+  const { rows, features, starts, labels, spans, groups, lastKnown } = table
   return {
     ...table,
     rows: samples.length,
@@ -20,6 +21,7 @@ export function selectSamples<Table extends PerSample>(table: Table, samples: Ui
       : { features: pickRows(features, rows, samples) }),
     labels: pickRows(labels, rows, samples),
     ...(spans && { spans: pickRows(spans, rows, samples) }),
+    ...(groups && { groups: pickRows(groups, rows, samples) }),
     ...(lastKnown && { lastKnown: pickRows(lastKnown, rows, samples) }),
   }
 }

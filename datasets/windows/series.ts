@@ -4,7 +4,7 @@ import { MismatchError } from '../table/errors.ts'
 import { resolveClockChanges } from './clock-changes.ts'
 import { dropRows } from './drop-rows.ts'
 import { dropDuplicates } from './duplicates.ts'
-import { mergeSpellings } from './group-spelling.ts'
+import { hashGroupIds, mergeSpellings } from './group-spelling.ts'
 import { readWithGuesses } from './infer-settings.ts'
 import { UNUSED, getTag, listTags } from './long-form.ts'
 import { pivot } from './pivot.ts'
@@ -16,6 +16,8 @@ type SeriesSettings = SourceSettings & SampleSettings & { readonly maximumBytes:
 export interface Series {
   readonly rows: Rows
   readonly isPivoted: boolean
+  /** By group number. Absent unless a split or a warning needs them. See `hashGroupIds`. */
+  readonly groupIds?: Float64Array | undefined
 }
 
 export async function readSeries(source: DataSource, settings: SeriesSettings): Promise<Series> {
@@ -27,10 +29,22 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
   if (raw.settings.longForm && raw.table.arrays)
     throw new MismatchError('it is in long form, where the label cannot be an array; name its elements')
   const { longForm } = raw.settings
+  const groupIds = listGroupIds(raw, settings.splitsGroups ?? !hasWindows)
   const timed = settings.independentRows ? raw.table : reconcileKeys(raw, settings, hasWindows)
-  if (!longForm) return { rows: hasWindows ? dropDuplicates(timed) : timed, isPivoted: false }
+  if (!longForm) return { rows: hasWindows ? dropDuplicates(timed) : timed, isPivoted: false, groupIds }
   const unused = new Uint8Array(timed.rows).map((_, row) => Number(getTag(timed, row) === UNUSED))
-  return { rows: pivot(dropRows(timed, unused, 'unusedTag'), { ...settings, longForm }), isPivoted: true }
+  return {
+    rows: pivot(dropRows(timed, unused, 'unusedTag'), { ...settings, longForm }),
+    isPivoted: true,
+    groupIds,
+  }
+}
+
+function listGroupIds(
+  { settings: { groupBy, groupNumbers } }: RawTable,
+  isNeeded: boolean,
+): Float64Array | undefined {
+  return groupBy && isNeeded ? hashGroupIds(groupNumbers.listGroupCells(groupBy)) : undefined
 }
 
 /** Corrects group ids and times by comparing rows with each other. */

@@ -88,10 +88,12 @@ const getCertificates = memoize(({ pods }: Observation): ReadonlyMap<string, str
   return new Map(certified.map(({ name, certificate }) => [name, certificate]))
 })
 
-const SPLITS = {
+export const SPLITS = {
   Tail: HoldoutSplit.TAIL,
   Random: HoldoutSplit.RANDOM,
   Stratified: HoldoutSplit.STRATIFIED,
+  // The pod's data set configuration selects the groups, so older hubs and edge controllers need not know them.
+  Groups: HoldoutSplit.RANDOM,
 } as const satisfies Record<FederatedRoundSpec['evaluation']['split'], HoldoutSplit>
 
 /** The settings of an Evaluation without spec.training. The hub infers the loss from the model. */

@@ -124,6 +124,7 @@ function combineTables(tables: readonly [Table, ...Table[]]): Table {
     ...(first.lastKnown && {
       lastKnown: toSharedArray(...tables.flatMap(({ lastKnown }) => (lastKnown ? [lastKnown] : []))),
     }),
+    ...(first.groups && { groups: Float64Array.from(tables.flatMap(({ groups = [] }) => [...groups])) }),
     ...(first.spans && { spans: Float64Array.from(tables.flatMap(({ spans = [] }) => [...spans])) }),
   }
 }

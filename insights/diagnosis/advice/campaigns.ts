@@ -221,6 +221,10 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
     'For the served models, use the metrics of the campaign that trained the version.',
     LIST_VERSIONS,
   ),
+  GroupsDivided: warning(
+    'Rows of one group are both trained on and held out, so the metrics may be too good for new groups.',
+    'Train with spec.evaluation.split: Groups.',
+  ),
   SortedByLabel: warning(
     'The data is sorted by label, so nodes evaluate other classes than they train on.',
     'Train with spec.evaluation.split: Stratified.',

@@ -24,6 +24,16 @@ const classes = ['red', 'green']
 const image = (output: object = { classes }): Model => ({ inputs: [{ image: {} }], outputs: [output] })
 const AUDIO: Model = { inputs: [{ audio: { sampleRate: 8000, seconds: 1 } }], outputs: [{ classes }] }
 
+it.each<[FileDataset, unknown]>([
+  [{ ...TABLE, groupBy: ['patient'] }, undefined],
+  [TABLE, expect.stringContaining('has no groupBy')],
+  [{ ...TABLE, groupBy: ['patient'], reread: 'EachRound' }, expect.stringContaining('already trained on')],
+])('checks %j for a Groups split', (dataset, want) => {
+  expect(
+    findDataMismatch(dataset, withCampaignSettings({}, { evaluation: { split: 'Groups' } }), []),
+  ).toEqual(want)
+})
+
 describe('findDataMismatch', () => {
   const find = (dataset: FileDataset, model: Model) =>
     findDataMismatch(dataset, getModelDataConfig(model), [dataset, { ...FRAMES, name: 'camera' }])

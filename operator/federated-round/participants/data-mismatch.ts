@@ -36,6 +36,7 @@ export function findDataMismatch(
 ): string | undefined {
   const problem =
     checkMedium(dataset, config) ??
+    checkGroups(dataset, config) ??
     checkDelayedLabels(config, datasets) ??
     (dataset.frames ? checkFrameLabels(config) : checkFolderLabels(dataset, config))
   return problem && `data set ${dataset.name} ${problem}`
@@ -63,6 +64,18 @@ function checkTable({ collected, cacheSize }: FileDataset, config: ModelDataConf
     return `is a table, but the EdgeModel takes ${describeInput(config)}: ${remedy}`
   }
   return cacheSize === undefined ? undefined : 'is a table, which is not cached: remove cacheSize'
+}
+
+function checkGroups(
+  { groupBy, reread }: FileDataset,
+  { splitsGroups }: ModelDataConfig,
+): string | undefined {
+  if (!splitsGroups) return undefined
+  if (reread === 'EachRound')
+    return 'grows, so evaluation.split Groups could hold out a group that was already trained on: use Tail'
+  return groupBy
+    ? undefined
+    : 'has no groupBy, which evaluation.split Groups needs: name the columns that identify a group, or use another split'
 }
 
 function checkDelayedLabels(

@@ -6,7 +6,7 @@ import {
   RoundState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
-import { LOCAL_STATE_LOST, UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
+import { GROUPS_DIVIDED, LOCAL_STATE_LOST, UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import { aCampaign, aHubState, anObservation, aRoundState } from '#operator/testing/builders.ts'
 import { decide } from '../decide.ts'
 import type { ModelView } from '../types.ts'
@@ -81,6 +81,11 @@ const WARNINGS: [reason: string, text: string, Case][] = [
     { round: against({ ...commonest, auc: 0.7 }, { ...commonest, auc: 0.5 }) },
   ],
   ['GlobalModelServed', 'local parameters are untrained', { spec: { personalization: local } }],
+  [
+    'GroupsDivided',
+    '2 nodes, such as a: rows of one group',
+    { state: { data: FleetData.fromPartial({ nodes: 3, notes: [{ ...sorted, message: GROUPS_DIVIDED }] }) } },
+  ],
   [
     'SortedByLabel',
     '2 nodes, such as a',

@@ -15,6 +15,7 @@ import { describeUnreported, NO_STATISTICS } from '#federation/metrics/trainer.t
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import {
   describeDroppedMetric,
+  GROUPS_DIVIDED,
   LOCAL_STATE_LOST,
   UNEVEN_SPLIT,
 } from '#federation/wire/reports/data-report.ts'
@@ -24,6 +25,7 @@ import { checkReleasedMetric } from '../privacy-warnings.ts'
 import { findBestRound, findLastDoneRound, getMetric, getParticipantStates } from '../progress.ts'
 import { listDeclaredMetrics } from '../trainer-plan.ts'
 import type { Observation } from '../types.ts'
+import { checkPrivateGroups } from './divided-groups.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
 import { checkGroups, checkNoiseLevel } from './privacy.ts'
 import { listFlaws } from './statistics.ts'
@@ -65,7 +67,7 @@ export function buildWarnings(
     Evaluated: checkGuaranteeMetric(observed) ?? checkEvaluated(observed, evaluation),
     BetterThanBaseline: isComplete && evaluation ? checkBaseline(observed, evaluation) : undefined,
     PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
-    SplitRepresentative: checkNote(data, UNEVEN_SPLIT, 'SortedByLabel'),
+    SplitRepresentative: checkSplit(observed, data),
     LocalStateIntact: checkNote(data, LOCAL_STATE_LOST, 'LocalStateLost'),
     TrainerCompatible: checkTrainer(findLastDoneRound(observed)),
     CompiledCleanly: checkCompiler(observed),
@@ -77,6 +79,14 @@ export function buildWarnings(
   }
   return Object.entries(warnings).flatMap(([type, warning]) =>
     warning ? [{ type, status: 'False' as const, ...warning }] : [],
+  )
+}
+
+function checkSplit(observed: Observation, data: FederatedRoundStatus['data']): Warning {
+  return (
+    checkNote(data, GROUPS_DIVIDED, 'GroupsDivided') ??
+    checkNote(data, UNEVEN_SPLIT, 'SortedByLabel') ??
+    checkPrivateGroups(observed)
   )
 }
 

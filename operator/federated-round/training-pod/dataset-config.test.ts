@@ -87,6 +87,7 @@ it.each([
   { spec: { training: { loss: { type: 'Huber' } }, evaluation: { split: 'Tail' } }, want: {} },
   { spec: { training: { loss: { type: 'Model' } } }, want: { optionalLabels: true } },
   { spec: { training: { loss: { type: 'Model', model: { labels: ['y'] } } } }, want: {} },
+  { spec: { evaluation: { split: 'Groups' } }, want: { splitsGroups: true } },
   { spec: { evaluation: { split: 'Stratified' } }, want: { stratified: true } },
 ])('adds $want for the campaign $spec, always as the same object', ({ spec, want }) => {
   const config = {}

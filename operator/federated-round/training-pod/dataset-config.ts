@@ -43,6 +43,8 @@ export interface ModelDataConfig extends MediaSettings {
   optionalLabels?: true
   /** Makes older pods fail, which would treat a stratified split as Tail. */
   stratified?: true
+  /** Selects the Groups split. Older pods reject it. */
+  splitsGroups?: true
   /** Set only by commands that read the data themselves, for a campaign with a Rows guarantee. */
   independentRows?: true
   /** The label arrives later, in another data set for the same device. */
@@ -90,7 +92,7 @@ interface CampaignSettings {
 export function withCampaignSettings(config: ModelDataConfig, spec: CampaignSettings): ModelDataConfig {
   const loss = spec.training?.loss
   const labeled = loss?.type === 'Model' ? withLabelInputs(config, loss.model?.labels) : config
-  const split = spec.evaluation?.split === 'Stratified' ? withStratified(labeled) : labeled
+  const split = SPLIT_SETTINGS[spec.evaluation?.split ?? '']?.(labeled) ?? labeled
   return spec.training?.augmentation ? withAugmentation(spec.training.augmentation)(split) : split
 }
 
@@ -111,10 +113,10 @@ const withOptionalLabels = memoize((config: ModelDataConfig): ModelDataConfig =>
   optionalLabels: true,
 }))
 const withoutLabels = memoize((config: ModelDataConfig): ModelDataConfig => ({ ...config, unlabeled: true }))
-const withStratified = memoize((config: ModelDataConfig): ModelDataConfig => ({
-  ...config,
-  stratified: true,
-}))
+const SPLIT_SETTINGS: Partial<Record<string, (config: ModelDataConfig) => ModelDataConfig>> = {
+  Stratified: memoize((config: ModelDataConfig): ModelDataConfig => ({ ...config, stratified: true })),
+  Groups: memoize((config: ModelDataConfig): ModelDataConfig => ({ ...config, splitsGroups: true })),
+}
 
 /** The data set configuration sent to a node: the DeviceProfile's description merged with the model's needs. */
 export type NodeDataset = Omit<

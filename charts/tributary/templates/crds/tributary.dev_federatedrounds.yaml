@@ -1218,12 +1218,13 @@ spec:
                       exclusiveMaximum: true
                     split:
                       default: Tail
-                      description: "Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed. Stratified: like Random, with the same fraction of each class; needs one class label per sample, and no windows or reread. Default: Tail."
+                      description: "Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed. Stratified: like Random, with the same fraction of each class; needs one class label per sample, and no windows or reread. Groups: hold out whole groups of the data set, such as patients, drawn with the seed; needs groupBy, and no reread. Default: Tail."
                       type: string
                       enum:
                         - Tail
                         - Random
                         - Stratified
+                        - Groups
                     metrics:
                       description: "Metrics to compute; docs/guides/metrics.md defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer: the metrics to compute from its statistics, which are forwarded only if this is set."
                       minItems: 1
@@ -2718,6 +2719,9 @@ spec:
                   fieldPath: .privacy.guarantee.rows.minRows
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (self.evaluation.split != 'Stratified')"
                   message: "with Stratified, one row's label moves other rows between training and evaluation, which guarantee type Rows does not cover: use Random or Tail"
+                  fieldPath: .evaluation.split
+                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (self.evaluation.split != 'Groups')"
+                  message: "with Groups, one row can move a whole group between training and evaluation, which guarantee type Rows does not cover: use Random or Tail"
                   fieldPath: .evaluation.split
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!has(self.training) || !has(self.training.device) || self.training.device == 'CPU')"
                   message: "guarantee type Rows trains only on the CPU: remove training.device"
