@@ -142,7 +142,7 @@ describe('chart RBAC', () => {
       'ClusterRole tributary-operator secrets tributary-agent-access create patch delete',
       'ClusterRole tributary-hub secrets tributary-source-https tributary-source-registry tributary-source-s3 tributary-source-huggingface get',
       'Role tributary-operator secrets create',
-      'Role tributary-operator secrets tributary-hub-tls tributary-signing-key tributary-certificate-key tributary-api-tls tributary-twins-tls get',
+      'Role tributary-operator secrets tributary-hub-tls tributary-signing-key tributary-certificate-key tributary-api-tls tributary-twins-tls get patch',
     ])
   })
 

@@ -11,7 +11,7 @@ type Workload = Component | 'agent-fetcher'
 /** Names are fixed because pods find the hub through the environment variables derived from its Service name. */
 export const resourceName = (component: Workload): string => `tributary-${component}`
 
-/** The operator creates these objects at startup. The operator's Deployment owns them. */
+/** The operator creates these objects at startup. */
 export const CREATED_BY_OPERATOR = {
   hubTls: 'tributary-hub-tls',
   signingKey: 'tributary-signing-key',

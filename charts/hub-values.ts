@@ -49,7 +49,9 @@ const Persistence = z
     keep: z
       .boolean()
       .default(true)
-      .describe('If true, the PersistentVolumeClaim is kept when the chart is uninstalled.'),
+      .describe(
+        'If true, the PersistentVolumeClaim, the keys and the certificates are kept when the chart is uninstalled. It applies to the keys and certificates with every type.',
+      ),
   })
   .prefault({})
   .describe("The hub's volume.")

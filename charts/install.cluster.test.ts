@@ -138,6 +138,7 @@ describe('NOTES.txt', () => {
     expect(output).toContain('It must forward to port 30843 of any node')
     expect(output).toContain('pod-security.kubernetes.io/enforce=privileged')
     expect(output).toContain('delete persistentvolumeclaim data-tributary-hub-0')
+    expect(output).toContain('secret/tributary-{signing-key,')
     expect(output).not.toContain('WARNING')
   })
 
@@ -190,6 +191,7 @@ describe('an installed chart', () => {
   it.each([
     ['operator', 'get secrets/tributary-signing-key'],
     ['operator', 'get secrets/tributary-certificate-key'],
+    ['operator', 'patch secrets/tributary-signing-key'],
     ['operator', 'create secrets'],
     ['operator', 'patch configmaps/tributary-trust'],
     ['operator', 'update leases.coordination.k8s.io/tributary-operator'],
@@ -202,6 +204,7 @@ describe('an installed chart', () => {
   it.each([
     ['operator', 'get secrets'],
     ['operator', 'get secrets/another'],
+    ['operator', 'patch secrets/another'],
     ['operator', 'list configmaps'],
     ['operator', 'create edgemodels.tributary.dev'],
     ['operator', 'delete deviceprofiles.tributary.dev'],

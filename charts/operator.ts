@@ -41,8 +41,9 @@ const environment: k8s.EnvVar[] = [
   variable('TRIBUTARY_AGENT_RESOURCES', action('.Values.agent.resources | toJson | quote')),
   variable('TRIBUTARY_COLLECTOR', action('.Values.collector | toJson | quote')),
   variable('TRIBUTARY_ALLOWED_TRAINERS', action('include "tributary.allowedTrainers" . | quote')),
-  // This Deployment owns what the operator creates in its namespace, so uninstalling removes those objects.
+  // This Deployment owns the Lease and the list of deleted campaigns, so uninstalling removes them.
   variable('TRIBUTARY_DEPLOYMENT_NAME', resourceName('operator')),
+  variable('TRIBUTARY_KEEP_KEYS', text('hub.persistence.keep')),
   TOKEN_FILE,
   LOG_LEVEL,
   variable('TRIBUTARY_REQUEST_TIMEOUT_SECONDS', text('operator.requestTimeoutSeconds')),

@@ -71,8 +71,11 @@ const operatorRules: Rule[] = [
     apiGroups: [''],
     resources: ['secrets'],
     resourceNames: [hubTls, signingKey, certificateKey, API_TLS_SECRET, TWINS_TLS_SECRET],
-    verbs: ['get'],
+    // The operator patches only the owner references.
+    verbs: ['get', 'patch'],
   },
+  // This account owns the keys if hub.persistence.keep is false.
+  { apiGroups: [''], resources: ['serviceaccounts'], resourceNames: [resourceName('hub')], verbs: ['get'] },
   {
     apiGroups: [''],
     resources: ['configmaps'],

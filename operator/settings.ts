@@ -58,6 +58,8 @@ const OperatorSettings = z.object({
   TRIBUTARY_API_PORT: port.optional(),
   /** Whether to create the certificate of the twins API. Off unless the chart, which grants the permission, sets it. */
   TRIBUTARY_TWINS_API: z.stringbool().default(false),
+  /** The chart's `hub.persistence.keep`. If false, an uninstall removes the keys. */
+  TRIBUTARY_KEEP_KEYS: z.stringbool().default(true),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),
   TRIBUTARY_TOKEN_FILE: z.string().default('/var/run/secrets/tributary/token'),
   TRIBUTARY_REQUEST_TIMEOUT_SECONDS: seconds.default(60),

@@ -4,11 +4,13 @@ import type { Registry } from 'prom-client'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { tokenFromFile } from '#federation/wire/token.ts'
 import { type RunningApi, startApi } from './api/start.ts'
+import { ensureKeyOwner, fetchOwner } from './bootstrap/key-owner.ts'
 import {
   ensureApiCertificates,
   ensureCertificateKey,
   ensureTrust,
   ensureTwinsCertificates,
+  type TrustOptions,
 } from './bootstrap/trust.ts'
 import { Certifier } from './federated-round/certificates/certifier.ts'
 import type { PodSettings } from './federated-round/training-pod/training-pod.ts'
@@ -22,6 +24,7 @@ import type { Clock } from '#lib/clock.ts'
 import { loadKubeConfig } from './kube/kube-config.ts'
 import { startLeaderElection } from './kube/lease.ts'
 import { createKubeMetrics } from './kube/metrics.ts'
+import { deployments } from './kube/resources.ts'
 import type { Logger, OwnerReference, Random } from './kube/types.ts'
 import { registerObjectMetrics } from './metrics/object-metrics.ts'
 import { listCaches, startCaches } from './runtime/caches.ts'
@@ -53,10 +56,16 @@ export async function startOperator(
     metrics,
     timeoutMs: environment.TRIBUTARY_REQUEST_TIMEOUT_SECONDS * 1000,
   })
-  const namespace = environment.POD_NAMESPACE
-  const bootstrap = { client, namespace, deployment: environment.TRIBUTARY_DEPLOYMENT_NAME, now: clock.now() }
+  const {
+    POD_NAMESPACE: namespace,
+    TRIBUTARY_DEPLOYMENT_NAME: deployment,
+    TRIBUTARY_KEEP_KEYS: keep,
+  } = environment
+  const keyOwner = await ensureKeyOwner({ client, log, namespace, deployment, keep })
+  const bootstrap = { client, namespace, ownerReferences: keyOwner, now: clock.now() }
   const trust = await ensureTrust(bootstrap)
-  if (environment.TRIBUTARY_TWINS_API) await ensureTwinsCertificates(bootstrap, trust.owner)
+  if (environment.TRIBUTARY_TWINS_API) await ensureTwinsCertificates(bootstrap)
+  const ownerReferences = await fetchOwner(client, deployments, { namespace, name: deployment })
   // Set once the caches have started, which is before the first hub call.
   const known: { caches?: Caches } = {}
   const connection = {
@@ -80,30 +89,29 @@ export async function startOperator(
     metrics,
     registry,
     instance: environment.POD_NAME,
-    installation: { namespace, ownerReferences: trust.owner },
+    installation: { namespace, ownerReferences },
     podSettings: podSettings(environment, trust.hubAuthority),
-    certifier: new Certifier(await ensureCertificateKey(bootstrap, trust.owner)),
+    certifier: new Certifier(await ensureCertificateKey(bootstrap)),
     collectors: collectorSettings(environment),
     agentLimitBytes: environment.TRIBUTARY_AGENT_RESOURCES,
     allowedTrainers: environment.TRIBUTARY_ALLOWED_TRAINERS,
     recordLimit: environment.TRIBUTARY_CAMPAIGN_RECORD_LIMIT,
   }
-  const api = await startApiIfEnabled(environment, options, connection, () => known.caches)
+  const api = await startApiIfEnabled(environment, { ...options, bootstrap }, connection, () => known.caches)
   const watches = startCaches(options)
   known.caches = watches.caches
-  return runElection(options, watches, { environment, ownerReferences: trust.owner, api })
+  return runElection(options, watches, { environment, ownerReferences, api })
 }
 
 async function startApiIfEnabled(
   environment: OperatorEnvironment,
-  { client, clock, log, installation, collectors }: OperatorOptions,
+  { client, clock, log, bootstrap, collectors }: OperatorOptions & { bootstrap: TrustOptions },
   connection: Parameters<typeof createSubresourceClient>[0],
   getCaches: () => Caches | undefined,
 ): Promise<RunningApi | undefined> {
   const { TRIBUTARY_API_PORT: port, POD_NAMESPACE: namespace, POD_NAME: pod } = environment
   if (port === undefined) return undefined
-  const trust = { client, namespace, deployment: environment.TRIBUTARY_DEPLOYMENT_NAME, now: clock.now() }
-  const certificates = await ensureApiCertificates(trust, installation.ownerReferences)
+  const certificates = await ensureApiCertificates(bootstrap)
   const hub = createSubresourceClient(connection, () => clock.now())
   const collector = collectors?.collector
   return startApi({ client, clock, log, namespace, pod, port, certificates, hub, getCaches, collector })

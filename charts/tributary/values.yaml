@@ -126,7 +126,8 @@ hub:
     storageClassName: ""
     # Directory for type HostPath. Must exist on the node and belong to user 65532.
     hostPath: /var/lib/tributary-hub
-    # If true, the PersistentVolumeClaim is kept when the chart is uninstalled.
+    # If true, the PersistentVolumeClaim, the keys and the certificates are kept when the chart is
+    # uninstalled. It applies to the keys and certificates with every type.
     keep: true
   # URLs that the hub may request for the source of an EdgeModel, whatever its scheme, including redirects
   # and token services: `https://host[:port][/path]` allows that path and everything below it,

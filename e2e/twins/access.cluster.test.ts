@@ -71,8 +71,9 @@ function listUserObjects(): object[] {
 async function bootstrap(): Promise<void> {
   const config = loadKubeConfig(await toKubeconfig(NAMESPACE, 'tributary-operator'))
   const client = createKubeClient(config, { metrics: createKubeMetrics(new Registry()) })
-  const options = { client, namespace: NAMESPACE, deployment: 'tributary-operator', now: Date.now() }
-  await ensureTwinsCertificates(options, (await ensureTrust(options)).owner)
+  const options = { client, namespace: NAMESPACE, ownerReferences: [], now: Date.now() }
+  await ensureTrust(options)
+  await ensureTwinsCertificates(options)
   client.close()
 }
 

@@ -1,12 +1,11 @@
-// Creates the hub's certificate and the model signing key. Publishes their public parts to agents in a ConfigMap. The
-// operator's Deployment owns all these objects, so an uninstall removes them.
+// Creates the hub's certificate and the model signing key. Publishes their public parts to agents in a ConfigMap.
 import { generateKeyPairSync } from 'node:crypto'
 import { generateSecret } from '#federation/privacy/masking/keys.ts'
 import { Key } from '#federation/privacy/masking/messages.ts'
 import { TWINS_CA_CONFIG_MAP, TWINS_TLS_SECRET } from '#federation/wire/twins-api.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { isConflict } from '../kube/errors.ts'
-import { configMaps, deployments, secrets } from '../kube/resources.ts'
+import { configMaps, secrets } from '../kube/resources.ts'
 import type { Secret } from '../kube/resources.ts'
 import type { OwnerReference } from '../kube/types.ts'
 import { API_NAME, API_TLS_SECRET } from '../api/names.ts'
@@ -19,7 +18,7 @@ import {
 
 export const HUB_TLS_SECRET = 'tributary-hub-tls'
 export const SIGNING_SECRET = 'tributary-signing-key'
-const CERTIFICATE_KEY_SECRET = 'tributary-certificate-key'
+export const CERTIFICATE_KEY_SECRET = 'tributary-certificate-key'
 export const TRUST_CONFIG_MAP = 'tributary-trust'
 
 export interface Trust {
@@ -27,25 +26,22 @@ export interface Trust {
   hubAuthority: string
   /** PEM (SPKI) of the Ed25519 key that signs model versions. */
   signingPublicKey: string
-  /** The operator's Deployment. Empty if the operator runs outside a Deployment. */
-  owner: OwnerReference[]
 }
 
 export interface TrustOptions {
   client: KubeClient
   namespace: string
-  /** Name of the Deployment that owns the created objects. */
-  deployment: string
+  /** Of the created objects. Empty if they outlive the installation. */
+  ownerReferences: OwnerReference[]
   now: number
 }
 
 /** Reads the existing objects and creates the missing ones. Never replaces a key. */
 export async function ensureTrust(options: TrustOptions): Promise<Trust> {
-  const owner = await fetchOwnerReferences(options)
-  const tls = await ensureSecret(options, owner, HUB_TLS_SECRET, async () =>
+  const tls = await ensureSecret(options, HUB_TLS_SECRET, async () =>
     toEntries(await createHubCertificates(options.now)),
   )
-  const signing = await ensureSecret(options, owner, SIGNING_SECRET, () => {
+  const signing = await ensureSecret(options, SIGNING_SECRET, () => {
     const pair = generateKeyPairSync('ed25519', {
       privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
       publicKeyEncoding: { type: 'spki', format: 'pem' },
@@ -55,16 +51,15 @@ export async function ensureTrust(options: TrustOptions): Promise<Trust> {
   const trust = {
     hubAuthority: readSecretEntry(tls, 'ca.crt'),
     signingPublicKey: readSecretEntry(signing, 'signing.pub'),
-    owner,
   }
   const published = { 'ca.crt': trust.hubAuthority, 'signing.pub': trust.signingPublicKey }
-  await ensureConfigMap(options, owner, TRUST_CONFIG_MAP, published)
+  await ensureConfigMap(options, TRUST_CONFIG_MAP, published)
   return trust
 }
 
 /** The Ed25519 key that certifies nodes for secure aggregation. The hub neither mounts nor may read its Secret. */
-export async function ensureCertificateKey(options: TrustOptions, owner: OwnerReference[]): Promise<string> {
-  const secret = await ensureSecret(options, owner, CERTIFICATE_KEY_SECRET, () =>
+export async function ensureCertificateKey(options: TrustOptions): Promise<string> {
+  const secret = await ensureSecret(options, CERTIFICATE_KEY_SECRET, () =>
     Promise.resolve({ 'ed25519.seed': generateSecret() }),
   )
   const key = readSecretEntry(secret, 'ed25519.seed')
@@ -75,12 +70,9 @@ export async function ensureCertificateKey(options: TrustOptions, owner: OwnerRe
 }
 
 /** The certificate of the aggregated API. The API server verifies the name of its Service. */
-export async function ensureApiCertificates(
-  options: TrustOptions,
-  owner: OwnerReference[],
-): Promise<ServerCertificates> {
+export async function ensureApiCertificates(options: TrustOptions): Promise<ServerCertificates> {
   const names = { name: API_NAME, host: `${API_NAME}.${options.namespace}.svc` }
-  const secret = await ensureSecret(options, owner, API_TLS_SECRET, async () =>
+  const secret = await ensureSecret(options, API_TLS_SECRET, async () =>
     toEntries(await createServerCertificates(names, options.now)),
   )
   const read = (key: string): string => readSecretEntry(secret, key)
@@ -88,30 +80,19 @@ export async function ensureApiCertificates(
 }
 
 /** The twins API has a CA of its own: the key of the hub's CA is discarded, so that CA cannot sign another name. */
-export async function ensureTwinsCertificates(options: TrustOptions, owner: OwnerReference[]): Promise<void> {
-  const secret = await ensureSecret(options, owner, TWINS_TLS_SECRET, async () =>
+export async function ensureTwinsCertificates(options: TrustOptions): Promise<void> {
+  const secret = await ensureSecret(options, TWINS_TLS_SECRET, async () =>
     toEntries(await createTwinsCertificates(options.namespace, options.now)),
   )
-  await ensureConfigMap(options, owner, TWINS_CA_CONFIG_MAP, { 'ca.crt': readSecretEntry(secret, 'ca.crt') })
+  await ensureConfigMap(options, TWINS_CA_CONFIG_MAP, { 'ca.crt': readSecretEntry(secret, 'ca.crt') })
 }
 
 function toEntries({ authority, certificate, key }: ServerCertificates): Record<string, string> {
   return { 'ca.crt': authority, 'tls.crt': certificate, 'tls.key': key }
 }
 
-async function fetchOwnerReferences({
-  client,
-  namespace,
-  deployment,
-}: TrustOptions): Promise<OwnerReference[]> {
-  const found = await client.get(deployments, { namespace, name: deployment })
-  if (!found?.metadata.uid) return []
-  return [{ apiVersion: 'apps/v1', kind: 'Deployment', name: deployment, uid: found.metadata.uid }]
-}
-
 async function ensureSecret(
-  { client, namespace }: TrustOptions,
-  ownerReferences: OwnerReference[],
+  { client, namespace, ownerReferences }: TrustOptions,
   name: string,
   generate: () => Promise<Record<string, string>>,
 ): Promise<Secret> {
@@ -137,12 +118,10 @@ async function ensureSecret(
 }
 
 async function ensureConfigMap(
-  options: TrustOptions,
-  ownerReferences: OwnerReference[],
+  { client, namespace, ownerReferences }: TrustOptions,
   name: string,
   data: Record<string, string>,
 ): Promise<void> {
-  const { client, namespace } = options
   const existing = await client.get(configMaps, { namespace, name })
   if (existing && JSON.stringify(sortEntries(existing.data ?? {})) === JSON.stringify(sortEntries(data)))
     return

@@ -232,6 +232,12 @@ export const configMaps = resourceType<ConfigMap>({
   plural: 'configmaps',
   namespaced: true,
 })
+export const serviceAccounts = resourceType<KubeObject>({
+  ...core,
+  kind: 'ServiceAccount',
+  plural: 'serviceaccounts',
+  namespaced: true,
+})
 export const namespaces = resourceType<Namespace>({
   ...core,
   kind: 'Namespace',

@@ -64,6 +64,8 @@ spec:
               value: {{ include "tributary.allowedTrainers" . | quote }}
             - name: TRIBUTARY_DEPLOYMENT_NAME
               value: tributary-operator
+            - name: TRIBUTARY_KEEP_KEYS
+              value: {{ .Values.hub.persistence.keep | quote }}
             - name: TRIBUTARY_TOKEN_FILE
               value: /var/run/secrets/tributary/token
             - name: TRIBUTARY_LOG_LEVEL

@@ -290,6 +290,15 @@ rules:
       - secrets
     verbs:
       - get
+      - patch
+  - apiGroups:
+      - ""
+    resourceNames:
+      - tributary-hub
+    resources:
+      - serviceaccounts
+    verbs:
+      - get
   - apiGroups:
       - ""
     resourceNames:
