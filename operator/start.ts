@@ -98,7 +98,10 @@ export async function startOperator(
     recordLimit: environment.TRIBUTARY_CAMPAIGN_RECORD_LIMIT,
   }
   const api = await startApiIfEnabled(environment, { ...options, bootstrap }, connection, () => known.caches)
-  const watches = startCaches(options)
+  const watches = startCaches(options, {
+    authority: trust.hubAuthority,
+    createdAt: trust.hubAuthorityCreatedAt,
+  })
   known.caches = watches.caches
   return runElection(options, watches, { environment, ownerReferences, api })
 }

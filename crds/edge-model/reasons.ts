@@ -54,6 +54,11 @@ export const MODEL_REASONS = {
     conditions: ['Admitted', 'RolledOut', 'Published', 'Drifted'],
     meaning: 'The hub does not respond: see [operations.md](../guides/operations.md).',
   },
+  KeysChanged: {
+    conditions: ['HubTrusted'],
+    meaning:
+      'The hub and the operator have different certificates. `UPDATED` is empty, because agents that have restarted may serve nothing. Restore the Secrets, or finish [replacing the keys](../guides/operations.md#replace-keys).',
+  },
   AgentMemoryLow: {
     conditions: ['FitsMemory'],
     meaning:

@@ -39,6 +39,18 @@ describe('the hub', () => {
     )
   })
 
+  it('is not blamed on the network if the keys have changed', () => {
+    const untrusted = model([
+      condition('Admitted', 'Unknown', 'HubUnreachable'),
+      condition('HubTrusted', 'False', 'KeysChanged'),
+    ])
+    const findings = diagnose(fleet({ campaigns: [reconciled(HUB_AWAY)], models: [untrusted] }))
+    expect(findings).toMatchObject([
+      { reason: 'KeysChanged', object: { kind: 'Hub' }, affected: { length: 2 } },
+    ])
+    expect(findings[0]?.next).toMatch(/^Restore the Secrets.*restart the operator, the hub and the agents/)
+  })
+
   const crashed = (reason: string) =>
     systemPod('hub', {
       containerStatuses: [

@@ -30,7 +30,7 @@ const HANDOVER_MS = 15_000
 const STALE = 'Statuses are stale, and no round or rollout step starts; nodes keep serving.'
 const DESCRIBE_OPERATOR = 'kubectl describe pods -n {system} -l app.kubernetes.io/component=operator'
 
-export function diagnoseSystem({ now, system = {} }: FleetSnapshot): SystemDiagnosis {
+export function diagnoseSystem({ now, models, system = {} }: FleetSnapshot): SystemDiagnosis {
   const namespace = system.namespace ?? DEFAULT_SYSTEM_NAMESPACE
   const scopeOf = (kind: 'Hub' | 'Operator'): Scope => ({
     object: { kind, namespace: system.namespace ?? '', name: `tributary-${kind.toLowerCase()}` },
@@ -40,6 +40,7 @@ export function diagnoseSystem({ now, system = {} }: FleetSnapshot): SystemDiagn
   const operatorProblem = checkOperator(system, system.readAt ?? now)
   const hubProblem = checkHub(system, operatorProblem !== undefined)
   const hubDown = hubProblem && toFinding(hub, hubProblem)
+  const keysProblem = checkKeys(models)
   return {
     namespace,
     operatorDown: operatorProblem && toFinding(operator, operatorProblem),
@@ -50,7 +51,7 @@ export function diagnoseSystem({ now, system = {} }: FleetSnapshot): SystemDiagn
       if (!advice.isOfHub) return undefined
       if (reason !== 'HubUnreachable') return toFinding(hub, problem)
       const isReady = listPods(system, 'hub').length > 0
-      return hubDown ?? toFinding(hub, { ...problem, advice: isReady ? HUB_CUT_OFF : advice })
+      return hubDown ?? toFinding(hub, keysProblem ?? { ...problem, advice: isReady ? HUB_CUT_OFF : advice })
     },
     suspectOperator: (since) => toFinding(operator, { reason: 'OperatorDown', advice: SUSPECTED, since }),
   }
@@ -67,6 +68,16 @@ const SUSPECTED = critical(
   "Check the operator's pod, or ask someone who may read its namespace.",
   DESCRIBE_OPERATOR,
 )
+
+/** Only models report changed keys. The other kinds report the consequence, an unreachable hub. */
+function checkKeys(models: FleetSnapshot['models']): Problem | undefined {
+  const found = models
+    .flatMap(({ status }) => status?.conditions ?? [])
+    .find(({ reason }) => reason === 'KeysChanged')
+  if (!found) return undefined
+  const { reason, message, lastTransitionTime: since } = found
+  return { reason, message, since, advice: HUB_ADVICE.KeysChanged }
+}
 
 function listPods({ pods = [] }: SystemState, component: string): SystemPod[] {
   return pods.filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/component'] === component)

@@ -1,6 +1,6 @@
 // Generates a CA and a TLS server certificate. The hub's has a fixed server name, so it is valid at any address.
 import 'reflect-metadata'
-import { webcrypto } from 'node:crypto'
+import { webcrypto, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import * as x509 from '@peculiar/x509'
 import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
@@ -73,6 +73,11 @@ export async function createServerCertificates(
     certificate: `${certificate.toString('pem')}\n`,
     key: `${x509.PemConverter.encode(exported, 'PRIVATE KEY')}\n`,
   }
+}
+
+/** When `createServerCertificates` made the certificate. */
+export function getIssueTime(certificate: string): number {
+  return new X509Certificate(certificate).validFromDate.getTime() + BACKDATED_MS
 }
 
 function generateKeys(): Promise<webcrypto.CryptoKeyPair> {

@@ -13,6 +13,7 @@ import {
   createHubCertificates,
   createServerCertificates,
   createTwinsCertificates,
+  getIssueTime,
   type ServerCertificates,
 } from './certificates.ts'
 
@@ -24,6 +25,8 @@ export const TRUST_CONFIG_MAP = 'tributary-trust'
 export interface Trust {
   /** PEM of the hub's certificate authority. */
   hubAuthority: string
+  /** No pod that started before this time knows that authority. */
+  hubAuthorityCreatedAt: number
   /** PEM (SPKI) of the Ed25519 key that signs model versions. */
   signingPublicKey: string
 }
@@ -50,6 +53,11 @@ export async function ensureTrust(options: TrustOptions): Promise<Trust> {
   })
   const trust = {
     hubAuthority: readSecretEntry(tls, 'ca.crt'),
+    // A restored Secret is newer than its certificate, and a user's own certificate may not be backdated.
+    hubAuthorityCreatedAt: Math.min(
+      getIssueTime(readSecretEntry(tls, 'ca.crt')),
+      Date.parse(tls.metadata.creationTimestamp ?? ''),
+    ),
     signingPublicKey: readSecretEntry(signing, 'signing.pub'),
   }
   const published = { 'ca.crt': trust.hubAuthority, 'signing.pub': trust.signingPublicKey }

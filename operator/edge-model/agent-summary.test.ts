@@ -163,6 +163,29 @@ describe('fetcher pod that is not running', () => {
   })
 })
 
+describe('changed keys', () => {
+  it('stop an agent from counting at once if its fetcher cannot reconnect', () => {
+    const pod = aPod('b', { reason: 'KeysChanged', message: 'delete the pod' })
+    const changes = { now: T0, agentPods: { ...NONE, fetching: new Map([['b', pod]]) } }
+    expect(summarize([connectedAgent('a'), disconnectedAgent('b')], changes)).toMatchObject({
+      row: 'Degraded 1/2 False AgentsFailing',
+      agents: ['b KeysChanged: delete the pod'],
+    })
+    expect(summarize([connectedAgent('a'), connectedAgent('b')], changes).row).toBe(
+      'Ready 2/2 True AllAgentsUpdated',
+    )
+  })
+
+  it('remove the last count of agents, which an ordinary outage of the hub keeps', () => {
+    const served = { ...model, status: { updated: '2/2' } }
+    const hub = { kind: 'unreachable', message: 'away' } as const
+    expect(summarize([], { model: served, hub }).row).toBe('Waiting 2/2 Unknown HubUnreachable')
+    expect(summarize([], { model: served, hub: { ...hub, isUntrusted: true } }).row).toBe(
+      'Waiting  Unknown HubUnreachable',
+    )
+  })
+})
+
 describe('many failing agents', () => {
   it('lists 50 agents in the status and reports a count per reason for the rest', () => {
     const names = Array.from({ length: 100 }, (_, i) => `node-${100 + i}`)

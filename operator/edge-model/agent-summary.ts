@@ -3,10 +3,11 @@
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { AgentState, ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
+import { KEYS_CHANGED } from '../runtime/changed-keys.ts'
 import { formatTimestamp, truncate } from '../runtime/conditions.ts'
 import type { AgentPods } from '../runtime/system-pods.ts'
 import { nodesByName } from '../runtime/nodes.ts'
-import type { NodeView } from '../runtime/types.ts'
+import type { NodeView, PodView } from '../runtime/types.ts'
 
 export type AgentIssue = NonNullable<EdgeModelStatus['agents']>[number]
 
@@ -97,12 +98,19 @@ interface Cause {
 }
 
 function diagnoseAgent(input: AgentInput): Cause | undefined {
-  const { node, agent, latest, now, agentPods } = input
+  const { node, agent, agentPods } = input
   // Kubernetes may mark a node as not Ready while its agent is still connected to the hub.
   if (node.ready !== 'True' && !agent?.connected) return diagnoseOfflineNode(node, agent)
   const pod = agentPods.serving.get(node.name)
   if (pod) return { reason: pod.reason, message: `agent pod ${pod.name} is not running: ${pod.message}` }
   const fetcher = agentPods.fetching.get(node.name)
+  // This fetcher will never reconnect, so it gets no grace period.
+  if (fetcher?.reason === KEYS_CHANGED && !agent?.connected) return fetcher
+  return diagnoseConnection(input, fetcher)
+}
+
+function diagnoseConnection(input: AgentInput, fetcher: PodView | undefined): Cause | undefined {
+  const { node, agent, latest, now } = input
   const fetcherNote = fetcher ? `; fetcher pod ${fetcher.name} is not running: ${fetcher.reason}` : ''
   if (!agent) return { reason: 'NoAgent', message: `no agent has reported from this node${fetcherNote}` }
   if (isPastGracePeriod(agent, node, now)) {

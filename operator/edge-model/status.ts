@@ -57,9 +57,10 @@ export function buildStatus(
           ...buildSourceStatus(observed),
           ...buildPersonalizationStatus(observed, state, serving),
         }
-      : keepHubFields(model.status)
+      : keepHubFields(observed)
   const conditions = [
     ...buildConditions(observed, rollout),
+    ...buildTrustConditions(observed),
     ...buildSourceConditions(observed, state !== undefined),
     ...buildNameConflictConditions(observed, serving),
     ...buildThreadsConditions(observed, serving),
@@ -89,6 +90,11 @@ function buildMemoryConditions(observed: Observation, state: ModelState | undefi
   return message === undefined
     ? []
     : [{ type: 'FitsMemory', status: 'False', reason: 'AgentMemoryLow', message }]
+}
+
+function buildTrustConditions({ hub }: Observation): ConditionInput[] {
+  if (hub.kind === 'known' || !hub.isUntrusted) return []
+  return [{ type: 'HubTrusted', status: 'False', reason: 'KeysChanged', message: hub.message }]
 }
 
 function isHubStarting(observed: Observation): boolean {
@@ -161,7 +167,7 @@ export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeMod
         ThreadsApplied: ['HubOutdated'],
         Published: ['CredentialsMissing', 'PublishDenied', 'VersionTaken', 'PublishFailed', 'HubOutdated'],
       },
-      warnWhenFalse: ['RetrainingReady', 'FitsMemory', 'SettingsSupported', 'TfliteAvailable'],
+      warnWhenFalse: ['HubTrusted', 'RetrainingReady', 'FitsMemory', 'SettingsSupported', 'TfliteAvailable'],
       warnWhenTrue: ['ShortNameAmbiguous', 'OutsideGuarantee'],
     }),
     ...conditionEvents(
@@ -263,8 +269,10 @@ function toVersionStatus(version: ModelVersion): NonNullable<EdgeModelStatus['ve
 }
 
 /** Keeps the fields of the previous status that come from the hub. */
-function keepHubFields(status: EdgeModelStatus | undefined): Partial<EdgeModelStatus> {
+function keepHubFields({ model: { status }, hub }: Observation): Partial<EdgeModelStatus> {
   if (!status) return {}
   const { conditions: _conditions, retraining: _retraining, ...kept } = status
-  return kept
+  // Nodes keep serving while the hub is down. After a change of keys, an agent that restarts serves nothing.
+  const { updated: _updated, ...uncounted } = kept
+  return hub.kind === 'unreachable' && hub.isUntrusted ? uncounted : kept
 }

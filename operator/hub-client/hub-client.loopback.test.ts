@@ -1,5 +1,6 @@
 // Tests the operator's client against a hub that stops and restarts.
 import { once } from 'node:events'
+import { createSecureServer } from 'node:http2'
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import { operatorToken } from '#hub/testing/fakes.ts'
@@ -7,7 +8,9 @@ import { startTestHub } from '#hub/testing/harness.ts'
 import type { TestHub } from '#hub/testing/harness.ts'
 import type { HubOptions } from '#hub/options.ts'
 import { until } from '#hub/testing/scenario.ts'
+import { createHubCertificates } from '../bootstrap/certificates.ts'
 import { createControlClient } from './hub-client.ts'
+import { tryHubCall } from './hub-result.ts'
 
 let test: TestHub | undefined
 afterEach(async () => test?.close())
@@ -41,6 +44,33 @@ describe('change stream', () => {
     stopping.abort()
     await watching
     client.close()
+  })
+})
+
+describe('a hub with a certificate of another CA', () => {
+  it('is reported as untrusted, with the remedy', async () => {
+    const [ours, theirs] = [await createHubCertificates(Date.now()), await createHubCertificates(Date.now())]
+    await using hub = createSecureServer({ cert: theirs.certificate, key: theirs.key })
+    await once(hub.listen(0, '127.0.0.1'), 'listening')
+    const { port } = hub.address() as AddressInfo
+    const endpoint = {
+      host: '127.0.0.1',
+      port,
+      authority: ours.authority,
+      readToken: () => Promise.resolve(operatorToken),
+    }
+    const client = createControlClient({ endpoint, random: () => 0, onStreamError: () => undefined }, () =>
+      Date.now(),
+    )
+    const result = await tryHubCall(() => client.getModel('uid'))
+    client.close()
+    expect(result).toEqual({
+      kind: 'unreachable',
+      isUntrusted: true,
+      message: expect.stringContaining(
+        'the Secret tributary-hub-tls was replaced: restore it, or restart',
+      ) as string,
+    })
   })
 })
 

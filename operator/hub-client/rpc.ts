@@ -15,6 +15,7 @@ import {
   type TwinPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { joinPieces, splitIntoPieces } from '#federation/wire/pieces.ts'
+import { isCertificateError } from '#federation/wire/tls-hint.ts'
 
 export interface CallOptions {
   /** Per-call timeout. Default 10 s. */
@@ -152,20 +153,31 @@ function isServiceError(error: unknown): error is ServiceError {
 
 const GRPC_TIMESTAMP = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
 
+const OTHER_CERTIFICATE =
+  'the hub and the operator have different certificates, because the Secret tributary-hub-tls was replaced: restore it, or restart the operator, the hub and the agents'
+
 export class HubError extends Error {
   override readonly name = 'HubError'
   readonly code: Code
   readonly isUnreachable: boolean
+  /** The hub responds, but with a certificate that the operator does not trust. */
+  readonly isUntrusted: boolean
 
   constructor(error: ServiceError, diagnose: () => string | undefined = () => undefined) {
     const isUnreachable = error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED
+    const isUntrusted = isUnreachable && isCertificateError(error.details)
     const diagnosis = isUnreachable ? diagnose() : undefined
     // Strip gRPC's timestamps and durations; otherwise the status would change on every retry.
     const details =
       error.code === Code.DEADLINE_EXCEEDED
         ? 'timed out'
         : error.details.replaceAll(GRPC_TIMESTAMP, '').replace(/ Resolution note: $/, '')
-    super(`${Code[error.code]}: ${details}${diagnosis === undefined ? '' : `; ${diagnosis}`}`)
+    super(
+      isUntrusted
+        ? OTHER_CERTIFICATE
+        : `${Code[error.code]}: ${details}${diagnosis === undefined ? '' : `; ${diagnosis}`}`,
+    )
+    this.isUntrusted = isUntrusted
     this.code = error.code
     this.isUnreachable = isUnreachable
   }

@@ -151,6 +151,8 @@ export interface Pod extends KubeObject {
         reason?: string | undefined
         message?: string | undefined
         podIP?: string | undefined
+        /** When the kubelet accepted the pod, by the node's clock. */
+        startTime?: string | undefined
         conditions?: NodeCondition[] | undefined
         initContainerStatuses?: ContainerStatus[] | undefined
         containerStatuses?: ContainerStatus[] | undefined

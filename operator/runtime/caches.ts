@@ -1,5 +1,6 @@
 // The operator's informer caches. Every replica keeps them warm, not only the leader.
 import { LABELS } from '#crds/common/names.ts'
+import { type HubCertificate, markChangedKeys } from './changed-keys.ts'
 import type { Installation } from './deleted-campaigns.ts'
 import { SYSTEM_POD_SELECTOR, trimSystemPod } from './system-pods.ts'
 import type { Transform, ReadonlyCache } from '../kube/cache.ts'
@@ -49,7 +50,8 @@ export function listCaches({ budgets: _optional, ...caches }: Caches): ReadonlyC
   return Object.values(caches) as ReadonlyCache<never>[]
 }
 
-export function startCaches(options: CacheOptions): OperatorCaches {
+/** @param certificate absent where the hub's certificate cannot change, as in a local run */
+export function startCaches(options: CacheOptions, certificate?: HubCertificate): OperatorCaches {
   const started: Informer<never>[] = []
   const startCache = <T extends KubeObject>(
     type: ResourceType<T>,
@@ -67,10 +69,13 @@ export function startCaches(options: CacheOptions): OperatorCaches {
       profiles: startCache(deviceProfiles, { transform: trimResource }),
       budgets: startCache(privacyBudgets, { transform: trimResource }),
       nodes: startCache(nodes, { transform: trimNode }),
-      pods: startCache(pods, { transform: trimManagedPod, labelSelector: MANAGED_SELECTOR }),
+      pods: startCache(pods, {
+        transform: (pod) => trimManagedPod(markChangedKeys(pod, certificate)),
+        labelSelector: MANAGED_SELECTOR,
+      }),
       daemonSets: startCache(daemonSets, { transform: trimDaemonSet, labelSelector: MANAGED_SELECTOR }),
       ownPods: startCache(pods, {
-        transform: trimSystemPod,
+        transform: (pod) => trimSystemPod(markChangedKeys(pod, certificate)),
         namespace: options.installation.namespace,
         labelSelector: SYSTEM_POD_SELECTOR,
       }),

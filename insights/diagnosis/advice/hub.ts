@@ -15,6 +15,13 @@ export const HUB_ADVICE = {
       'kubectl describe pod -n {system} tributary-hub-0',
     ),
   ),
+  KeysChanged: ofHub(
+    critical(
+      'The keys have changed: the hub and the operator have different certificates. Campaigns and rollouts wait, and agents that restart with a new signing key serve nothing.',
+      'Restore the Secrets (docs/guides/backup.md). Or keep the new keys: restart the operator, the hub and the agents, and delete the training pods (docs/guides/operations.md).',
+      'kubectl get secrets,pods -n {system}',
+    ),
+  ),
   DiskFull: ofHub(
     critical(
       "The hub's disk is full. Rounds and rollouts wait; no accepted update is lost.",

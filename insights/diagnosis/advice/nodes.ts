@@ -37,6 +37,11 @@ export function withoutPod(advice: Advice): Advice {
 export const WEAK_REASONS = ['Late', 'PodPending', 'NotLoadedYet', 'Held']
 
 export const PARTICIPANT_ADVICE: Readonly<Record<string, Advice>> = {
+  KeysChanged: warning(
+    'The training pod trusts an earlier certificate of the hub, and cannot connect.',
+    'Delete the pod, so that it is created again. It keeps its finished updates.',
+    DELETE_POD,
+  ),
   NodeUnreachable: NODE_UNREACHABLE,
   NodeNotReady: info(
     'The node is not Ready, is cordoned, or has a taint that the campaign does not tolerate.',
@@ -245,9 +250,14 @@ export const AGENT_ADVICE: Readonly<Record<string, Advice>> = {
     'Check its link.',
     FETCHER_LOG,
   ),
+  KeysChanged: warning(
+    'The fetcher trusts an earlier certificate of the hub, and cannot connect.',
+    'Restart the agents and their fetchers (docs/guides/operations.md), or restore the Secrets (docs/guides/backup.md).',
+    'kubectl get secrets,pods -n {system}',
+  ),
   ManifestUntrusted: warning(
     'The agent does not trust the key that signed the version.',
-    'If the signing key was replaced, restart the agents (docs/guides/operations.md).',
+    'If the signing key was replaced, restart the hub and then the agents (docs/guides/operations.md), or restore the Secrets (docs/guides/backup.md).',
     AGENT_LOG,
   ),
   ManifestMismatch: agentProblem('The version is signed for another model.'),

@@ -14,6 +14,7 @@ import type {
   FederatedRoundResource,
 } from '../../runtime/custom-resources.ts'
 import { selectNodes } from '../../runtime/nodes.ts'
+import { KEYS_CHANGED } from '../../runtime/changed-keys.ts'
 import { indexAgentPods } from '../../runtime/system-pods.ts'
 import type { NodeView } from '../../runtime/types.ts'
 import { toNodeViews, toObserved, toPodView } from '../../runtime/views.ts'
@@ -45,6 +46,7 @@ function buildModelRoster({ caches, nowMs }: RosterSources, model: EdgeModelReso
   const { serving, fetching } = indexAgentPods(caches.ownPods)
   const diagnose = ({ name }: NodeView): NodeCause | undefined => {
     const pod = serving.get(name) ?? fetching.get(name)
+    if (pod?.reason === KEYS_CHANGED) return { state: 'Failed', reason: pod.reason, message: pod.message }
     return (
       pod && { state: 'Failed', reason: pod.reason, message: `the agent's pod ${pod.name} is not running` }
     )

@@ -3,6 +3,7 @@ import type { FederatedRoundStatus } from '#crds/federated-round/federated-round
 import { getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import type { ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { KEYS_CHANGED } from '#operator/runtime/changed-keys.ts'
 import { truncate } from '#operator/runtime/conditions.ts'
 import type { NodeView, PodView } from '#operator/runtime/types.ts'
 import type { Observation } from '../types.ts'
@@ -82,7 +83,7 @@ function findMatchingNode(observed: Observation, name: string): NodeView | undef
 }
 
 /** Reasons that the operator can detect without the hub. */
-const OPERATOR_REASONS = ['NodeNotReady', 'NodeUnreachable', 'PodPending', 'TrainerNotAllowed']
+const OPERATOR_REASONS = ['NodeNotReady', 'NodeUnreachable', 'PodPending', 'TrainerNotAllowed', KEYS_CHANGED]
 
 /** Adds the issues from the hub's last report. Used while the hub is unreachable. */
 export function mergePreviousIssues(
@@ -178,6 +179,7 @@ function diagnoseColumns(state: ParticipantState | undefined): Cause | undefined
 function diagnosePod({ pod, state }: NodeFacts): Cause | undefined {
   if (!pod) return { reason: 'PodPending', message: 'the training pod has not been created yet' }
   if (pod.phase === 'Failed') return { reason: 'PodFailed', message: pod.message || pod.reason }
+  if (pod.reason === KEYS_CHANGED) return { reason: pod.reason, message: pod.message }
   if (pod.phase === 'Pending' || pod.reason !== '') {
     return { reason: 'PodPending', message: describePending(pod) }
   }

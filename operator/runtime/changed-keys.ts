@@ -1,0 +1,36 @@
+// Finds running edge pods that trust an earlier certificate of the hub. They cannot connect, so they cannot report
+// this themselves, and would look like nodes with a network problem.
+import { LABELS } from '#crds/common/names.ts'
+import type { Pod } from '../kube/resources.ts'
+
+export const KEYS_CHANGED = 'KeysChanged'
+
+export interface HubCertificate {
+  /** PEM of its certificate authority. */
+  authority: string
+  createdAt: number
+}
+
+/** Covers the rounding of timestamps, and the time that a kubelet takes to see a new pod. */
+const MARGIN_MS = 10_000
+
+/** Gives such a pod the reason `KeysChanged`, which its view then shows like any other problem. */
+export function markChangedKeys(pod: Pod, certificate: HubCertificate | undefined): Pod {
+  if (!certificate || pod.status?.phase !== 'Running' || !trustsAnother(pod, certificate)) return pod
+  const message = `pod ${pod.metadata.name} trusts an earlier certificate of the hub: delete the pod, or restore the Secret tributary-hub-tls`
+  return { ...pod, status: { ...pod.status, reason: KEYS_CHANGED, message } }
+}
+
+function trustsAnother(pod: Pod, { authority, createdAt }: HubCertificate): boolean {
+  // A fetcher gets the CA from a ConfigMap when its container starts. Other pods have it in their spec.
+  if (pod.metadata.labels?.[LABELS.component] === 'agent-fetcher')
+    return getContainerStart(pod) + MARGIN_MS < createdAt
+  const variables = pod.spec?.containers.flatMap(({ env = [] }) => env) ?? []
+  return variables.some(({ name, value = authority }) => name === 'TRIBUTARY_HUB_CA' && value !== authority)
+}
+
+/** Corrects for a node whose clock is behind, which accepts a pod before its creation. NaN if nothing runs. */
+function getContainerStart({ metadata, status = {} }: Pod): number {
+  const behindMs = Date.parse(metadata.creationTimestamp ?? '') - Date.parse(status.startTime ?? '')
+  return Date.parse(status.containerStatuses?.[0]?.state?.running?.startedAt ?? '') + Math.max(behindMs, 0)
+}
