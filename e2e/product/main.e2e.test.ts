@@ -19,6 +19,7 @@ import { edgeNodes, listObjects } from './install.ts'
 import { runWithKills, deterministicSpec, runBaseline } from './kill-scenario.ts'
 import { listOperatorWrites, restartEverything } from './idle.ts'
 import { CLUSTER, clusterDown, clusterUp, productUp } from './up.ts'
+import { replaceInstallation } from './reinstall-scenario.ts'
 import { loseVolumeThenObjects } from './restore-scenario.ts'
 import { runLocally } from './local-run.ts'
 import { servePersonalized } from './personal-scenario.ts'
@@ -293,6 +294,22 @@ describe('the commands of docs/guides/backup.md', () => {
       expect(result.restored.metadata.uid).not.toBe(result.trained.metadata.uid)
       expect(result.restored.status?.history?.uid).toBe(result.trained.metadata.uid)
       expect(result.campaignReason).toBe('Restored')
+    }))
+})
+
+describe('the keys', () => {
+  it("outlive the operator's Deployment and an uninstall, so agents serve and the campaign completes", () =>
+    withNamespace('e2e-reinstall', async (ref) => {
+      const result = await replaceInstallation(cluster, ref, ALLOW_TRAINERS)
+      const [first] = result.keys
+      expect(first?.secrets).toHaveLength(5)
+      expect(first?.trust).toContain('BEGIN PUBLIC KEY')
+      expect(result.keys).toEqual([first, first, first])
+      expect(result.duringUpgrade).toMatchObject({ older: 0, different: 0, failed: 0, examples: [] })
+      expect(result.duringUpgrade.answered).toBeGreaterThan(0)
+      expect(result.duringReinstall).toMatchObject({ older: 0, different: 0 })
+      expect(result.failures.filter((failure) => /ManifestUntrusted|: 404 /.test(failure))).toEqual([])
+      expect(result.updated).toBe('4/4')
     }))
 })
 
