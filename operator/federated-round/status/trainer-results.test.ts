@@ -73,6 +73,11 @@ describe('what trainers report with their updates', () => {
     expect(warnings).toMatchObject([{ reason: 'MetricMissing' }])
   })
 
+  it('is said to be withheld if a private campaign lacks a declared metric', () => {
+    const spec = { ...withTrainer, privacy: { secureAggregation: { minMembers: 3, maxChange: 1 } } }
+    expect(report({}, {}, spec).warnings[0]?.message).toContain('privacy withholds the metrics')
+  })
+
   it.each(TRAINER_WARNINGS)('warns with %s', (reason) => {
     const trainer = { ...none, warnings: { OfTomorrow: 'a', [reason]: 'b' } }
     expect(report({ trainer, metrics: { accuracy: 1 } }).warnings).toMatchObject([

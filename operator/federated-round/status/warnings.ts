@@ -158,6 +158,7 @@ function listUnreported(observed: Observation, missing: readonly string[]): stri
   return [
     ...dropped,
     `no trainer's evaluation has ${names.join(', ')}: compare trainer.container.metrics with the dropped names in a trainer's log`,
+    ...(observed.campaign.spec.privacy ? ['privacy withholds the metrics that come with an update'] : []),
   ]
 }
 
