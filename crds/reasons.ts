@@ -230,6 +230,11 @@ export const REASONS = {
       meaning:
         'The data is sorted by label, so the `Tail` split holds out other classes than it trains on. Use `evaluation.split: Stratified`.',
     },
+    HeldOutChanged: {
+      conditions: ['RoundsComparable'],
+      meaning:
+        'The rounds were evaluated on [different samples](../guides/campaigns.md#data-that-changes), so `BestRound` publishes the last round and `until.patience` is ignored.',
+    },
     LocalStateLost: {
       conditions: ['LocalStateIntact'],
       meaning:

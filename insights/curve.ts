@@ -38,6 +38,8 @@ export interface Curve {
   pending: number
   /** The metrics before round 1. */
   initial?: Record<string, number> | undefined
+  /** The first round that was evaluated on other samples. If set, no round is the best. */
+  heldOutChangedIn?: number | undefined
 }
 
 export function buildCurve(source: CampaignSource): Curve {
@@ -52,7 +54,12 @@ export function buildCurve(source: CampaignSource): Curve {
   const initial = (campaign?.status?.initial ?? record?.spec.initial)?.metrics
   const recorded = record?.spec.outcome === 'Running' ? record.spec.roundCounts.finished : rounds
   const pending = Math.max(0, rounds - recorded) - points.filter(({ round }) => round > recorded).length
-  return { points, rounds, omitted: rounds - points.length, pending, initial }
+  return { points, rounds, omitted: rounds - points.length, pending, initial, ...findHeldOutChange(source) }
+}
+
+function findHeldOutChange({ campaign, record }: CampaignSource): Pick<Curve, 'heldOutChangedIn'> {
+  const heldOutChangedIn = campaign?.status?.heldOutChangedIn ?? record?.spec.heldOutChangedIn
+  return heldOutChangedIn === undefined ? {} : { heldOutChangedIn }
 }
 
 /** The start of round 1. Without a record, the campaign's creation. */

@@ -19,6 +19,7 @@ import {
 import { checkAgentMemory } from '#operator/runtime/agent-memory.ts'
 import { toManifest, type Checked } from './checked.ts'
 import { checkPrivacy } from './privacy.ts'
+import { checkRanking } from './ranking.ts'
 import { checkTrainers } from './trainers.ts'
 
 const SKIPPED_WARNING = `warning: skipped because of its API group; did you mean apiVersion: ${API_VERSION}?`
@@ -48,6 +49,7 @@ export async function checkFiles(paths: string[], { json = false }: { json?: boo
     ...references,
     ...warnings,
     ...checkPrivacy(objects.valid),
+    ...checkRanking(objects.valid),
     ...(await checkCampaigns(objects.valid, objects.others)),
   ]) {
     result.warnings.push(line)

@@ -142,7 +142,7 @@ function formatUpdateMetrics({ history: [last] = [] }: FederatedRoundStatus): st
 }
 
 function formatFacts({ spec, status = {} }: Campaign): string[] {
-  const { evaluation, best } = status
+  const { evaluation, best, heldOutChangedIn } = status
   const { anomalyThreshold } = evaluation ?? {}
   const facts = [
     ...formatTrainingLoss(spec, status),
@@ -151,6 +151,9 @@ function formatFacts({ spec, status = {} }: Campaign): string[] {
           `best round ${best.round} (${best.metricName} ${formatValue(best.metrics[best.metricName], best.metricError)})`,
         ]
       : []),
+    ...(heldOutChangedIn === undefined
+      ? []
+      : ['no best round, because the held-out samples can differ between rounds']),
     ...(anomalyThreshold === undefined ? [] : [`anomaly threshold ${formatNumber(anomalyThreshold)}`]),
   ]
   return facts.length === 0 ? [] : [facts.join('; ')]

@@ -141,6 +141,26 @@ describe('the best round', () => {
     )
   })
 
+  it.each([
+    { from: 'the status', status: { heldOutChangedIn: 2 }, progress: {} },
+    {
+      from: 'the hub, before the status',
+      status: { best: { round: 1, metricName: 'loss', metrics: {} } },
+      progress: { heldOutChangedIn: 2 },
+    },
+  ])('is removed for good once $from reports changed held-out samples', ({ status, progress }) => {
+    const before = buildRecord(recordedCampaign(), { nowMs, rounds: logOf(1, 1) })
+    const changed = buildRecord(recordedCampaign(status), { nowMs, rounds: logOf(2, 3), ...progress }, before)
+    const later = buildRecord(recordedCampaign(), { nowMs, rounds: logOf(4, 4) }, changed)
+    expect(
+      [before, changed, later].map(({ best, heldOutChangedIn }) => [best?.round, heldOutChangedIn]),
+    ).toEqual([
+      [1, undefined],
+      [undefined, 2],
+      [undefined, 2],
+    ])
+  })
+
   it("is ranked in the direction of a trainer's own metric if the hub names none", () => {
     const metrics = [{ name: 'eval score', reportAs: 'score', better: 'Higher' }]
     const manifest = containerRound({ until: { metric: 'score', patience: 3 } }, { metrics })

@@ -33,6 +33,7 @@ export interface Progress {
   readonly skipped?: { readonly rounds: readonly number[]; readonly stride: number } | undefined
   /** The best round with its details. Default: that of the status, which has details only for one round. */
   readonly best?: { readonly metricName: string; readonly evaluation: EvaluationStatus } | undefined
+  readonly heldOutChangedIn?: number | undefined
 }
 
 type Summary = Omit<CampaignRecordSpec, 'updatedAt' | 'roundCounts' | 'rounds'>
@@ -106,8 +107,9 @@ interface Known {
   readonly status: FederatedRoundStatus
 }
 
-function addProgress(summary: Summary, progress: Progress, known: Known): CampaignRecordSpec {
+function addProgress(described: Summary, progress: Progress, known: Known): CampaignRecordSpec {
   const { previous, status } = known
+  const summary = withHeldOutChange(described, progress, status)
   // A record's rounds have no such fields, so the API server would prune them.
   const history = (status.history ?? []).map(
     ({ cutOff: _cutOff, trainingMetrics: _training, receivedMetrics: _received, ...round }) => round,
@@ -140,6 +142,14 @@ function addProgress(summary: Summary, progress: Progress, known: Known): Campai
   return { ...updated, roundCounts: { finished, kept: rounds.length, thinned, missing, stride }, rounds }
 }
 
+/** Removes the round that was the best before the change. */
+function withHeldOutChange(summary: Summary, progress: Progress, status: FederatedRoundStatus): Summary {
+  const heldOutChangedIn = progress.heldOutChangedIn ?? status.heldOutChangedIn
+  if (heldOutChangedIn === undefined) return summary
+  const { best: _best, ...unranked } = summary
+  return { ...unranked, heldOutChangedIn }
+}
+
 /** Also leaves room for the `endedAt` of `closeRecord`. */
 const ROUND_COUNTS_BYTES = 192
 
@@ -168,10 +178,11 @@ function mergeRounds(...lists: (readonly LoggedRound[])[]): LoggedRound[] {
 
 function chooseBest(
   rounds: readonly RecordedRound[],
-  { best: previous, campaign }: Summary,
+  { best: previous, campaign, heldOutChangedIn }: Summary,
   progress: Progress,
   status: FederatedRoundStatus,
 ): Best | undefined {
+  if (heldOutChangedIn !== undefined) return undefined
   const { metricName = '', evaluation } = progress.best ?? {}
   const reported = evaluation && { round: evaluation.round, metricName, metrics: evaluation.metrics }
   const best = reported ?? status.best ?? rankRounds(rounds, campaign.spec)

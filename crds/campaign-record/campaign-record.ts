@@ -4,7 +4,12 @@ import * as z from 'zod'
 import { ObjectName } from '../common/kubernetes.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { GuaranteeStatus, MetricError } from '../federated-round/privacy-status.ts'
-import { InitialStatus, MAX_CONFUSION_CLASSES, Metrics } from '../federated-round/results.ts'
+import {
+  HeldOutChangedIn,
+  InitialStatus,
+  MAX_CONFUSION_CLASSES,
+  Metrics,
+} from '../federated-round/results.ts'
 import { StatisticsStatus } from '../federated-round/statistics.ts'
 import { MAX_CLASS_NAME_LENGTH, MAX_OMITTED_FIELDS, MAX_RECORDED_ROUNDS } from './limits.ts'
 import { Baseline, count, RecordedRound, Spread } from './round.ts'
@@ -97,6 +102,7 @@ export const CampaignRecordSpec = z
       'A trivial predictor that the model should beat, as last evaluated.',
     ),
     best: Best.optional().describe('The best round.'),
+    heldOutChangedIn: HeldOutChangedIn.optional(),
     statistics: Statistics.optional().describe('Result of a Statistics task over all nodes.'),
   })
   // One entry in metadata.managedFields instead of one per field.

@@ -81,6 +81,13 @@ export const InitialStatus = z
   })
   .describe('Evaluation of the model before round 1.')
 
+export const HeldOutChangedIn = z
+  .int()
+  .min(1)
+  .describe(
+    'First round that a node evaluated on changed held-out samples. If set, the rounds are not comparable and none is the best.',
+  )
+
 export const BestStatus = z
   .object({
     round: z.int().min(1).describe('Round number; the earliest of equally good rounds.'),

@@ -39,6 +39,14 @@ export const getRounds = ({ rounds }: Pick<FederatedRoundSpec, 'rounds'>): numbe
 
 export const getSeed = ({ training }: Pick<FederatedRoundSpec, 'training'>): number => training?.seed ?? 0
 
+/** Describes what a campaign does instead of ranking its rounds. Empty if no setting needs a ranking. */
+export function listUnrankedEffects({ publish, until }: FederatedRoundSpec): string[] {
+  return [
+    ...(publish === 'BestRound' ? ['publish BestRound publishes the last round'] : []),
+    ...(until?.patience === undefined ? [] : ['until.patience is ignored']),
+  ]
+}
+
 /** The metric that selects the best round and that until.patience watches. */
 export function getBestMetric({ until, privacy }: Pick<FederatedRoundSpec, 'until' | 'privacy'>): string {
   const releasesAccuracy = privacy?.guarantee !== undefined && privacy.guarantee.maxMetric === undefined

@@ -3,7 +3,14 @@ import * as z from 'zod'
 import { DataStatus } from './data-status.ts'
 import { Conditions, ObservedGeneration } from '../common/kubernetes.ts'
 import { MetricError, PrivacyStatus, RoundClipping } from './privacy-status.ts'
-import { BestStatus, EvaluationStatus, InitialStatus, Metrics, Outliers } from './results.ts'
+import {
+  BestStatus,
+  EvaluationStatus,
+  HeldOutChangedIn,
+  InitialStatus,
+  Metrics,
+  Outliers,
+} from './results.ts'
 import { StatisticsStatus } from './statistics.ts'
 import { SurveyStatus } from './survey.ts'
 import { RejectionsStatus } from './rejections.ts'
@@ -199,6 +206,7 @@ export const FederatedRoundStatus = z
     evaluation: EvaluationStatus.optional(),
     initial: InitialStatus.optional(),
     best: BestStatus.optional(),
+    heldOutChangedIn: HeldOutChangedIn.optional(),
     statistics: StatisticsStatus.optional(),
     outliers: Outliers.optional(),
     participants: z

@@ -3644,6 +3644,11 @@ spec:
                     - metricName
                     - metrics
                   description: The best round so far.
+                heldOutChangedIn:
+                  type: integer
+                  minimum: 1
+                  description: First round that a node evaluated on changed held-out samples. If set, the rounds are not
+                    comparable and none is the best.
                 statistics:
                   type: object
                   properties:

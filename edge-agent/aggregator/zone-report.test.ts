@@ -181,6 +181,7 @@ it("forwards an evaluation to the hub, including the node's accelerator and the 
     samples: 3,
     metrics: { loss: 1 },
     columns: ACCEPTED,
+    heldOutChanged: true,
     device: { device: 'GPU', reason: 'Faster', message: '' },
   } as const
   await zone.rounds.get(1)!.addEvaluation({ participant: 'a', ...evaluation })

@@ -79,6 +79,25 @@ describe('a training pod', () => {
     expect((await evaluate({ round: 2 })).initial).toBeUndefined()
   })
 
+  it('reports that its held-out samples changed during a restart, although their number did not', async () => {
+    const rows = rowsAsCsv(40).trimEnd().split('\n')
+    const changes = []
+    // The first change affects only a training row.
+    for (const [index, lines] of [rows, rows.with(1, rows[2]!), rows.with(-1, rows[2]!)].entries()) {
+      await writeFile(join(dir, 'rows.csv'), `${lines.join('\n')}\n`)
+      campaign.assign({ kind: { $case: 'idle', value: { reason: 'WaitingForRound' } } })
+      startPod()
+      const { samples, heldOutChanged } = await evaluate({ round: index + 1 })
+      changes.push([samples, heldOutChanged])
+      await stopPod()
+    }
+    expect(changes).toEqual([
+      [10, undefined],
+      [10, undefined],
+      [10, true],
+    ])
+  })
+
   it('uploads the same update without an initial evaluation, with one, and when it fails', async () => {
     await mkdir(join(dir, 'blocked', 'initial.json'), { recursive: true })
     const updates = []

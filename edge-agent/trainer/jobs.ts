@@ -106,6 +106,8 @@ export interface EvaluateJob<Files = GraphFiles> extends GraphJob<Files> {
   readonly round?: number
   /** Without settings, the result has no statistics. */
   readonly evaluation?: EvaluationSettings | undefined
+  /** Asks the built-in engine for `heldOutDigest`. */
+  readonly digestsHeldOut?: boolean
 }
 
 export interface SurveyJob extends DataJob {
@@ -157,6 +159,10 @@ export interface EvaluateJobResult {
   readonly data?: DataReport
   /** Only from a container trainer. */
   readonly warnings?: TrainerWarning[]
+  /** Identifies the held-out samples. It stays on the node. */
+  readonly heldOutDigest?: string
+  /** Set if the data set is read again for each round. It stays on the node. */
+  readonly isReread?: boolean
   /** Only for a job with `rows`. */
   readonly sizes?: SplitSizes
 }

@@ -160,6 +160,8 @@ const campaign = apply<CampaignState>({
   initial: withheld,
   best: optional(summary),
   bestBy: isPublic,
+  // Pods report only whether their data set is reread, and a constant number of samples.
+  heldOutChangedIn: isPublic,
   outliers: withheld,
   statistics: withheld,
   warnings: isPublic,

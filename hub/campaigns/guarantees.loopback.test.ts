@@ -151,6 +151,14 @@ describe('under Nodes', () => {
     expect(await scenario.publish(1)).toMatchObject({ metrics: current?.metrics, samples: 0 })
   })
 
+  it('no round is the best if a node rereads its data', async () => {
+    const fleet = await start({ bestBy: 'loss' })
+    await train(fleet)
+    await fleet.evaluate('a', { heldOutChanged: true })
+    const { best, heldOutChangedIn } = await fleet.finish(['b', 'c'])
+    expect([best, heldOutChangedIn]).toEqual([undefined, 1])
+  })
+
   it('a metric that the model cannot have is explained, not invented', async () => {
     const guarantee = { ...NODES_GUARANTEE, metric: { name: 'accuracy', maximum: 1 } }
     const fleet = await start({ training: protectedTraining({ ...NODES, guarantee }) })

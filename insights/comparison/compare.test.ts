@@ -215,3 +215,10 @@ it('escapes what could control a terminal, and JSON keeps its value', () => {
   expect(toSafeJson({ text })).toMatch(/^[\n -~ç日本]+$/)
   expect(JSON.parse(toSafeJson({ text }))).toEqual({ text })
 })
+
+it('shows no best value of a campaign whose held-out samples changed, also after its deletion', () => {
+  const source = recorded(campaign({ heldOutChangedIn: 2 }))
+  const { metrics, notes } = compareCampaigns([source, { record: source.record }, recorded(campaign())])
+  expect(metrics[0]?.values.map((value) => value?.best !== undefined)).toEqual([false, false, true])
+  expect(notes.filter((note) => note.endsWith('so it has no best round.'))).toHaveLength(2)
+})

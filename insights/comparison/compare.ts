@@ -102,7 +102,11 @@ function compareMetric(
   return { name, better: other === undefined ? better : undefined, values }
 }
 
-function summarize({ points }: Curve, name: string, better: ComparedMetric['better']): MetricSummary | null {
+function summarize(
+  { points, heldOutChangedIn }: Curve,
+  name: string,
+  better: ComparedMetric['better'],
+): MetricSummary | null {
   const known = points.flatMap((point) => {
     const value = getMetric(point, name)
     return value === undefined ? [] : { round: point.round, value }
@@ -113,6 +117,9 @@ function summarize({ points }: Curve, name: string, better: ComparedMetric['bett
   return {
     last: last.value,
     lastRound: last.round === points.at(-1)?.round ? undefined : last.round,
-    best: better && known.reduce((a, b) => (sign * b.value > sign * a.value ? b : a)),
+    best:
+      better && heldOutChangedIn === undefined
+        ? known.reduce((a, b) => (sign * b.value > sign * a.value ? b : a))
+        : undefined,
   }
 }

@@ -34,7 +34,7 @@ export interface MetricSummary {
   last: number
   /** That round, if later rounds lack the metric. `last` is then not the campaign's result. */
   lastRound?: number | undefined
-  /** Among the curve's points. Absent if the metric's direction is unknown. */
+  /** Among the curve's points. Absent if the metric's direction is unknown, or if the held-out samples changed. */
   best?: { round: number; value: number } | undefined
 }
 

@@ -57,6 +57,9 @@ function describeGaps(
       : [],
     omitted > 0 ? `${label} shows ${points.length} of ${rounds} rounds; ${explainOmitted(curve)}.` : [],
     describeEvaluations(campaign) ?? [],
+    curve.heldOutChangedIn === undefined
+      ? []
+      : `The held-out samples of ${label} can differ between rounds, so it has no best round.`,
     describeNoise(campaign) ?? [],
     describeBytes(campaign) ?? [],
   ].flat()

@@ -23,7 +23,13 @@ export interface ProgressRequest {
 export async function readProgress(hub: Hub, request: ProgressRequest): Promise<Progress> {
   const { uid, nowMs, previous } = request
   // Rounds that finish after this call are left for the next write, so that `best` covers all that are returned.
-  const { history, best, bestBy, namespace = request.namespace } = await hub.getCampaign(uid)
+  const {
+    history,
+    best,
+    bestBy,
+    heldOutChangedIn,
+    namespace = request.namespace,
+  } = await hub.getCampaign(uid)
   if (namespace !== request.namespace) return { nowMs, rounds: [] }
   const last = history[0]?.round ?? 0
   const recorded = previous?.roundCounts.finished ?? 0
@@ -31,7 +37,7 @@ export async function readProgress(hub: Hub, request: ProgressRequest): Promise<
   if (last === 0 || last < recorded) return { nowMs, rounds: [] }
   const after = request.isFinal && hasGaps(previous) ? 0 : recorded
   const log = await readLog(hub, uid, { after, last, best: best?.round })
-  if (!best || !bestBy) return { nowMs, ...log }
+  if (!best || !bestBy) return { nowMs, ...log, heldOutChangedIn }
   return {
     ...{ nowMs, ...log },
     rounds: [...(await readThinned(hub, request, best.round, after)), ...log.rounds],

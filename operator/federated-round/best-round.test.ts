@@ -150,3 +150,26 @@ describe('publish', () => {
     )
   })
 })
+
+describe('a campaign whose held-out samples changed', () => {
+  const changed = { best: undefined, heldOutChangedIn: 3 }
+  const spec = { publish: 'BestRound', until: { metric: 'loss', patience: 2 } }
+  const findWarning = ({ status }: Decision) =>
+    status?.conditions?.find(({ type }) => type === 'RoundsComparable')
+
+  it('ignores patience, publishes the last round, and warns', () => {
+    expect(findReady(decideAfter(8, spec, changed))?.reason).toBe('RoundPlanned')
+    expect(findPublished(decideAfter(9, spec, changed))).toBe(9)
+    const decision = decideAfter(9, spec, { ...changed, publishedVersion: 2, publishedRound: 9 })
+    expect(findReady(decision)?.message).toContain('published round 9, because the rounds are not comparable')
+    expect(findWarning(decision)).toMatchObject({
+      ...{ status: 'False', reason: 'HeldOutChanged' },
+      message: expect.stringMatching(/in round 3.* the last round.*patience is ignored/) as string,
+    })
+  })
+
+  it('only states the round if no setting ranks the rounds', () => {
+    const decision = decideAfter(8, {}, changed)
+    expect([decision.status?.heldOutChangedIn, findWarning(decision)]).toEqual([3, undefined])
+  })
+})

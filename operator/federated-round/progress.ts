@@ -89,7 +89,9 @@ export function formatPublishedRound(observed: Observation): string {
   const { hub, campaign } = observed
   if (campaign.spec.publish !== 'BestRound' || hub.kind !== 'known') return ''
   const metric = getBestMetric(campaign.spec)
-  const { publishedRound } = hub.state
+  const { publishedRound, heldOutChangedIn } = hub.state
+  if (heldOutChangedIn !== undefined)
+    return `; published round ${publishedRound}, because the rounds are not comparable`
   const best = findBestRound(observed)
   if (!best) return `; published round ${publishedRound}, because no round has a value for ${metric}`
   return best.round === publishedRound

@@ -82,6 +82,8 @@ function Metric({ page }: { page: CampaignPage }): ReactNode {
 }
 
 function Best({ page: { campaign, record, curve } }: { page: CampaignPage }): ReactNode {
+  if (curve.heldOutChangedIn !== undefined)
+    return <Stat label="Best round" value={NONE} note="Held-out samples can differ between rounds" />
   const best = campaign?.status?.best ?? record?.spec.best
   const error = best?.metricError ?? curve.points.find(({ round }) => round === best?.round)?.metricError
   return (

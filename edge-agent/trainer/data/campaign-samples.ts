@@ -18,6 +18,7 @@ export interface DividedSamples extends SplitSources {
   /** The split time, if samples have timestamps. */
   readonly border?: number | undefined
   readonly countForMinRows: number
+  readonly grows?: boolean | undefined
 }
 
 interface CachedSamples {
@@ -109,7 +110,8 @@ export class CampaignSamples {
       round: data.grows ? job.round : undefined,
     })
     const { source, columns, training, countForMinRows = training.length } = division
-    return { ...applySplit(source, division), columns, border: division.border, countForMinRows }
+    const { grows } = data
+    return { ...applySplit(source, division), columns, border: division.border, countForMinRows, grows }
   }
 
   /** Reports the read even if the data does not fit, because the skip counts may explain why. */

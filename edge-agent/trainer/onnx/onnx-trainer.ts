@@ -12,6 +12,7 @@ import { FeatureCache, type FeatureCacheSettings } from '#training/runtime/featu
 import { newBatch } from '#training/runtime/samples.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
+import { digestHeldOut } from '../data/held-out-digest.ts'
 import { redactGraphError } from '#lib/redact-errors.ts'
 import { writeUpdate } from '../outbox/write-update.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
@@ -109,7 +110,11 @@ export class OnnxTrainer {
     })
     await assertFiniteMetrics(result.metrics, samples.heldOut, manifest)
     const data = this.#updateReport()
-    return { ...result, columns: samples.columns, device, data, ...countSamples(job, samples) }
+    return {
+      ...{ ...result, columns: samples.columns, device, data, ...countSamples(job, samples) },
+      ...(job.digestsHeldOut && { heldOutDigest: await digestHeldOut(samples.heldOut, manifest) }),
+      ...(samples.grows && { isReread: true }),
+    }
   }
 
   async computeStatistics({ device, request }: StatisticsJob): Promise<EvaluateJobResult> {

@@ -17,6 +17,7 @@ import { describeDataFreeError } from '#lib/redact-errors.ts'
 import { keepWarnings } from '#federation/trainer/report.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
 import { requireField } from '#federation/wire/training-failures.ts'
+import { hasHeldOutChanged } from './held-out-file.ts'
 import { evaluateInitial, InitialEvaluationFile } from './initial-evaluation.ts'
 import {
   getContainerSettings,
@@ -180,9 +181,14 @@ async function evaluate(
     kind: 'evaluate',
     ...(await getCommonJobFields(context, prepared)),
     ...getEvaluationSettings(prepared.training),
+    digestsHeldOut: true,
   }
-  const { warnings = [], ...evaluated } = await context.trainer.evaluate(job, signal)
-  const result = { ...evaluated, ...(await buildTrainerReport(context, warnings)) }
+  const { warnings = [], heldOutDigest, ...evaluated } = await context.trainer.evaluate(job, signal)
+  const result = {
+    ...evaluated,
+    ...(await buildTrainerReport(context, warnings)),
+    ...(await compareHeldOut(context, heldOutDigest)),
+  }
   const answer = result.data
     ? { ...result, data: await openStateLoss(context).annotate(result.data) }
     : result
@@ -205,6 +211,15 @@ async function buildTrainerReport(
   const { round = 0, metrics } = (await outbox.newest()) ?? {}
   if (metrics) return { trainer: { round, ...metrics, warnings } }
   return warnings.length === 0 ? {} : { trainer: keepWarnings({ warnings }) }
+}
+
+async function compareHeldOut(
+  { blobFolder, campaign }: WorkContext,
+  digest: string | undefined,
+): Promise<Pick<EvaluationResult, 'heldOutChanged'>> {
+  const path = join(dirname(blobFolder), 'held-out.json')
+  const hasChanged = digest !== undefined && (await hasHeldOutChanged(path, campaign, digest))
+  return hasChanged ? { heldOutChanged: true } : {}
 }
 
 async function computeStatistics(

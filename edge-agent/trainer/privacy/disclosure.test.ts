@@ -61,6 +61,22 @@ describe('what a pod discloses', () => {
     },
   )
 
+  it.each([
+    { protection: MASKS, found: { isReread: true }, sent: undefined },
+    { protection: MASKS, found: { heldOutChanged: true }, sent: true },
+    { protection: { guarantee: NODES }, found: { heldOutChanged: true }, sent: undefined },
+    { protection: { guarantee: NODES }, found: { isReread: true }, sent: true },
+  ])(
+    'tells of changed samples under a guarantee only what the settings tell (%#)',
+    ({ protection, found, sent }) => {
+      const message = discloseMessage(
+        { kind: { $case: 'evaluation', value: { ...RESULT, ...found } } },
+        protection,
+      )
+      expect((message!.kind!.value as EvaluationResult).heldOutChanged).toBe(sent)
+    },
+  )
+
   it.each(['DatasetTooSmall', 'TrainerFailed', 'TrainerResultInvalid', 'ReasonOfTomorrow'])(
     'has no details of %s with masks',
     (reason) => {

@@ -11,7 +11,7 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { type FailureReason, TrainingFailure } from '#federation/wire/training-failures.ts'
 
-import type { TrainJobResult } from '../jobs.ts'
+import type { EvaluateJobResult, TrainJobResult } from '../jobs.ts'
 
 /** In the campaign's directory. It has what the pod's log would otherwise say about the data. */
 export const LOCAL_LOG = 'withheld.log'
@@ -91,8 +91,13 @@ function discloseProgress({ round, steps, totalSteps }: TrainingProgress): Train
 }
 
 /** Under Rows the metric has its noise already. Under Nodes the hub adds it. */
-function discloseEvaluation(result: EvaluationResult, protection: Protection): EvaluationResult {
+function discloseEvaluation(
+  result: EvaluationResult & Pick<EvaluateJobResult, 'isReread'>,
+  protection: Protection,
+): EvaluationResult {
   const { round, parametersDigest, columns, device, trainer } = result
+  // Whether the samples have changed depends on the data and has no noise. Whether they can change is a setting.
+  const heldOutChanged = protection.guarantee ? result.isReread : result.heldOutChanged
   const only = protection.guarantee?.metric.name
   const metrics = Object.entries(result.metrics)
     .filter(([name]) => only === undefined || name === only)
@@ -106,6 +111,7 @@ function discloseEvaluation(result: EvaluationResult, protection: Protection): E
     samples: metrics.length === 0 ? 0 : getWeight(protection),
     metrics: Object.fromEntries(metrics),
     ...(columns !== undefined && { columns }),
+    ...(heldOutChanged && { heldOutChanged }),
     ...(device && { device: { device: device.device, reason: device.reason, message: '' } }),
     ...(trainer && { trainer: keepWarnings(trainer) }),
   }

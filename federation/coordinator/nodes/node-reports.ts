@@ -109,7 +109,7 @@ async function saveEvaluation(
   sender: Pick<EvaluationRecord, 'participant' | 'zone'>,
   result: EvaluationResult,
 ): Promise<void> {
-  const { samples, metrics, columns, statistics, initial } = result
+  const { samples, metrics, columns, heldOutChanged, statistics, initial } = result
   // A newer release may send unknown values. Drop the affected status details, but keep the evaluation.
   const { data: device } = AcceleratorUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
@@ -117,17 +117,8 @@ async function saveEvaluation(
   const stored = (statistics ?? initial) && { initial: initial !== undefined }
   if (stored) await round.statistics.write(sender.participant, { statistics, initial })
   const ratios = statistics?.ratios && { ratios: statistics.ratios.values }
-  await round.addEvaluation({
-    ...sender,
-    samples,
-    metrics,
-    ...ratios,
-    columns,
-    device,
-    data,
-    trainer,
-    stored,
-  })
+  const details = { columns, heldOutChanged, device, data, trainer, stored }
+  await round.addEvaluation({ ...sender, samples, metrics, ...ratios, ...details })
 }
 
 /** An invalid initial evaluation must not cost the node its evaluation. It is counted as withheld instead. */

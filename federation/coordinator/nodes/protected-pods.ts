@@ -25,7 +25,7 @@ export function confirmProtection(plan: ProtectedPlan): Pick<Assignment, 'protec
 export function reduceEvaluation(plan: ProtectedPlan, result: EvaluationResult): EvaluationResult {
   const guarantee = getGuarantee(plan)
   if (!guarantee) return result
-  const { round, parametersDigest, columns, device, samples, trainer } = result
+  const { round, parametersDigest, columns, device, heldOutChanged, samples, trainer } = result
   const { name, maximum } = guarantee.metric
   const value = Object.hasOwn(result.metrics, name) ? result.metrics[name] : undefined
   const kept = {
@@ -33,6 +33,7 @@ export function reduceEvaluation(plan: ProtectedPlan, result: EvaluationResult):
     parametersDigest,
     columns,
     device,
+    heldOutChanged,
     ...(trainer && { trainer: keepWarnings(trainer) }),
   }
   if (guarantee.type === 'Rows')

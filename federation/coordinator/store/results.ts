@@ -16,6 +16,7 @@ export const EvaluationRecord = z.object({
   ratios: z.record(z.string(), z.object({ sum: z.number(), count: z.number() })).optional(),
   /** Digest of the node's feature column names. */
   columns: z.string().optional(),
+  heldOutChanged: z.boolean().optional(),
   device: AcceleratorUse.optional(),
   data: DataReport.optional(),
   trainer: TrainerReport.optional(),
@@ -74,6 +75,8 @@ const ResultsRecord = z.object({
     .optional(),
   /** The best of the rounds before this one. */
   earlierBest: FinishedRound.optional(),
+  /** The first round that a node evaluated on other samples than an earlier round. */
+  heldOutChangedIn: z.number().optional(),
   outliers: OutliersRecord,
 })
 export type ResultsRecord = z.infer<typeof ResultsRecord>

@@ -60,11 +60,12 @@ export function findFinishedRound(campaign: CampaignRecords, number: number): Fi
 /**
  * The earliest finished round with the best value of the plan's `bestBy`. If `bestBy` has changed, the candidates are
  * the retained rounds and the best round by the previous metric. A partly evaluated round counts only if no other round
- * has the metric, because a few easy nodes would make it unbeatable.
+ * has the metric, because a few easy nodes would make it unbeatable. No round is the best once the held-out samples
+ * have changed, because the round with the easiest samples would win.
  */
 export function findBestRound(campaign: CampaignRecords): FinishedRound | undefined {
   const { bestBy } = campaign.plan
-  if (bestBy === undefined) return undefined
+  if (bestBy === undefined || findNewestResults(campaign)?.heldOutChangedIn !== undefined) return undefined
   const measured = listFinishedRounds(campaign).filter(({ summary }) =>
     Object.hasOwn(summary.metrics, bestBy),
   )

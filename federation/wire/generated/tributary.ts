@@ -245,7 +245,14 @@ export interface EvaluationResult {
     | InitialEvaluation
     | undefined;
   /** absent: nothing to report, or a pod or edge controller of 0.3.0 or older */
-  trainer?: TrainerReport | undefined;
+  trainer?:
+    | TrainerReport
+    | undefined;
+  /**
+   * Set if the held-out samples differ from those of the first evaluation. With a guarantee, set whenever the data
+   * set is reread. Pods of 0.3.0 and older and container trainers never set it, and such edge controllers drop it.
+   */
+  heldOutChanged?: boolean | undefined;
 }
 
 export interface EvaluationResult_MetricsEntry {
@@ -2352,6 +2359,10 @@ export interface CampaignState {
   awaitedPermit?:
     | PermitRequest
     | undefined;
+  /** the first round that was evaluated on other samples; `best` is then absent */
+  heldOutChangedIn?:
+    | number
+    | undefined;
   /** The stored CampaignPlan.revision, or the hub's newest if the campaign is unknown. Absent from hubs of 0.3.0 and older. */
   revision?: number | undefined;
 }
@@ -3401,6 +3412,7 @@ function createBaseEvaluationResult(): EvaluationResult {
     statistics: undefined,
     initial: undefined,
     trainer: undefined,
+    heldOutChanged: undefined,
   };
 }
 
@@ -3435,6 +3447,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
     }
     if (message.trainer !== undefined) {
       TrainerReport.encode(message.trainer, writer.uint32(162).fork()).join();
+    }
+    if (message.heldOutChanged !== undefined) {
+      writer.uint32(80).bool(message.heldOutChanged);
     }
     return writer;
   },
@@ -3535,6 +3550,14 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
             message.trainer = TrainerReport.decode(reader, reader.uint32());
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.heldOutChanged = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3580,6 +3603,7 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
     message.trainer = (object.trainer !== undefined && object.trainer !== null)
       ? TrainerReport.fromPartial(object.trainer)
       : undefined;
+    message.heldOutChanged = object.heldOutChanged ?? undefined;
     return message;
   },
 };
@@ -20284,6 +20308,7 @@ function createBaseCampaignState(): CampaignState {
     trainableCount: undefined,
     supportsProtection: undefined,
     awaitedPermit: undefined,
+    heldOutChangedIn: undefined,
     revision: undefined,
   };
 }
@@ -20388,6 +20413,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.awaitedPermit !== undefined) {
       PermitRequest.encode(message.awaitedPermit, writer.uint32(298).fork()).join();
+    }
+    if (message.heldOutChangedIn !== undefined) {
+      writer.uint32(376).uint32(message.heldOutChangedIn);
     }
     if (message.revision !== undefined) {
       writer.uint32(480).uint32(message.revision);
@@ -20672,6 +20700,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.awaitedPermit = PermitRequest.decode(reader, reader.uint32());
             continue;
           }
+          case 47: {
+            if (tag !== 376) {
+              break;
+            }
+
+            message.heldOutChangedIn = reader.uint32();
+            continue;
+          }
           case 60: {
             if (tag !== 480) {
               break;
@@ -20748,6 +20784,7 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.awaitedPermit = (object.awaitedPermit !== undefined && object.awaitedPermit !== null)
       ? PermitRequest.fromPartial(object.awaitedPermit)
       : undefined;
+    message.heldOutChangedIn = object.heldOutChangedIn ?? undefined;
     message.revision = object.revision ?? undefined;
     return message;
   },

@@ -14,13 +14,14 @@ import { listOutliers } from './round-outliers.ts'
 
 export function buildCampaignResults(
   campaign: Campaign,
-): Pick<CampaignState, 'initial' | 'best' | 'bestBy' | 'outliers' | 'statistics'> {
-  const { initial, statistics } = findNewestResults(campaign) ?? {}
+): Pick<CampaignState, 'initial' | 'best' | 'bestBy' | 'heldOutChangedIn' | 'outliers' | 'statistics'> {
+  const { initial, statistics, heldOutChangedIn } = findNewestResults(campaign) ?? {}
   const best = findBestRound(campaign)
   return {
     initial: initial && toEvaluationSummary(0, initial),
     best: best && toEvaluationSummary(best.round, best.summary),
     bestBy: campaign.plan.bestBy ?? '',
+    heldOutChangedIn,
     outliers: listOutliers(campaign),
     statistics,
   }

@@ -253,6 +253,27 @@ describe('the best round', () => {
     expect([best?.round, current?.partlyEvaluated]).toEqual([3, undefined])
   })
 
+  it.each([
+    { name: 'reports changed samples', second: { samples: 5, heldOutChanged: true } },
+    { name: 'evaluates another number of samples', second: { samples: 6 } },
+  ])('is absent for good once a node $name', async ({ second }) => {
+    const usual = { samples: 5, metrics: { loss: 1 } }
+    expect((await finish(1, usual, usual)).best?.round).toBe(1)
+    await plan(2)
+    // Skipping an evaluation is no change.
+    expect((await finish(2, usual, {})).heldOutChangedIn).toBeUndefined()
+    await plan(3)
+    await upload(3)
+    await respond(3, usual, { ...usual, ...second })
+    await scenario.waitForPhase(RoundState_Phase.DONE)
+    await scenario.restart()
+    connect()
+    await plan(4)
+    expect((await pods[0]!.waitFor('train', 4)).bestRound).toBeUndefined()
+    const { best, heldOutChangedIn } = await finish(4, usual, {})
+    expect([best, heldOutChangedIn]).toEqual([undefined, 3])
+  })
+
   it('follows a change of the metric, in its direction', async () => {
     await finish(1, ...NODES.map(() => ({ samples: 5, metrics: { loss: 1, accuracy: 0.5 } })))
     await plan(2)

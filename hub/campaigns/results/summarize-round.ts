@@ -15,6 +15,7 @@ import {
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { EvaluationAggregator } from '#federation/metrics/summarize.ts'
 import { StatisticsAggregator } from '#federation/statistics/summarize.ts'
+import { hasHeldOutChanged } from './held-out.ts'
 import { explainMissingMetrics } from './no-metrics.ts'
 import { summarizePrivately } from './private-summary.ts'
 import { addRoundOutliers } from './round-outliers.ts'
@@ -40,10 +41,10 @@ export async function summarizeRound(
     return { summary, outliers, statistics: await summarizeColumns(round, request) }
   }
   const earlier = findNewestResults(campaign)
-  const earlierBest = findBestRound(campaign) ?? earlier?.earlierBest
+  const ranking = carryRanking(campaign, round)
   const trainers = summarizeTrainers(campaign, round, earlier)
   if (isPrivate(campaign.plan))
-    return { ...summarizePrivately(campaign, round, createNoiseKey), ...trainers, outliers, earlierBest }
+    return { ...summarizePrivately(campaign, round, createNoiseKey), ...trainers, outliers, ...ranking }
   const summary = await summarize(campaign, listEvaluations(round), (record, { statistics }) => ({
     ...record,
     statistics,
@@ -57,8 +58,18 @@ export async function summarizeRound(
         ? explainMissingMetrics(round, usesTrainer(campaign.plan))
         : undefined,
     initial: (await summarizeInitial(campaign, round)) ?? earlier?.initial,
-    earlierBest,
+    ...ranking,
   }
+}
+
+function carryRanking(
+  campaign: Campaign,
+  round: Round,
+): Pick<ResultsRecord, 'earlierBest' | 'heldOutChangedIn'> {
+  const { earlierBest, heldOutChangedIn } = findNewestResults(campaign) ?? {}
+  if (heldOutChangedIn !== undefined) return { heldOutChangedIn }
+  if (hasHeldOutChanged(round, [...campaign.rounds.values()])) return { heldOutChangedIn: round.number }
+  return { earlierBest: findBestRound(campaign) ?? earlierBest }
 }
 
 /** Deletes the statistics of a closed round, unless a later round may need to add to their initial evaluations. */

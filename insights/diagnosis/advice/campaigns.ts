@@ -229,6 +229,10 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
     'The data is sorted by label, so nodes evaluate other classes than they train on.',
     'Train with spec.evaluation.split: Stratified.',
   ),
+  HeldOutChanged: warning(
+    'The rounds were evaluated on different samples, so none is the best.',
+    'Remove spec.until.patience and spec.publish: BestRound, or train on files that do not change.',
+  ),
   LocalStateLost: warning(
     "A node's campaign directory was deleted or damaged, so it trained without its local state.",
     'Check the disk and the cleanup jobs of the node that the message names (docs/guides/edge.md).',

@@ -12,7 +12,7 @@ import { toSortedJson } from '#lib/sorted-json.ts'
 export const Result = FederatedRoundStatus.pick({
   ...{ round: true, roundProgress: true, attempt: true, updates: true, updatesProgress: true },
   ...{ metric: true, metricName: true, modelVersion: true, baseVersion: true, history: true },
-  ...{ publishedRound: true, best: true, initial: true, record: true, privacy: true },
+  ...{ publishedRound: true, best: true, heldOutChangedIn: true, initial: true, record: true, privacy: true },
 } as const)
 export type CampaignResult = z.output<typeof Result>
 

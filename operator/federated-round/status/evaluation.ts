@@ -19,10 +19,13 @@ import { toMetricError } from './privacy.ts'
 
 const MAX_NAMED_CLASSES = 5
 
-type Results = Pick<FederatedRoundStatus, 'evaluation' | 'initial' | 'best' | 'outliers' | 'statistics'>
+type Results = Pick<
+  FederatedRoundStatus,
+  'evaluation' | 'initial' | 'best' | 'heldOutChangedIn' | 'outliers' | 'statistics'
+>
 
 export function buildResults(observed: Observation, state: CampaignState): Results {
-  const { initial, outliers } = state
+  const { initial, outliers, heldOutChangedIn } = state
   const best = findBestRound(observed)
   const metricName = getBestMetric(observed.campaign.spec)
   const evaluation = buildEvaluation(observed, state)
@@ -35,6 +38,7 @@ export function buildResults(observed: Observation, state: CampaignState): Resul
     ...(best && {
       best: { round: best.round, metricName, metrics: toStatusMetrics(best.metrics), ...toMetricError(best) },
     }),
+    ...(heldOutChangedIn !== undefined && { heldOutChangedIn }),
     ...parseStatistics(state.statistics),
     ...(nodes.length > 0 && {
       outliers: nodes.map(({ node, round, message }) => ({ node, round, message: truncate(message, 512) })),

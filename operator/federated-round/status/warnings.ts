@@ -7,6 +7,7 @@ import {
   getContainerTrainer,
   getTaskType,
   isTrainingSpec,
+  listUnrankedEffects,
 } from '#crds/federated-round/spec-access.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Reason } from '#crds/reasons.ts'
@@ -37,6 +38,7 @@ export const WARNING_TYPES = [
   'BetterThanBaseline',
   'PersonalizationServed',
   'SplitRepresentative',
+  'RoundsComparable',
   'LocalStateIntact',
   'TrainerCompatible',
   'CompiledCleanly',
@@ -68,6 +70,7 @@ export function buildWarnings(
     BetterThanBaseline: isComplete && evaluation ? checkBaseline(observed, evaluation) : undefined,
     PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
     SplitRepresentative: checkSplit(observed, data),
+    RoundsComparable: checkHeldOut(observed),
     LocalStateIntact: checkNote(data, LOCAL_STATE_LOST, 'LocalStateLost'),
     TrainerCompatible: checkTrainer(findLastDoneRound(observed)),
     CompiledCleanly: checkCompiler(observed),
@@ -252,6 +255,20 @@ function checkNote(data: FederatedRoundStatus['data'], start: string, reason: Re
   if (!note) return undefined
   const nodes = note.count === 1 ? `node ${note.node}` : `${note.count} nodes, such as ${note.node}`
   return { reason, message: `${nodes}: ${note.message}` }
+}
+
+/** Sensors change the samples in every round, so this warns only if a setting is affected. */
+function checkHeldOut({ campaign: { spec }, hub }: Observation): Warning {
+  const round = hub.kind === 'known' ? hub.state.heldOutChangedIn : undefined
+  const effects = listUnrankedEffects(spec)
+  if (round === undefined || effects.length === 0) return undefined
+  const cause = spec.privacy?.guarantee
+    ? 'a node rereads its data set, and privacy.guarantee hides whether its held-out samples change'
+    : `a node's held-out samples changed in round ${round}`
+  return {
+    reason: 'HeldOutChanged',
+    message: `${cause}, so the rounds are not comparable: ${effects.join(', and ')}`,
+  }
 }
 
 function checkStatistics(statistics: FederatedRoundStatus['statistics']): Warning {
