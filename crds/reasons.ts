@@ -147,6 +147,11 @@ export const REASONS = {
       meaning:
         'The merged parameters were infinite or NaN. Check `status.outliers`, or lower the learning rate.',
     },
+    ModelNotFinite: {
+      conditions: ['Evaluated', 'Failed'],
+      meaning:
+        'Nodes evaluate the merged model as NaN or infinite, so it is [not published](../guides/campaigns.md#models-that-are-not-finite). The campaign fails if no round was finite.',
+    },
     DiskFull: {
       conditions: ['ControllersAvailable', 'Progressing'],
       meaning:

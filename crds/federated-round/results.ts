@@ -71,7 +71,9 @@ export const EvaluationStatus = z
       .optional()
       .describe('Metrics that are undefined or omitted, and why.'),
   })
-  .describe('Details of the newest evaluated round; once publish BestRound has published, of the best round.')
+  .describe(
+    'Details of the newest evaluated round; once the best or last finite round is published, of that round.',
+  )
 export type EvaluationStatus = z.output<typeof EvaluationStatus>
 
 export const InitialStatus = z

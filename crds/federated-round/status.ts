@@ -178,7 +178,7 @@ export const FederatedRoundStatus = z
       .max(32)
       .optional()
       .describe(
-        'METRIC column: metric of the last finished round, or of the best round once BestRound has published it.',
+        'METRIC column: metric of the last finished round, or of the best or last finite round once that is published.',
       ),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
     modelVersion: z

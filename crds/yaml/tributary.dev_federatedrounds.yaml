@@ -3226,8 +3226,8 @@ spec:
                   type: string
                   format: date-time
                 metric:
-                  description: "METRIC column: metric of the last finished round, or of the best round once BestRound has
-                    published it."
+                  description: "METRIC column: metric of the last finished round, or of the best or last finite round once that
+                    is published."
                   type: string
                   maxLength: 32
                 metricName:
@@ -3600,7 +3600,8 @@ spec:
                     - metrics
                     - nodes
                     - samples
-                  description: Details of the newest evaluated round; once publish BestRound has published, of the best round.
+                  description: Details of the newest evaluated round; once the best or last finite round is published, of that
+                    round.
                 initial:
                   type: object
                   properties:

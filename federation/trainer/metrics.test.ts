@@ -100,6 +100,15 @@ describe('metrics on the node', () => {
     expect(findTrainerLoss({ samples: 1, metrics }, TRAINER)).toBe(loss)
   })
 
+  it.each([{ bleu: null }, { bleu: { sum: null, count: 2 } }, { loss: null, bleu: 1 }])(
+    'takes %j for divergence, although it has no declared loss',
+    (metrics) => {
+      expect(() => convert({ metrics })).toThrow(
+        expect.objectContaining({ reason: 'TrainingDiverged' }) as Error,
+      )
+    },
+  )
+
   it('blames the learning rate for a NaN loss only in training', () => {
     const report = { samples: 1, metrics: { eval_loss: null } }
     expect(() => convert(report)).toThrow(/not finite: check the node's data .* empty batch$/)

@@ -73,6 +73,7 @@ export function toTrainerEvaluation(
     return { metrics: {}, ...statistics, notes: [], trainerNotes }
   }
   const { metrics, ratios, notes: dropped } = readMetrics(report, trainer)
+  assertFiniteModel(report, trainer)
   const converted = toTrainerStatistics(report.statistics ?? {}, report.samples, evaluation)
   const statistics =
     Object.keys(ratios).length === 0
@@ -138,6 +139,18 @@ export function toUpdateMetrics(
       ...received.shadowed,
     ],
   }
+}
+
+/**
+ * Without a declared loss, the hub would take a model for unevaluated that is known to be broken. An accuracy stays
+ * finite even if all outputs are NaN, so an undeclared loss counts too. One metric of several may just be undefined.
+ */
+function assertFiniteModel(report: MetricsReport, trainer: Pick<TrainerSettings, 'metrics'>): void {
+  const declared = listReported(report, trainer)
+  if (declared.some(({ as }) => as === 'loss')) return
+  const isNotFinite = (name: string): boolean => parseValue(report.metrics?.[name], 1) === 'NotFinite'
+  if (isNotFinite('loss') || (declared.length > 0 && declared.every(({ name }) => isNotFinite(name))))
+    throw new TrainingFailure('TrainingDiverged', `the trainer's evaluation is not finite: ${CHECK_DATA}`)
 }
 
 function quoteNames(names: readonly string[]): string {

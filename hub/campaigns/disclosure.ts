@@ -13,6 +13,7 @@ import {
   type CampaignState,
   type ClippingState,
   type Conflict,
+  type Divergence,
   type EvaluationSummary,
   type GroupState,
   type MaskingState,
@@ -162,6 +163,8 @@ const campaign = apply<CampaignState>({
   bestBy: isPublic,
   // Pods report only whether their data set is reread, and a constant number of samples.
   heldOutChangedIn: isPublic,
+  // It follows from the reasons of the nodes' failures.
+  divergence: optional(apply<Divergence>({ sinceRound: isPublic, lastFinite: optional(summary) })),
   outliers: withheld,
   statistics: withheld,
   warnings: isPublic,

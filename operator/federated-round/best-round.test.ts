@@ -173,3 +173,48 @@ describe('a campaign whose held-out samples changed', () => {
     expect([decision.status?.heldOutChangedIn, findWarning(decision)]).toEqual([3, undefined])
   })
 })
+
+describe('a campaign whose model is not finite', () => {
+  const lastFinite = { round: 6, evaluations: 3, metrics: { loss: 0.4 }, details: details(6) }
+  const diverged = (round: number) => ({
+    current: aDoneRound(round, {}),
+    divergence: { sinceRound: 7, lastFinite },
+  })
+
+  it.each([
+    { publish: 'OnCompletion', round: 9, published: 6 },
+    { publish: 'BestRound', round: 9, published: 2 },
+    { publish: 'EveryRound', round: 7, published: 6 },
+    { publish: 'Never', round: 9, published: undefined },
+  ])('publishes round $published with $publish', ({ publish, round, published }) => {
+    expect(findPublished(decideAfter(round, { publish }, diverged(round)))).toBe(published)
+  })
+
+  it.each(['OnCompletion', 'EveryRound', 'BestRound'])('reports the last finite round with %s', (publish) => {
+    const state = { ...diverged(9), best: undefined, publishedVersion: 4, publishedRound: 6 }
+    const decision = decideAfter(9, { publish }, state)
+    expect(findReady(decision)?.message).toBe(
+      'all 9 rounds are done; published round 6, because the model of later rounds is not finite',
+    )
+    expect(decision.status).toMatchObject({ metric: '0.400', publishedRound: 6, evaluation: { round: 6 } })
+    expect(decision.status?.conditions?.find(({ type }) => type === 'Evaluated')?.reason).toBe(
+      'ModelNotFinite',
+    )
+  })
+
+  it.each(['OnCompletion', 'EveryRound', 'BestRound', 'Never'])(
+    'fails with %s if no round was finite',
+    (publish) => {
+      const state = { best: undefined, divergence: { sinceRound: 1 } }
+      const decisions = [8, 9].map((round) =>
+        decideAfter(round, { publish }, { ...state, current: aDoneRound(round, {}) }),
+      )
+      expect(decisions.map(findPublished)).toEqual([undefined, undefined])
+      expect(decisions.map((decision) => findReady(decision)?.reason)).toEqual([
+        'RoundPlanned',
+        'ModelNotFinite',
+      ])
+      expect(decisions[1]?.status?.phase).toBe('Failed')
+    },
+  )
+})

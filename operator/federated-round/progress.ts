@@ -1,7 +1,13 @@
 // Reads a campaign's progress from the hub's state. Pure.
 import { getBestMetric, getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { Reason } from '#crds/reasons.ts'
-import type { EvaluationSummary, ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
+import type {
+  CampaignState,
+  Divergence,
+  EvaluationSummary,
+  ParticipantState,
+  RoundState,
+} from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './types.ts'
 
@@ -80,16 +86,55 @@ export function findRoundToPublish(observed: Observation, done: RoundState): num
   const { spec } = observed.campaign
   if (!isTrainingSpec(spec) || spec.publish === 'Never') return undefined
   if (spec.publish !== 'EveryRound' && !findCompletion(observed, done)) return undefined
-  const best = spec.publish === 'BestRound' ? findBestRound(observed) : undefined
-  return (best ?? done).round
+  return findResultRound(observed, done)?.round
 }
 
-/** Names the round that BestRound published, as a message suffix. */
+/** Returns the round whose model is the campaign's result so far; undefined if no round is finite. */
+function findResultRound(observed: Observation, done: RoundState): EvaluationSummary | undefined {
+  const best = observed.campaign.spec.publish === 'BestRound' ? findBestRound(observed) : undefined
+  const divergence = getDivergence(observed)
+  return best ?? (divergence ? divergence.lastFinite : done)
+}
+
+/** Returns the published round if it is the campaign's result. The metrics of a later round would then mislead. */
+export function findPublishedResult(observed: Observation): EvaluationSummary | undefined {
+  const done = findLastDoneRound(observed)
+  const result = done && findResultRound(observed, done)
+  const isPublished = observed.hub.kind === 'known' && observed.hub.state.publishedRound === result?.round
+  return isPublished && result !== done ? result : undefined
+}
+
+function getDivergence({ hub }: Observation): Divergence | undefined {
+  return hub.kind === 'known' ? hub.state.divergence : undefined
+}
+
+export function describeDivergence(observed: Observation): string | undefined {
+  const divergence = getDivergence(observed)
+  if (!divergence) return undefined
+  const { sinceRound, lastFinite } = divergence
+  const last = lastFinite
+    ? `the last finite round is ${lastFinite.round}`
+    : 'no earlier round is known to be finite'
+  return `nodes evaluate the model as NaN or infinite since round ${sinceRound}, and ${last}`
+}
+
+/** Explains why the campaign has no model to publish; undefined if it has one. */
+export function describeMissingResult(observed: Observation, done: RoundState): string | undefined {
+  return findResultRound(observed, done) ? undefined : describeDivergence(observed)
+}
+
+/** Explains why the published round may not be the last one, as a message suffix. */
 export function formatPublishedRound(observed: Observation): string {
   const { hub, campaign } = observed
-  if (campaign.spec.publish !== 'BestRound' || hub.kind !== 'known') return ''
-  const metric = getBestMetric(campaign.spec)
-  const { publishedRound, heldOutChangedIn } = hub.state
+  if (campaign.spec.publish === 'Never' || hub.kind !== 'known') return ''
+  const { publishedRound, divergence } = hub.state
+  if (divergence?.lastFinite?.round === publishedRound)
+    return `; published round ${publishedRound}, because the model of later rounds is not finite`
+  return campaign.spec.publish === 'BestRound' ? formatBestRound(observed, hub.state) : ''
+}
+
+function formatBestRound(observed: Observation, { publishedRound, heldOutChangedIn }: CampaignState): string {
+  const metric = getBestMetric(observed.campaign.spec)
   if (heldOutChangedIn !== undefined)
     return `; published round ${publishedRound}, because the rounds are not comparable`
   const best = findBestRound(observed)

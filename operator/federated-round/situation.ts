@@ -9,6 +9,7 @@ import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary
 import { isConditionTrue } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
 import {
+  describeMissingResult,
   findLastDoneRound,
   findOpenRound,
   listCarriedNodes,
@@ -237,6 +238,8 @@ function checkPublishDue(observed: Observation): Situation | undefined {
 function checkRoundsDone(observed: Observation): Situation | undefined {
   const done = findLastDoneRound(observed)
   const completion = done && findCompletion(observed, done)
+  const missing = completion && describeMissingResult(observed, done)
+  if (missing !== undefined) return toFailed('ModelNotFinite', missing)
   return completion && toComplete(completion.reason, completion.message + formatPublishedRound(observed))
 }
 

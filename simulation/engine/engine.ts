@@ -8,6 +8,7 @@ import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import { findUnreachableEpsilon, resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import type { SkipCounts } from '#federation/wire/reports/data-report.ts'
@@ -83,7 +84,7 @@ export interface RunResult {
   readonly final?: FinalResult | undefined
 }
 
-/** The round that the campaign would publish: the last one, or with `publish: BestRound` the best. */
+/** The round that the campaign would publish: the last finite one, or with `publish: BestRound` the best. */
 export interface FinalResult extends FinishedRound {
   readonly testStatus: EvaluationStatus | undefined
   /** Set if an autoencoder was trained and there is a test set. */
@@ -207,7 +208,10 @@ async function buildFinalResult(
   { hub, evaluate }: World,
   { round: { spec, status }, rounds }: RunResult,
 ): Promise<FinalResult | undefined> {
-  const final = rounds.find(({ round }) => round === status?.publishedRound) ?? rounds.at(-1)
+  const campaign = hub.campaign()
+  const lastFinite = campaign && findNewestResults(campaign)?.divergence?.lastFinite
+  const chosen = status?.publishedRound ?? lastFinite?.round
+  const final = rounds.find(({ round }) => round === chosen) ?? rounds.at(-1)
   if (!final || status?.phase !== 'Completed') return undefined
   const { round, parameters } = final
   const test = await evaluate(parameters)

@@ -1,6 +1,6 @@
 // Lists the blobs that a campaign still needs. Lagging nodes and late updates need earlier rounds' parameters. Only the
-// newest strategy state is kept, because it is large. A finished campaign keeps only its final and its best
-// parameters.
+// newest strategy state is kept, because it is large. A finished campaign keeps only its final, its best and its last
+// finite parameters.
 import type { TrainerPlan } from '../planned-trainer.ts'
 import type { CampaignFailureRecord, StartRecord } from '../store/records.ts'
 import { findBestRound, findNewestResults } from '../summary/finished-rounds.ts'
@@ -24,7 +24,8 @@ export function referencedBlobs(campaign: Facts): string[] {
   const all: Blob[] = isOver(campaign)
     ? [...getFinalBlobs(campaign), findBestRound(campaign)?.parameters]
     : getRunningBlobs(campaign)
-  return [...always, ...all].flatMap((blob) => blob?.digest ?? [])
+  const lastFinite = findNewestResults(campaign)?.divergence?.lastFinite?.parameters
+  return [...always, ...all, lastFinite].flatMap((blob) => blob?.digest ?? [])
 }
 
 /** A finished campaign still needs all parameters while its last committed round is being merged. */

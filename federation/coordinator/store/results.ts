@@ -77,6 +77,8 @@ const ResultsRecord = z.object({
   earlierBest: FinishedRound.optional(),
   /** The first round that a node evaluated on other samples than an earlier round. */
   heldOutChangedIn: z.number().optional(),
+  /** Set if this round's model is not finite. `lastFinite` can be published instead. */
+  divergence: z.object({ sinceRound: z.number(), lastFinite: FinishedRound.optional() }).optional(),
   outliers: OutliersRecord,
 })
 export type ResultsRecord = z.infer<typeof ResultsRecord>

@@ -1,4 +1,5 @@
-// Looks up the results of finished rounds. The best round stays available after its directory is deleted.
+// Looks up the results of finished rounds. The best and the last finite round stay available after their directories
+// are deleted.
 import { isBetter } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { EvaluationDetails } from '#federation/wire/generated/tributary.ts'
@@ -88,9 +89,11 @@ export function isPartlyEvaluated({ closed, result, evaluations }: RoundRecords)
 /** Oldest first. */
 function listFinishedRounds(campaign: CampaignRecords): FinishedRound[] {
   const retained = [...campaign.rounds.values()].flatMap((round) => toFinishedRound(round) ?? [])
-  const best = findNewestResults(campaign)?.earlierBest
-  const all = best && !campaign.rounds.has(best.round) ? [best, ...retained] : retained
-  return all.sort((a, b) => a.round - b.round)
+  const { earlierBest, divergence } = findNewestResults(campaign) ?? {}
+  const deleted = [earlierBest, divergence?.lastFinite].flatMap((kept) =>
+    kept && !campaign.rounds.has(kept.round) ? kept : [],
+  )
+  return [...deleted, ...retained].sort((a, b) => a.round - b.round)
 }
 
 function toFinishedRound(round: RoundRecords): FinishedRound | undefined {

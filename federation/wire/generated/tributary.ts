@@ -2363,8 +2363,22 @@ export interface CampaignState {
   heldOutChangedIn?:
     | number
     | undefined;
+  /** set while the model of the newest finished round is not finite */
+  divergence?:
+    | Divergence
+    | undefined;
   /** The stored CampaignPlan.revision, or the hub's newest if the campaign is unknown. Absent from hubs of 0.3.0 and older. */
   revision?: number | undefined;
+}
+
+/**
+ * Nodes evaluated the merged model as NaN or infinite, and none has had a finite result since. The hub publishes no
+ * round from `since_round` on.
+ */
+export interface Divergence {
+  sinceRound: number;
+  /** absent if no retained round before it was evaluated */
+  lastFinite?: EvaluationSummary | undefined;
 }
 
 /** The model trains, but probably not as intended. */
@@ -20309,6 +20323,7 @@ function createBaseCampaignState(): CampaignState {
     supportsProtection: undefined,
     awaitedPermit: undefined,
     heldOutChangedIn: undefined,
+    divergence: undefined,
     revision: undefined,
   };
 }
@@ -20416,6 +20431,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.heldOutChangedIn !== undefined) {
       writer.uint32(376).uint32(message.heldOutChangedIn);
+    }
+    if (message.divergence !== undefined) {
+      Divergence.encode(message.divergence, writer.uint32(386).fork()).join();
     }
     if (message.revision !== undefined) {
       writer.uint32(480).uint32(message.revision);
@@ -20708,6 +20726,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.heldOutChangedIn = reader.uint32();
             continue;
           }
+          case 48: {
+            if (tag !== 386) {
+              break;
+            }
+
+            message.divergence = Divergence.decode(reader, reader.uint32());
+            continue;
+          }
           case 60: {
             if (tag !== 480) {
               break;
@@ -20785,7 +20811,79 @@ export const CampaignState: MessageFns<CampaignState> = {
       ? PermitRequest.fromPartial(object.awaitedPermit)
       : undefined;
     message.heldOutChangedIn = object.heldOutChangedIn ?? undefined;
+    message.divergence = (object.divergence !== undefined && object.divergence !== null)
+      ? Divergence.fromPartial(object.divergence)
+      : undefined;
     message.revision = object.revision ?? undefined;
+    return message;
+  },
+};
+
+function createBaseDivergence(): Divergence {
+  return { sinceRound: 0, lastFinite: undefined };
+}
+
+export const Divergence: MessageFns<Divergence> = {
+  encode(message: Divergence, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sinceRound !== 0) {
+      writer.uint32(8).uint32(message.sinceRound);
+    }
+    if (message.lastFinite !== undefined) {
+      EvaluationSummary.encode(message.lastFinite, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Divergence {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDivergence();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.sinceRound = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.lastFinite = EvaluationSummary.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Divergence>): Divergence {
+    return Divergence.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Divergence>): Divergence {
+    const message = createBaseDivergence();
+    message.sinceRound = object.sinceRound ?? 0;
+    message.lastFinite = (object.lastFinite !== undefined && object.lastFinite !== null)
+      ? EvaluationSummary.fromPartial(object.lastFinite)
+      : undefined;
     return message;
   },
 };

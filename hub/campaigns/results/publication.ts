@@ -10,7 +10,7 @@ import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import type { Spending } from '../../models/lineage-privacy.ts'
 import type { Publication } from '../../models/version-publisher.ts'
 
-/** Throws unless the round is one of the retained finished rounds or the best round. */
+/** Throws unless the round is one of the retained finished rounds, the best round or the last finite one. */
 export function buildPublication(campaign: Campaign, number: number, published: Published): Publication {
   const { uid, start, plan, rounds } = campaign
   if (plan.task)
@@ -19,6 +19,8 @@ export function buildPublication(campaign: Campaign, number: number, published: 
   const finished = findFinishedRound(campaign, number)
   if (!finished)
     throw new RequestError('conflict', 'RoundNotDone', `round ${number} of campaign ${uid} is not done`)
+  if (rounds.get(number)?.closed?.results?.divergence)
+    throw new RequestError('conflict', 'ModelNotFinite', `the model of round ${number} is not finite`)
   const { parameters, summary, participants, samples } = finished
   return {
     campaign: uid,

@@ -14,14 +14,22 @@ import { listOutliers } from './round-outliers.ts'
 
 export function buildCampaignResults(
   campaign: Campaign,
-): Pick<CampaignState, 'initial' | 'best' | 'bestBy' | 'heldOutChangedIn' | 'outliers' | 'statistics'> {
-  const { initial, statistics, heldOutChangedIn } = findNewestResults(campaign) ?? {}
+): Pick<
+  CampaignState,
+  'initial' | 'best' | 'bestBy' | 'heldOutChangedIn' | 'divergence' | 'outliers' | 'statistics'
+> {
+  const { initial, statistics, heldOutChangedIn, divergence } = findNewestResults(campaign) ?? {}
   const best = findBestRound(campaign)
+  const finite = divergence?.lastFinite
   return {
     initial: initial && toEvaluationSummary(0, initial),
     best: best && toEvaluationSummary(best.round, best.summary),
     bestBy: campaign.plan.bestBy ?? '',
     heldOutChangedIn,
+    divergence: divergence && {
+      sinceRound: divergence.sinceRound,
+      lastFinite: finite && toEvaluationSummary(finite.round, finite.summary),
+    },
     outliers: listOutliers(campaign),
     statistics,
   }

@@ -284,6 +284,46 @@ describe('the best round', () => {
   })
 })
 
+describe('a model that is not finite', () => {
+  const finite = { samples: 5, metrics: { loss: 1 } }
+
+  /** The first node fails to evaluate. */
+  async function fail(round: number, reason: string, second = {}): Promise<CampaignState> {
+    await plan(round)
+    await upload(round)
+    await pods[0]!.waitFor('evaluate', round)
+    pods[0]!.send({ kind: { $case: 'failure', value: { round, reason, message: '' } } })
+    const { parameters } = await pods[1]!.waitFor('evaluate', round)
+    const value = { round, parametersDigest: parameters!.digest, samples: 0, metrics: {}, ...second }
+    pods[1]!.send({ kind: { $case: 'evaluation', value } })
+    return scenario.waitForPhase(RoundState_Phase.DONE)
+  }
+
+  it('is never published, but the last finite round is, after it has left the history', async () => {
+    await finish(1, finite, finite)
+    await fail(2, 'TrainingDiverged', { ...finite, metrics: { loss: 2 } })
+    await fail(3, 'TrainingDiverged')
+    await expect(scenario.publish(3)).rejects.toThrow('the model of round 3 is not finite')
+    const last = RETAINED_ROUNDS + 4
+    for (let round = 4; round <= last; round++) await fail(round, 'TrainerFailed')
+    await scenario.restart()
+    const { divergence, history } = await scenario.campaign()
+    expect(history.map(({ round }) => round)).not.toContain(2)
+    expect(divergence).toMatchObject({ sinceRound: 3, lastFinite: { round: 2, metrics: { loss: 2 } } })
+    await expect(scenario.publish(last)).rejects.toThrow('not finite')
+    const version = await scenario.publish(2)
+    expect((await scenario.blob(version.digest)).body).toEqual(tinyModel(Float32Array.of(2, 0, 0, 0)))
+  })
+
+  it('differs from one that was not evaluated, and can recover', async () => {
+    expect((await fail(1, 'DatasetUnreadable')).divergence).toBeUndefined()
+    expect((await fail(2, 'TrainingDiverged')).divergence).toEqual({ sinceRound: 2 })
+    await plan(3)
+    expect((await finish(3, finite, {})).divergence).toBeUndefined()
+    expect((await scenario.publish(3)).round).toBe(3)
+  })
+})
+
 describe('outliers', () => {
   it('stay in the state in later rounds and after a restart', async () => {
     await upload(1, [1, 500])

@@ -15,6 +15,7 @@ import {
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { EvaluationAggregator } from '#federation/metrics/summarize.ts'
 import { StatisticsAggregator } from '#federation/statistics/summarize.ts'
+import { findDivergence } from './divergence.ts'
 import { hasHeldOutChanged } from './held-out.ts'
 import { explainMissingMetrics } from './no-metrics.ts'
 import { summarizePrivately } from './private-summary.ts'
@@ -41,10 +42,10 @@ export async function summarizeRound(
     return { summary, outliers, statistics: await summarizeColumns(round, request) }
   }
   const earlier = findNewestResults(campaign)
-  const ranking = carryRanking(campaign, round)
+  const carried = { ...carryRanking(campaign, round), divergence: findDivergence(campaign, round) }
   const trainers = summarizeTrainers(campaign, round, earlier)
   if (isPrivate(campaign.plan))
-    return { ...summarizePrivately(campaign, round, createNoiseKey), ...trainers, outliers, ...ranking }
+    return { ...summarizePrivately(campaign, round, createNoiseKey), ...trainers, outliers, ...carried }
   const summary = await summarize(campaign, listEvaluations(round), (record, { statistics }) => ({
     ...record,
     statistics,
@@ -58,7 +59,7 @@ export async function summarizeRound(
         ? explainMissingMetrics(round, usesTrainer(campaign.plan))
         : undefined,
     initial: (await summarizeInitial(campaign, round)) ?? earlier?.initial,
-    ...ranking,
+    ...carried,
   }
 }
 

@@ -164,6 +164,11 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
     'Check the data of the nodes in status.outliers, or lower spec.training.optimizer.learningRate.',
     DESCRIBE_CAMPAIGN,
   ),
+  ModelNotFinite: critical(
+    'Nodes evaluate the merged model as NaN or infinite, so these rounds are not published.',
+    "Lower the learning rates and check the nodes' data. For a container trainer, list BatchNormalization's statistics in spec.trainer.container.runningState.",
+    DESCRIBE_CAMPAIGN,
+  ),
   ControllersStarting: info('Edge controllers are starting.', 'Wait, or check their pods.', LIST_PODS),
   ControllersMissing: warning(
     'Some zones have no working edge controller. Their nodes wait, or use the hub directly.',

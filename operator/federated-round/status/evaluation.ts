@@ -13,7 +13,7 @@ import type { CampaignState, EvaluationSummary, NodeValue } from '#federation/wi
 import { EvaluationDetails, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { truncate } from '#operator/runtime/conditions.ts'
 import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
-import { findBestRound } from '../progress.ts'
+import { findBestRound, findPublishedResult } from '../progress.ts'
 import type { Observation } from '../types.ts'
 import { toMetricError } from './privacy.ts'
 
@@ -56,15 +56,14 @@ function parseStatistics(json: string | undefined): Pick<Results, 'statistics'> 
   }
 }
 
-/** The hub reports details for the best round and for the newest finished round that has evaluations. */
+/** The hub reports details for the best round, the last finite one, and the newest finished one that has evaluations. */
 function buildEvaluation(observed: Observation, state: CampaignState): EvaluationStatus | undefined {
   const { campaign, model } = observed
   if (getTaskType(campaign.spec) === 'Statistics') return undefined
-  const { best, current, history, publishedRound } = state
-  const isBestPublished = campaign.spec.publish === 'BestRound' && best?.round === publishedRound
-  const summary = isBestPublished
-    ? best
-    : [current, ...history].find((round) => round?.phase === Phase.DONE && hasResults(observed, round))
+  const { current, history } = state
+  const summary =
+    findPublishedResult(observed) ??
+    [current, ...history].find((round) => round?.phase === Phase.DONE && hasResults(observed, round))
   if (!summary) return campaign.status?.evaluation
   return toEvaluationStatus(summary, model?.classNames, noteFewerEvaluations(observed, state))
 }

@@ -3,7 +3,7 @@ import { formatMetricValue } from '#crds/federated-round/privacy-status.ts'
 import { getRounds, getTaskType, isTrainingSpec } from '#crds/federated-round/spec-access.ts'
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
-import type { CampaignState, EvaluationSummary, RoundState } from '#federation/wire/generated/tributary.ts'
+import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { buildCommonStatus, isConditionTrue, formatTimestamp } from '#operator/runtime/conditions.ts'
 import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
@@ -12,7 +12,7 @@ import { buildConditions } from './conditions.ts'
 import { buildResults } from './evaluation.ts'
 import { buildWarnings, keepWarnings } from './warnings.ts'
 import type { Observation } from '../types.ts'
-import { findBestRound, findLastDoneRound, getMetric } from '../progress.ts'
+import { findLastDoneRound, findPublishedResult, getMetric } from '../progress.ts'
 import { findLostProgress } from '../restore/restore.ts'
 import type { Situation } from '../situation.ts'
 import { listDeclaredMetrics } from '../trainer-plan.ts'
@@ -220,21 +220,13 @@ function buildMetricStatus(
   done: RoundState | undefined,
 ): Partial<FederatedRoundStatus> {
   if (!done) return {}
-  const { metrics, metricError } = findPublishedBestRound(observed) ?? done
+  const { metrics, metricError } = findPublishedResult(observed) ?? done
   const { spec } = observed.campaign
   const wanted = [spec.until?.metric, 'accuracy', 'loss', ...listDeclaredMetrics(spec)].find(
     (name) => name !== undefined && getMetric({ metrics }, name) !== undefined,
   )
   if (wanted === undefined) return {}
   return { metric: formatMetricValue(metrics[wanted] ?? 0, metricError), metricName: wanted }
-}
-
-/** Beside the version in the MODEL column, the metric of a later and worse round would mislead. */
-function findPublishedBestRound(observed: Observation): EvaluationSummary | undefined {
-  const { hub, campaign } = observed
-  if (campaign.spec.publish !== 'BestRound' || hub.kind !== 'known') return undefined
-  const best = findBestRound(observed)
-  return best?.round === hub.state.publishedRound ? best : undefined
 }
 
 function buildHistory(

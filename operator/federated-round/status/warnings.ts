@@ -23,7 +23,13 @@ import {
 import type { ConditionInput } from '#operator/runtime/conditions.ts'
 import { checkMemory } from '../memory.ts'
 import { checkReleasedMetric } from '../privacy-warnings.ts'
-import { findBestRound, findLastDoneRound, getMetric, getParticipantStates } from '../progress.ts'
+import {
+  describeDivergence,
+  findBestRound,
+  findLastDoneRound,
+  getMetric,
+  getParticipantStates,
+} from '../progress.ts'
 import { listDeclaredMetrics } from '../trainer-plan.ts'
 import type { Observation } from '../types.ts'
 import { checkPrivateGroups } from './divided-groups.ts'
@@ -66,7 +72,8 @@ export function buildWarnings(
   isComplete: boolean,
 ): ConditionInput[] {
   const warnings: Record<(typeof WARNING_TYPES)[number], Warning> = {
-    Evaluated: checkGuaranteeMetric(observed) ?? checkEvaluated(observed, evaluation),
+    Evaluated:
+      checkFinite(observed) ?? checkGuaranteeMetric(observed) ?? checkEvaluated(observed, evaluation),
     BetterThanBaseline: isComplete && evaluation ? checkBaseline(observed, evaluation) : undefined,
     PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
     SplitRepresentative: checkSplit(observed, data),
@@ -91,6 +98,12 @@ function checkSplit(observed: Observation, data: FederatedRoundStatus['data']): 
     checkNote(data, UNEVEN_SPLIT, 'SortedByLabel') ??
     checkPrivateGroups(observed)
   )
+}
+
+function checkFinite(observed: Observation): Warning {
+  const [message, done] = [describeDivergence(observed), findLastDoneRound(observed)]
+  if (message === undefined || !done) return undefined
+  return { reason: 'ModelNotFinite', message: `${message}: ${explainNoEvaluations(observed, done)}` }
 }
 
 function checkGuaranteeMetric({ campaign }: Observation): Warning {

@@ -506,6 +506,10 @@ spec:
                     - round
                     - metricName
                     - metrics
+                heldOutChangedIn:
+                  type: integer
+                  minimum: 1
+                  description: First round that a node evaluated on changed held-out samples. If set, the rounds are not comparable and none is the best.
                 statistics:
                   description: Result of a Statistics task over all nodes.
                   type: object

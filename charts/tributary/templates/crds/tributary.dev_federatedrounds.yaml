@@ -2848,7 +2848,7 @@ spec:
                   type: string
                   format: date-time
                 metric:
-                  description: "METRIC column: metric of the last finished round, or of the best round once BestRound has published it."
+                  description: "METRIC column: metric of the last finished round, or of the best or last finite round once that is published."
                   type: string
                   maxLength: 32
                 metricName:
@@ -3216,7 +3216,7 @@ spec:
                     - metrics
                     - nodes
                     - samples
-                  description: Details of the newest evaluated round; once publish BestRound has published, of the best round.
+                  description: Details of the newest evaluated round; once the best or last finite round is published, of that round.
                 initial:
                   type: object
                   properties:
@@ -3260,6 +3260,10 @@ spec:
                     - metricName
                     - metrics
                   description: The best round so far.
+                heldOutChangedIn:
+                  type: integer
+                  minimum: 1
+                  description: First round that a node evaluated on changed held-out samples. If set, the rounds are not comparable and none is the best.
                 statistics:
                   type: object
                   properties:
