@@ -132,6 +132,19 @@ describe('simulated jobs', () => {
     expect((prediction + 5) ** 2).toBeCloseTo(all[0]?.metrics['loss'] ?? NaN, 2)
   })
 
+  it('returns the model of the last finite round if the held-out loss overflows', async () => {
+    // As the weight grows, the squared errors of the huge held-out rows exceed float32.
+    const row = (index: number) =>
+      index % 1000 < 96 ? { p: 1, q: 0, label: 5 } : { p: 4e18, q: 0, label: 0 }
+    const rounds = { grow: { ...train('MeanSquaredError', 0.01), rounds: 5 } }
+    const { runs, output } = await simulateJob({ ...REGRESSION, row, rounds })
+    const [all, final] = [runs[0]?.rounds ?? [], runs[0]?.final]
+    const finite = all.filter(({ metrics }) => 'loss' in metrics)
+    expect([all.length, finite.length < 5, final?.round]).toEqual([5, true, finite.length])
+    expect(final?.model).toBeDefined()
+    expect(output).toContain(`the last finite round is ${finite.length}`)
+  })
+
   it('trains an autoencoder without labels, and rates it on a test set that marks anomalies', async () => {
     const { runs, output } = await simulateJob(ANOMALIES)
     expect(runs[0]?.final?.testStatus).not.toHaveProperty('anomalyThreshold')
