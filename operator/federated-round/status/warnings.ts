@@ -7,7 +7,6 @@ import {
   getContainerTrainer,
   getTaskType,
   isTrainingSpec,
-  listUnrankedEffects,
 } from '#crds/federated-round/spec-access.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Reason } from '#crds/reasons.ts'
@@ -34,6 +33,7 @@ import { listDeclaredMetrics } from '../trainer-plan.ts'
 import type { Observation } from '../types.ts'
 import { checkPrivateGroups } from './divided-groups.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
+import { checkHeldOut } from './held-out.ts'
 import { checkGroups, checkNoiseLevel } from './privacy.ts'
 import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
@@ -268,20 +268,6 @@ function checkNote(data: FederatedRoundStatus['data'], start: string, reason: Re
   if (!note) return undefined
   const nodes = note.count === 1 ? `node ${note.node}` : `${note.count} nodes, such as ${note.node}`
   return { reason, message: `${nodes}: ${note.message}` }
-}
-
-/** Sensors change the samples in every round, so this warns only if a setting is affected. */
-function checkHeldOut({ campaign: { spec }, hub }: Observation): Warning {
-  const round = hub.kind === 'known' ? hub.state.heldOutChangedIn : undefined
-  const effects = listUnrankedEffects(spec)
-  if (round === undefined || effects.length === 0) return undefined
-  const cause = spec.privacy?.guarantee
-    ? 'a node rereads its data set, and privacy.guarantee hides whether its held-out samples change'
-    : `a node's held-out samples changed in round ${round}`
-  return {
-    reason: 'HeldOutChanged',
-    message: `${cause}, so the rounds are not comparable: ${effects.join(', and ')}`,
-  }
 }
 
 function checkStatistics(statistics: FederatedRoundStatus['statistics']): Warning {
