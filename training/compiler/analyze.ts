@@ -9,6 +9,7 @@ import { stabilizeLoss } from './frontend/stable-loss.ts'
 import { ModelError } from '../errors.ts'
 import { describeNode, quote } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
+import { findMaskedAxes } from './labels/batch-loss.ts'
 import { mixedRowsWarning, mixesTwoRows } from './row-probe.ts'
 
 export interface AnalyzedModel {
@@ -17,26 +18,39 @@ export interface AnalyzedModel {
   prepared: PreparedModel
   discovered: Discovered
   settings: TrainingConfiguration
+  /** Whether a row's output or own loss depends on the other rows, apart from running statistics. */
+  mixesRows: boolean
   /** Estimated memory of the backbone, if the model is only the head. */
   backboneBytes?: number | undefined
 }
 
 export async function analyzeModel(
-  whole: PreparedModel,
+  given: PreparedModel,
   settings: TrainingConfiguration,
 ): Promise<AnalyzedModel & { warnings: string[] }> {
   const { batchSize, evaluationBatchSize = batchSize } = settings
-  const probed = await probeBatchSize(whole, batchSize, 'batchSize')
+  const probed = await probeBatchSize(given, batchSize, 'batchSize')
   if (evaluationBatchSize !== batchSize)
-    await probeBatchSize(whole, evaluationBatchSize, 'evaluationBatchSize')
-  const isMixed = batchSize === 1 ? await mixesTwoRows(whole) : probed.mixesRows
+    await probeBatchSize(given, evaluationBatchSize, 'evaluationBatchSize')
+  const mixesRows = batchSize === 1 ? await mixesTwoRows(given) : probed.mixesRows
   const { discovered } = probed
+  const whole = { ...given, flattensInput: onlyFlattensInput(given, discovered) }
   if (batchSize === 1) assertNoSingleValueStatistics(whole, discovered)
-  const nodes = settings.loss.type === 'Model' ? stabilizeLoss(whole.nodes, discovered) : whole.nodes
-  const flattensInput = onlyFlattensInput(whole, discovered)
-  const { prepared, warning } = exposeLogits({ ...whole, nodes, flattensInput }, settings.loss, discovered)
-  const warnings = [...(isMixed ? [mixedRowsWarning(whole)] : []), ...(warning ? [warning] : [])]
-  return { whole, prepared, discovered, settings, warnings }
+  const analyzed = { whole, discovered, settings, mixesRows }
+  if (settings.loss.type === 'Model') return { ...analyzed, ...(await analyzeOwnLoss(analyzed)) }
+  const { prepared, warning } = exposeLogits(whole, settings.loss, discovered)
+  const warnings = [...(mixesRows ? [mixedRowsWarning(whole)] : []), ...(warning ? [warning] : [])]
+  return { ...analyzed, prepared, warnings }
+}
+
+async function analyzeOwnLoss({
+  whole,
+  discovered,
+  mixesRows,
+}: Omit<AnalyzedModel, 'prepared'>): Promise<{ prepared: PreparedModel; warnings: string[] }> {
+  const stable = { ...whole, nodes: stabilizeLoss(whole.nodes, discovered) }
+  const maskedAxes = mixesRows ? await findMaskedAxes(whole, stable) : undefined
+  return { prepared: { ...stable, maskedAxes }, warnings: [] }
 }
 
 /**

@@ -17,6 +17,7 @@ import { warnAboutNormalization } from '../data/normalization-warnings.ts'
 import { ModelError } from '../errors.ts'
 import { collectWarnings, describeBuffers } from './hints.ts'
 import { withDivergenceNote } from '../onnx/divergence-note.ts'
+import { warnAboutBatchLoss } from './labels/batch-loss.ts'
 import { checkClassCount } from './labels/class-count.ts'
 import { warnAboutLossWeights, warnAboutUnusedLoss } from './labels/own-loss.ts'
 import { prepareSupervised } from './labels/resolve.ts'
@@ -83,7 +84,10 @@ export async function compileTraining(
     { ...withHostPrivacy(describeGraphs(analyzed, graphs), configured), ...(gpu && { gpu: gpu.described }) },
     backbone,
   )
-  warnings.unshift(...checkClassCount(given, manifest))
+  warnings.unshift(
+    ...checkClassCount(given, manifest),
+    ...warnAboutBatchLoss(analyzed, training.plan.microBatches),
+  )
   return {
     ...writeFiles(analyzed, graphs, lockstep, describeBuffers(model, whole.parameters)),
     ...(manifest.base && { base: writeBase(prepared.base) }),
@@ -217,9 +221,12 @@ async function compileWithPlan(
 
 /** Compiles a model whose batches are split across threads. Returns undefined if that is no faster or too big. */
 async function compileInShards(
-  { whole, prepared, settings, backboneBytes }: AnalyzedModel,
+  analyzed: AnalyzedModel,
   unsharded: Graphs,
 ): Promise<(Graphs & { shards: number }) | undefined> {
+  const { whole, prepared, settings } = analyzed
+  // A shard's loss would compare only the shard's rows.
+  if (analyzed.mixesRows && settings.loss.type === 'Model') return undefined
   const { microseconds } = unsharded.training
   const parameters = sum(prepared.parameters.map(({ value }) => elementCount(value.shape)))
   const shards = chooseShardCount(settings, { mixesRows: mixesRows(prepared), microseconds, parameters })
@@ -232,10 +239,8 @@ async function compileInShards(
   })
   if (!discovered) return undefined
   const shardModel = {
-    whole,
-    prepared,
+    ...analyzed,
     discovered,
-    backboneBytes,
     settings: { ...settings, batchSize, update: 'Host' as const },
   }
   const graphs = await compileWithPlan(UNLIMITED, shardModel, unsharded.evaluation, shards)

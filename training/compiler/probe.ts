@@ -125,3 +125,13 @@ export function drawSamples(
   }
   return samples
 }
+
+/** A loss may compare only rows with certain labels, so small batches need several draws to contain such a pair. */
+const MIN_DRAWN_ROWS = 16
+
+/** Labels are 0 or 1, which nearly every loss accepts. The first set has only ones, since 0 often disables a term. */
+export function drawLabelSets({ rows, labelShape }: Probe, random: Random): Float32Array[] {
+  const ones = new Float32Array(elementCount(labelShape)).fill(1)
+  const draws = ones.length === 0 ? 0 : Math.ceil(MIN_DRAWN_ROWS / rows)
+  return [ones, ...Array.from({ length: draws }, () => ones.map(() => random.below(2)))]
+}

@@ -8,7 +8,7 @@ import { quote } from '../graph/graph.ts'
 import type { PreparedModel } from './frontend/prepare.ts'
 import { Random } from '../random.ts'
 import { formatOrtError } from '../onnx/load-session.ts'
-import { drawSamples, type Probe, withProbe } from './probe.ts'
+import { drawLabelSets, drawSamples, type Probe, withProbe } from './probe.ts'
 
 /** Relative to the largest element. Independent rows give bit-identical results. */
 const TOLERANCE = 1e-4
@@ -53,18 +53,23 @@ export function probeRows(prepared: PreparedModel, discovered: Discovered): Prom
   })
 }
 
-async function areRowsIndependent({ run, input, rows }: Probe): Promise<boolean> {
+async function areRowsIndependent(probe: Probe): Promise<boolean> {
+  const { run, input, rows } = probe
   const random = new Random(1)
   const [samples, others] = [drawSamples(input, random), drawSamples(input, random)]
-  const baseline = await run({ samples })
-  if (rows === 1) return true
   const part = Math.floor(rows / 2) / rows
-  return (
-    (areClose(baseline, await run({ samples: splice(samples, others, part) }), [0, part]) &&
-      areClose(baseline, await run({ samples: splice(others, samples, part) }), [part, 1])) ||
+  for (const labels of drawLabelSets(probe, random)) {
+    const baseline = await run({ samples, labels })
+    if (rows === 1) return true
+    const flipped = labels.map((label) => 1 - label)
+    const first = { samples: splice(samples, others, part), labels: splice(labels, flipped, part) }
+    const last = { samples: splice(others, samples, part), labels: splice(flipped, labels, part) }
+    if (areClose(baseline, await run(first), [0, part]) && areClose(baseline, await run(last), [part, 1]))
+      continue
     // If the model draws random numbers, its outputs differ on every run and the probe is inconclusive.
-    !areClose(baseline, await run({ samples }), [0, 1])
-  )
+    return !areClose(baseline, await run({ samples, labels }), [0, 1])
+  }
+  return true
 }
 
 /** Returns a copy of `second` whose beginning is taken from `first`. `part` is the fraction to take. */
@@ -75,8 +80,12 @@ function splice(first: Float32Array, second: Float32Array, part: number): Float3
 }
 
 /** Whether the elements in the fractional range [from, to) agree. NaN values are ignored. */
-function areClose(one: readonly number[], other: readonly number[], [from, to]: [number, number]): boolean {
-  const largest = one.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
+export function areClose(
+  one: readonly number[],
+  other: readonly number[],
+  [from, to]: [number, number],
+): boolean {
+  const largest = one.filter(Number.isFinite).reduce((most, value) => Math.max(most, Math.abs(value)), 0)
   const [first, end] = [from, to].map((part) => Math.round(part * one.length))
   return !one
     .slice(first, end)

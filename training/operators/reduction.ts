@@ -69,7 +69,7 @@ function emitNoop(node: Node, emitter: Emitter): (dy: string) => (() => string)[
   return (dy) => [() => dy]
 }
 
-function getAxes(node: Node, emitter: Emitter): number[] {
+export function getAxes(node: Node, emitter: Emitter): number[] {
   const rank = emitter.shape(input(node, 0)).length
   const given = readConstantInts(node, 1, { emitter, what: 'axes' }) ?? []
   if (given.length > 0) return given.map((axis) => positiveAxis(axis, rank))

@@ -15,6 +15,7 @@ import { analyzeModel, type AnalyzedModel } from '../analyze.ts'
 import { hasMediaInput } from '../backbone/split.ts'
 import { BatchSizeError } from '../batch-size.ts'
 import type { CompiledModel } from '../compile.ts'
+import { warnAboutBatchLoss } from '../labels/batch-loss.ts'
 import { checkClassCount } from '../labels/class-count.ts'
 import { prepareSupervised, readDataSettings } from '../labels/resolve.ts'
 import type { EvaluationGraph } from './graph.ts'
@@ -64,7 +65,11 @@ export async function compileEvaluation(
     arenaBytes: evaluation.arenaBytes,
     manifest,
     initialParameters: new Uint8Array(Float32Array.BYTES_PER_ELEMENT),
-    warnings: [...checkClassCount(model, manifest), ...warnings],
+    warnings: [
+      ...checkClassCount(model, manifest),
+      ...warnAboutBatchLoss({ ...analyzed, settings: { ...final, batchSize: evaluation.batchSize } }),
+      ...warnings,
+    ],
   }
 }
 

@@ -8,6 +8,7 @@ import { ModelError } from '../../errors.ts'
 import { describeNode, type Node, quote, type ValueInfo } from '../../graph/graph.ts'
 import { inputProblems } from './inputs.ts'
 import type { Supervision } from '../labels/supervision.ts'
+import type { BatchAxes } from '../step/padding.ts'
 import type { Model } from '../../onnx/read.ts'
 import { listOperatorProblems, markForwardOnly } from './gradient-paths.ts'
 import { isRandom } from '../../operators/random.ts'
@@ -43,6 +44,8 @@ export interface PreparedModel {
   supervision?: Supervision
   /** Decided once, because all graphs of a model must give their input the same name. */
   flattensInput?: boolean
+  /** Set if the model's own loss combines rows, and masking these axes keeps padding out of it. */
+  maskedAxes?: BatchAxes | undefined
   /** Disables the faster forms for large images, which round differently and can need more memory. */
   plainForms?: boolean
 }

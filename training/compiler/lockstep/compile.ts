@@ -13,7 +13,6 @@ import { getValueBytes } from '../memory/buffer-reuse.ts'
 import { countHeldElements, estimateTrainingBytes } from '../memory/estimate.ts'
 import { estimatePeakBytes } from '../memory/peak-memory.ts'
 import { UNLIMITED } from '../memory/plan.ts'
-import { mixedRowsWarning } from '../row-probe.ts'
 import { chooseLockstepCount } from '../sharding.ts'
 import { type CompiledStep, compileStep } from '../step/training-step.ts'
 import { buildDispatch, type StaticValue, toStageGraph } from './dispatch.ts'
@@ -36,7 +35,7 @@ interface Unsharded {
 
 /** `memory` is the larger estimate of the two steps, because older pods run the unsharded one. */
 export async function compileLockstep(
-  analyzed: AnalyzedModel & { warnings: readonly string[] },
+  analyzed: AnalyzedModel,
   unsharded: Unsharded,
 ): Promise<(Lockstep & { memory: number }) | undefined> {
   const { prepared, settings, backboneBytes = 0 } = analyzed
@@ -61,7 +60,7 @@ export async function compileLockstep(
 }
 
 function chooseShards(
-  { whole, prepared, settings, warnings }: AnalyzedModel & { warnings: readonly string[] },
+  { prepared, settings, mixesRows }: AnalyzedModel,
   { graph, microseconds, interface: { update, parameters } }: CompiledStep,
 ): number {
   const states = new Set(prepared.parameters.filter(({ trainable }) => !trainable).map(({ name }) => name))
@@ -69,7 +68,7 @@ function chooseShards(
   const constantBytes = sum([...graph.initializers.values()].map(({ data }) => data.byteLength))
   if (layers === 0 || update !== 'Host' || constantBytes > MAX_CONSTANT_BYTES) return 1
   // Only BatchNormalization exchanges values, so any other dependence between rows would be cut.
-  if (warnings.includes(mixedRowsWarning(whole))) return 1
+  if (mixesRows) return 1
   const count = sum(parameters.map(({ shape }) => elementCount(shape)))
   return chooseLockstepCount(settings, { layers, microseconds, parameters: count })
 }

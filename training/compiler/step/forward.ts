@@ -14,6 +14,7 @@ import { isRandom } from '../../operators/random.ts'
 import { rewriteLastSteps } from '../passes/last-step.ts'
 import { moveReluAfterPooling } from '../passes/relu-after-pooling.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
+import { emitWithoutPadding } from './padding.ts'
 
 export interface Forward {
   builder: GraphBuilder
@@ -83,7 +84,13 @@ export function emitForward(given: PreparedModel, found: Discovered, mode: Emitt
   for (const node of nodes) {
     const operator = findOperator(node)
     if (!operator) throw new Error(`unreachable: unsupported operator ${node.op} passed validation`)
-    forward.steps.push({ node, backward: operator.emit(node, isRandom(node) ? sampler : emitter) })
+    const backward = emitWithoutPadding(
+      operator,
+      node,
+      isRandom(node) ? sampler : emitter,
+      prepared.maskedAxes,
+    )
+    forward.steps.push({ node, backward })
   }
   return forward
 }
