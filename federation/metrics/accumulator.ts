@@ -67,6 +67,9 @@ export class StatisticsAccumulator {
   finish(weight = this.#weight): Statistics {
     if (this.#rows === 0) return withhold('NoPredictions')
     if (!this.#isFinite) return withhold('NotFinite')
+    // More samples would not help a model that has only a loss, and its target reveals nothing about the data.
+    if (this.#target.kind === 'None' && !this.#target.ignores && !this.#anomalies)
+      return { values: { target: encodeTarget(this.#target) }, withheld: '' }
     const minimum = Math.max(1, this.#settings.minimumSamples)
     const rows = this.#target.kind === 'None' ? this.#rows : this.#labeledRows
     if (rows < minimum) return withhold('TooFewSamples')

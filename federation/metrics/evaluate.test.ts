@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest'
 
+import { compile, getCase, toRequest, toSamples } from '#training/compiler/labels/testing/cases.ts'
+import { LocalTrainer } from '#training/index.ts'
 import type { Scoring } from '#training/manifest.ts'
 
-import { describeTarget } from './evaluate.ts'
+import { describeTarget, evaluateWithStatistics } from './evaluate.ts'
+import { summarizeEvaluations } from './summarize.ts'
 
 const softmax = (...shape: number[]): Scoring => ({
   loss: { type: 'SoftmaxCrossEntropy' },
@@ -27,5 +30,19 @@ describe('describeTarget', () => {
   ])('describes %s', (_name, scoring, isForecast, expected) => {
     const { kind, size, isMask } = describeTarget(scoring, { isForecast })
     expect([kind, size, isMask]).toEqual(expected)
+  })
+})
+
+describe('evaluateWithStatistics', () => {
+  it('blames neither the hub nor the number of samples if a model has only a loss', async () => {
+    const each = getCase('k-means')
+    const compiled = await compile(each.model, each.settings)
+    const settings = { metrics: ['accuracy'], minimumSamples: 20 }
+    const trainer = await LocalTrainer.load(compiled)
+    const request = toRequest(compiled, toSamples(each, compiled.manifest))
+    const evaluation = await evaluateWithStatistics(trainer, request, settings).finally(() => trainer.close())
+    expect(summarizeEvaluations([{ participant: 'a', ...evaluation }], settings).details?.notes).toEqual([
+      'accuracy: does not apply to a model that has no prediction that is compared with labels',
+    ])
   })
 })

@@ -112,7 +112,7 @@ function toSums(totals: ReadonlyMap<string, number>, { evaluation }: TrainingMan
   return sums
 }
 
-/** Returns undefined if the graph outputs neither predictions nor scores. */
+/** Returns undefined if the graph lacks the predictions that its descriptor implies, as those of older hubs do. */
 function readBatch(
   manifest: TrainingManifest,
   outputs: Outputs,
@@ -123,7 +123,7 @@ function readBatch(
     const data = outputs[name]?.data as Float32Array | undefined
     return data?.subarray(0, (data.length / batch.weight.length) * rows)
   })
-  if (!predictions && !scores) return undefined
+  if (!predictions && getScoring(manifest)) return undefined
   return {
     predictions: predictions ?? new Float32Array(),
     labels: readScoredLabels(manifest, batch, rows),
