@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import type { Samples, TrainingManifest } from '#training/index.ts'
+import { BINARY_LABEL } from '#training/manifest.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import type { Table } from './read.ts'
@@ -163,6 +164,12 @@ describe('toSamples', () => {
       name: 'a probability out of range',
       given: table({ labels: Float32Array.of(0.5, 1.5) }),
       model: manifest({ loss: { type: 'BinaryCrossEntropy' }, label: VALUES }),
+      want: 'row 2, label column "y" is not a number from 0 to 1',
+    },
+    {
+      name: "a mask value that the model's own loss cannot take",
+      given: table({ labels: Float32Array.of(1.01, 255) }),
+      model: manifest({ loss: { type: 'Model' }, label: { ...VALUES, name: BINARY_LABEL } }),
       want: 'row 2, label column "y" is not a number from 0 to 1',
     },
     {

@@ -129,6 +129,8 @@ export const PREDICTIONS = 'tributary.predictions'
 export const SCORES = 'tributary.scores'
 /** Loss Model with ignored labels: the number of labels that the metrics' sums cover. */
 export const COUNTED = 'tributary.counted'
+/** Loss Model: the name of a label input that takes only yes/no labels. For the same reason, this is not a key. */
+export const BINARY_LABEL = 'tributary.binary_label'
 
 export const Metric = z.enum(['loss', 'accuracy', 'meanAbsoluteError', 'meanSquaredError'])
 export type Metric = z.infer<typeof Metric>

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { RecordCache, getStoredBytes } from '#lib/cache/record-cache.ts'
+import { BINARY_LABEL } from '#training/manifest.ts'
 import type { SampleSource } from '#training/runtime/sample-source.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
@@ -334,6 +335,18 @@ describe('a set of files with masks', () => {
       undefined,
       expected,
     ])
+  })
+
+  it.each([
+    [BINARY_LABEL, [0, 1, 1, 1], false],
+    ['label', [0, 1, 255, 255], true],
+  ])('reads a mask for the input %s of an own loss', async (name, expected, isNoted) => {
+    const node = createNode([0, 1, 255, 255], { labelClasses: undefined })
+    const { label, ...manifest } = aManifest({ input: INPUT, label: [SIDE, SIDE] })
+    node.manifest = { ...manifest, loss: { type: 'Model' }, label: { ...label, name } }
+    const { source, set } = await node.load()
+    expect((await readAll(source, PIXELS)).labels.slice(0, SIDE)).toEqual(expected)
+    expect(set.getReport().notes.join().includes('loss unchanged')).toBe(isNoted)
   })
 
   it('skips an image whose pixels are all ignored', async () => {

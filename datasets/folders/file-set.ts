@@ -32,6 +32,7 @@ import {
   describeInput,
   describeMasks,
   dropInvalidFrames,
+  noteRawMasks,
   toModelLabels,
 } from './fit-model.ts'
 import { hashText } from './hash.ts'
@@ -188,6 +189,7 @@ export class FileSet implements SampleSet {
     this.#log.notes.push(...noteCount(added, `files that were added later, and are read ${when}`))
     if (manifest && countLabelValues(manifest) === 0 && (files.hasMasks || files.labelColumns.length > 0))
       this.#log.notes.push("the model takes no labels, so the files' labels are not used")
+    this.#log.notes.push(...noteRawMasks(files, this.#configuration, manifest))
     const { samples, labels, typed } = this.#pickLabels(files, usable, manifest)
     const source = new FileSource(records, samples, codec.maskValues > 0 ? undefined : typed)
     return { ...scan, samples, labels, source }

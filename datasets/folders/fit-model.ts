@@ -3,6 +3,7 @@ import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { type MediaDescription, resolveMedia } from '#training/data/media.ts'
 import { ModelError } from '#training/errors.ts'
 import type { TrainingManifest } from '#training/index.ts'
+import { BINARY_LABEL } from '#training/manifest.ts'
 import type { Labels } from '#training/runtime/sample-source.ts'
 
 import type { DatasetConfiguration } from '../configuration.ts'
@@ -46,8 +47,21 @@ export function describeMasks(
   return { classes: (manifest && countClasses(manifest)) ?? labelClasses?.length, ignored: ignoredLabels }
 }
 
+/** Without a prediction to score, the compiler cannot measure which labels a model's own loss takes. */
+export function noteRawMasks(
+  files: EncodedFiles,
+  configuration: DatasetConfiguration,
+  manifest: TrainingManifest | undefined,
+): string[] {
+  const masks = describeMasks(files, configuration, manifest)
+  if (!masks || masks.classes !== undefined || manifest?.loss.type !== 'Model' || manifest.scoring) return []
+  return [
+    "mask values reach the model's loss unchanged; to read 255 as 1, list two classes in the EdgeModel's outputs",
+  ]
+}
+
 function countClasses({ label, loss }: TrainingManifest): number | undefined {
-  return loss.type === 'BinaryCrossEntropy' ? 2 : label.classes
+  return loss.type === 'BinaryCrossEntropy' || label.name === BINARY_LABEL ? 2 : label.classes
 }
 
 /** Throws unless the model takes as many label values as a sample has, or none. */

@@ -10,6 +10,7 @@ import { ModelError } from '../errors.ts'
 import { describeNode, quote } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { findMaskedAxes } from './labels/batch-loss.ts'
+import { measurePrediction } from './labels/loss-probe.ts'
 import { mixedRowsWarning, mixesTwoRows } from './row-probe.ts'
 
 export interface AnalyzedModel {
@@ -50,7 +51,7 @@ async function analyzeOwnLoss({
 }: Omit<AnalyzedModel, 'prepared'>): Promise<{ prepared: PreparedModel; warnings: string[] }> {
   const stable = { ...whole, nodes: stabilizeLoss(whole.nodes, discovered) }
   const maskedAxes = mixesRows ? await findMaskedAxes(whole, stable) : undefined
-  return { prepared: { ...stable, maskedAxes }, warnings: [] }
+  return await measurePrediction({ ...stable, maskedAxes }, discovered)
 }
 
 /**

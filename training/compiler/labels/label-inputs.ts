@@ -5,7 +5,7 @@
 import { ModelError } from '../../errors.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { type Node, quote, type ValueInfo } from '../../graph/graph.ts'
-import { elementCount, type Label } from '../../manifest.ts'
+import { BINARY_LABEL, elementCount, type Label } from '../../manifest.ts'
 import { findBatchAxes } from '../../onnx/batch-axis.ts'
 import { appendInput, getIntegerRange } from '../frontend/inputs.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
@@ -42,7 +42,11 @@ export function emitLabelInputs(
   if (inputs.length === 0) return { label: describeNoLabel(builder, batchSize) }
   const described = describeLabels(builder, inputs, { nodes, classes })
   const label: Label = {
-    name: builder.input('label', described.shape, described.type),
+    name: builder.input(
+      supervision.ownLoss?.needsBinaryLabels ? BINARY_LABEL : 'label',
+      described.shape,
+      described.type,
+    ),
     ...described,
     ...(supervision.ignored && { ignores: true }),
   }

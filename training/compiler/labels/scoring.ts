@@ -44,12 +44,13 @@ function match(prepared: PreparedModel, discovered: Discovered, label: string): 
   const [shape = [], labelShape = []] = [output, label].map((name) => discovered.shapes.get(name))
   if (discovered.types.get(output) !== 'float32' || shape[0] !== labelShape[0]) return undefined
   const ending = new ActivationMatcher(nodes, discovered.constants).findFinalActivation(output)
-  const classes = supervision?.ownLoss?.classes
+  const { classes, holds, prediction } = supervision?.ownLoss ?? {}
   const type = discovered.types.get(label)
   const perLabel = elementCount(shape) / elementCount(labelShape)
   if (perLabel === 1) {
-    const isBinary = type === 'bool' || classes === 2 || (ending?.kind === 'Sigmoid' && !supervision?.scale)
-    return matchElementwise({ output, ending, shape, isBinary })
+    const isDeclared = type === 'bool' || classes === 2 || (ending?.kind === 'Sigmoid' && !supervision?.scale)
+    if (!isDeclared && holds === 'Other' && !prediction?.isNamed) return undefined
+    return matchElementwise({ output, ending, shape, isBinary: isDeclared || holds === 'Logits' })
   }
   if (type === 'float32' && classes === undefined) return undefined
   return matchClasses(prepared, discovered, { ending, classes: perLabel })

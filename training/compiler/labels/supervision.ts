@@ -18,4 +18,8 @@ export interface OwnLoss {
   readonly prediction?: { readonly name: string; readonly isNamed: boolean }
   /** Number of classes that the EdgeModel declares. */
   readonly classes?: number | undefined
+  /** What a prediction with one number per label holds. Other stands for a risk score or a log rate, for example. */
+  readonly holds?: 'Values' | 'Logits' | 'Other'
+  /** Set if the only label input takes yes/no labels, and the loss is meaningless for a mask value such as 255. */
+  readonly needsBinaryLabels?: boolean
 }
