@@ -84,10 +84,7 @@ export async function compileTraining(
     { ...withHostPrivacy(describeGraphs(analyzed, graphs), configured), ...(gpu && { gpu: gpu.described }) },
     backbone,
   )
-  warnings.unshift(
-    ...checkClassCount(given, manifest),
-    ...warnAboutBatchLoss(analyzed, training.plan.microBatches),
-  )
+  warnings.unshift(...checkClassCount(given, manifest), ...warnAboutBatchLoss(analyzed, training.plan))
   return {
     ...writeFiles(analyzed, graphs, lockstep, describeBuffers(model, whole.parameters)),
     ...(manifest.base && { base: writeBase(prepared.base) }),

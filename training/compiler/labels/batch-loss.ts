@@ -7,6 +7,7 @@ import { Random } from '../../random.ts'
 import type { AnalyzedModel } from '../analyze.ts'
 import { discover, type Discovered } from '../frontend/discover.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
+import { UNLIMITED } from '../memory/plan.ts'
 import { drawLabelSets, drawSamples, type Probe, withProbe } from '../probe.ts'
 import { areClose } from '../row-probe.ts'
 import type { BatchAxes } from '../step/padding.ts'
@@ -62,10 +63,9 @@ function pad(values: Float32Array): Float32Array {
   return new Float32Array(PADDED * size).map((_, at) => values[at < values.length ? at : at % size] ?? 0)
 }
 
-/** @param microBatches the number of parts that the memory plan cuts a batch into */
 export function warnAboutBatchLoss(
   { prepared, settings, mixesRows }: AnalyzedModel,
-  microBatches = 1,
+  { microBatches } = UNLIMITED,
 ): string[] {
   if (!mixesRows || settings.loss.type !== 'Model') return []
   const problem = 'the loss of one row depends on the other rows of its batch'

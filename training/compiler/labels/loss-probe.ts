@@ -96,6 +96,7 @@ function createLossAt({ run, rows, labelShape }: Probe, positions: number): Loss
 
 const isBelow = (one: number, other: number): boolean =>
   one < other - TOLERANCE * Math.max(1, Math.abs(other))
+const differ = (one: number, other: number): boolean => isBelow(one, other) || isBelow(other, one)
 
 /** The loss of values is lowest at the label. That of logits keeps falling above label 1 and below label 0. */
 async function classify(lossAt: LossAt): Promise<NonNullable<OwnLoss['holds']>> {
@@ -103,9 +104,8 @@ async function classify(lossAt: LossAt): Promise<NonNullable<OwnLoss['holds']>> 
     lossAt({ label, prediction }, { label: 1 - label, prediction: other })
   const [yes, aboveYes, belowYes] = [await at(1, 1), await at(1, 2), await at(1, 0)]
   const [no, aboveNo, belowNo] = [await at(0, 0), await at(0, 1), await at(0, -1)]
-  // A Softmax over soft labels, or a ranking, reads only the differences between predictions.
-  const shifted = await at(0, 3, 4)
-  const isAbsolute = isBelow(no, shifted) || isBelow(shifted, no)
+  // A Softmax over soft labels reads only the differences between predictions, and a cosine only their direction.
+  const isAbsolute = differ(no, await at(0, 3, 4)) && differ(aboveNo, await at(0, 2, 2))
   if (isAbsolute && aboveYes <= yes && isBelow(yes, belowYes) && isBelow(belowNo, no)) return 'Logits'
   return isBelow(aboveYes, yes) || isBelow(belowYes, yes) || isBelow(aboveNo, no) ? 'Other' : 'Values'
 }
@@ -121,6 +121,5 @@ async function breaksAtWhite(lossAt: LossAt): Promise<boolean> {
 async function dependsOnPrediction(lossAt: LossAt, label: number): Promise<boolean> {
   const at = (prediction: number): Promise<number> =>
     lossAt({ label, prediction }, { label: 1, prediction: 1 })
-  const [one, other] = [await at(1), await at(2)]
-  return isBelow(one, other) || isBelow(other, one)
+  return differ(await at(1), await at(2))
 }
