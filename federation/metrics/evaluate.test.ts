@@ -41,7 +41,7 @@ describe('evaluateWithStatistics', () => {
     const trainer = await LocalTrainer.load(compiled)
     const request = toRequest(compiled, toSamples(each, compiled.manifest))
     const evaluation = await evaluateWithStatistics(trainer, request, settings).finally(() => trainer.close())
-    expect(summarizeEvaluations([{ participant: 'a', ...evaluation }], settings).details?.notes).toEqual([
+    expect(summarizeEvaluations([{ participant: 'a', ...evaluation }], settings).details.notes).toEqual([
       'accuracy: does not apply to a model that has no prediction that is compared with labels',
     ])
   })

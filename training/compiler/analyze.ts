@@ -4,6 +4,7 @@ import type { TrainingConfiguration } from '../configuration.ts'
 import type { Discovered } from './frontend/discover.ts'
 import { onlyFlattensInput } from './frontend/flattened-input.ts'
 import { exposeLogits } from './frontend/head.ts'
+import { checkProbabilities } from './frontend/output-probe.ts'
 import type { PreparedModel } from './frontend/prepare.ts'
 import { stabilizeLoss } from './frontend/stable-loss.ts'
 import { ModelError } from '../errors.ts'
@@ -39,7 +40,8 @@ export async function analyzeModel(
   if (batchSize === 1) assertNoSingleValueStatistics(whole, discovered)
   const analyzed = { whole, discovered, settings, mixesRows }
   if (settings.loss.type === 'Model') return { ...analyzed, ...(await analyzeOwnLoss(analyzed)) }
-  const { prepared, warning } = exposeLogits(whole, settings.loss, discovered)
+  const head = exposeLogits(whole, settings.loss, discovered)
+  const { prepared, warning } = await checkProbabilities(head, whole, settings.loss, discovered)
   const warnings = [...(mixesRows ? [mixedRowsWarning(whole)] : []), ...(warning ? [warning] : [])]
   return { ...analyzed, prepared, warnings }
 }

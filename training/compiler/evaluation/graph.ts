@@ -9,7 +9,7 @@ import { addBaseInputs } from '../adapters/base-inputs.ts'
 import type { Discovered } from '../frontend/discover.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
 import { emitRaw } from '../labels/label-values.ts'
-import { emitLogits, type ScoredPrediction } from '../labels/scoring.ts'
+import { emitLogits, invertActivation, type ScoredPrediction } from '../labels/scoring.ts'
 import { addLoss, describeReconstruction } from '../step/add-loss.ts'
 import { emitForward, type Forward } from '../step/forward.ts'
 import { emitLoss, type Head, listMetrics, type LossGraph, type SampleMetric } from '../step/losses.ts'
@@ -95,7 +95,7 @@ function zeroUnweighted({ builder, sampleWeight }: Forward, perSample: string): 
 }
 
 function observe(
-  { output, classAxis = 1, supervision = {} }: PreparedModel,
+  { output, classAxis = 1, probabilities, supervision = {} }: PreparedModel,
   forward: Forward,
   { loss, graph, isLabeled }: { loss: Loss; graph: LossGraph; isLabeled: boolean },
 ): Observed {
@@ -108,7 +108,8 @@ function observe(
   }
   if (anomalies) return anomalies
   if (!isLabeled || loss.type === 'Model') return { loss, metrics: {}, unlisted: {} }
-  const head = { builder, z: output, shape: builder.shape(output), classAxis, scale }
+  const z = invertActivation(builder, output, probabilities)
+  const head = { builder, z, shape: builder.shape(output), classAxis, scale }
   return { loss, metrics: graph.metrics(), unlisted: { [PREDICTIONS]: emitPredictions(loss, head) } }
 }
 

@@ -7,6 +7,7 @@ import { ActivationMatcher, type FinalActivation } from '../../onnx/final-activa
 import { findClassAxis } from '../frontend/class-axis.ts'
 import type { Discovered } from '../frontend/discover.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
+import type { Supervision } from './supervision.ts'
 
 export interface ScoredPrediction {
   readonly output: string
@@ -44,15 +45,10 @@ function match(prepared: PreparedModel, discovered: Discovered, label: string): 
   const [shape = [], labelShape = []] = [output, label].map((name) => discovered.shapes.get(name))
   if (discovered.types.get(output) !== 'float32' || shape[0] !== labelShape[0]) return undefined
   const ending = new ActivationMatcher(nodes, discovered.constants).findFinalActivation(output)
-  const { classes, holds, prediction } = supervision?.ownLoss ?? {}
   const type = discovered.types.get(label)
   const perLabel = elementCount(shape) / elementCount(labelShape)
-  if (perLabel === 1) {
-    const isDeclared = type === 'bool' || classes === 2 || (ending?.kind === 'Sigmoid' && !supervision?.scale)
-    if (!isDeclared && holds === 'Other' && !prediction?.isNamed) return undefined
-    return matchElementwise({ output, ending, shape, isBinary: isDeclared || holds === 'Logits' })
-  }
-  if (type === 'float32' && classes === undefined) return undefined
+  if (perLabel === 1) return matchElementwise({ output, ending, shape, isBool: type === 'bool' }, supervision)
+  if (type === 'float32' && supervision?.ownLoss?.classes === undefined) return undefined
   return matchClasses(prepared, discovered, { ending, classes: perLabel })
 }
 
@@ -60,12 +56,18 @@ interface Elementwise {
   output: string
   ending: FinalActivation | undefined
   shape: Shape
-  isBinary: boolean
+  isBool: boolean
 }
 
 /** Probabilities over classes, with one-hot or soft labels, fit none of the metrics. */
-function matchElementwise({ output, ending, shape, isBinary }: Elementwise): ScoredPrediction | undefined {
+function matchElementwise(
+  { output, ending, shape, isBool }: Elementwise,
+  { ownLoss, scale }: Supervision = {},
+): ScoredPrediction | undefined {
   if (ending?.kind === 'Softmax') return undefined
+  const isBinary =
+    isBool || ownLoss?.classes === 2 || ownLoss?.holds === 'Logits' || (ending !== undefined && !scale)
+  if (!isBinary && ownLoss?.holds === 'Other' && !ownLoss.prediction?.isNamed) return undefined
   const scoring: Scoring = {
     loss: { type: isBinary ? 'BinaryCrossEntropy' : 'MeanSquaredError' },
     label: { shape: [...shape], type: 'float32' },
@@ -92,8 +94,8 @@ function matchClasses(
   return { output, scoring, classAxis, ending }
 }
 
-/** Keeps the logarithm of a probability that was rounded to 0 finite. */
-const MIN_PROBABILITY = 1e-30
+/** Keeps the logarithm of a probability of 0 finite. scikit-learn's log_loss uses this bound for float64. */
+const MIN_PROBABILITY = Number.EPSILON
 
 /** Recovers logits from the prediction. The model's loss reads the activation, so it cannot be stripped. */
 export function emitLogits(builder: GraphBuilder, { output, ending }: ScoredPrediction): string {
@@ -101,9 +103,18 @@ export function emitLogits(builder: GraphBuilder, { output, ending }: ScoredPred
   if (ending.after.length === 0) return ending.logits
   const last = ending.after.findLast(({ node }) => node.op === 'Log' || node.op === 'Exp')?.node.op
   const isLogarithm = last === undefined ? ending.form === 'logarithms' : last === 'Log'
-  const probability = isLogarithm ? builder.add('Exp', [output]) : output
+  return invertActivation(builder, isLogarithm ? builder.add('Exp', [output]) : output, ending.kind)
+}
+
+/** Returns logits. Without an activation, `probability` already holds them. */
+export function invertActivation(
+  builder: GraphBuilder,
+  probability: string,
+  activation: FinalActivation['kind'] | undefined,
+): string {
+  if (!activation) return probability
   const log = (value: string): string =>
     builder.add('Log', [builder.add('Max', [value, builder.scalar(MIN_PROBABILITY)])])
-  if (ending.kind === 'Softmax') return log(probability)
+  if (activation === 'Softmax') return log(probability)
   return builder.add('Sub', [log(probability), log(builder.add('Sub', [builder.scalar(1), probability]))])
 }

@@ -8,18 +8,19 @@ import type { Label } from '../../manifest.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
 import { describeNoLabel } from '../labels/label-inputs.ts'
 import { emitIgnored } from '../labels/label-values.ts'
+import { invertActivation } from '../labels/scoring.ts'
 import type { Supervision } from '../labels/supervision.ts'
 import type { Forward } from './forward.ts'
 import { describeLabel, emitLoss, type Head, type LossGraph } from './losses.ts'
 
 export function addLoss(
-  { output, classAxis = 1, supervision = {} }: PreparedModel,
+  { output, classAxis = 1, probabilities, supervision = {} }: PreparedModel,
   { builder, batchSize, labelInputs, types }: Forward,
   { loss }: { loss: Loss },
 ): { loss: LossGraph; label: Label } {
   const { reconstruction, ignored, scale } = supervision
   const shape = builder.shape(output)
-  const head = { builder, z: output, shape, classAxis }
+  const head = { builder, z: invertActivation(builder, output, probabilities), shape, classAxis }
   if (labelInputs) {
     if (types.get(output) !== 'float32')
       throw new ModelError(`the loss, output ${quote(output)}, is ${types.get(output)}; expected float32`)

@@ -1,0 +1,87 @@
+/*
+ * Measures whether a classifier without a final Softmax or Sigmoid outputs probabilities, as tree ensembles do. A class
+ * loss would otherwise normalize them a second time.
+ */
+import { getLossActivation, type Loss } from '../../configuration.ts'
+import { quote } from '../../graph/graph.ts'
+import { elementCount } from '../../manifest.ts'
+import { ActivationMatcher, LAYOUT_OPS } from '../../onnx/final-activation.ts'
+import { Random } from '../../random.ts'
+import { drawSamples, type Probe, withProbe } from '../probe.ts'
+import type { Discovered } from './discover.ts'
+import type { Head } from './head.ts'
+import type { PreparedModel } from './prepare.ts'
+
+/** The scale of the real samples is unknown. Logits leave the range from 0 to 1 at one of these. */
+const DEVIATIONS = [1, 30, 1000]
+/** Allows for probabilities that were rounded to 8 bits. */
+const TOLERANCE = 0.02
+/** A trainable model normalizes with one of these. Other trained models are spared the cost of the probe. */
+const NORMALIZING = ['Div', 'Exp']
+const LINEAR = ['Gemm', 'MatMul', 'Conv', 'ConvTranspose', 'Add']
+
+/** Evaluation converts probabilities to logits. Training only warns, so that it keeps its released results. */
+export async function checkProbabilities(
+  head: Head,
+  whole: PreparedModel,
+  loss: Loss,
+  discovered: Discovered,
+): Promise<Head> {
+  const activation = getLossActivation(loss)
+  if (!activation || !mayHoldProbabilities(whole, discovered)) return head
+  const outputs = await withProbe(whole, discovered, drawOutputs)
+  if (!areInRange(outputs.flat())) return head
+  const { classAxis } = head.prepared
+  const shape = discovered.shapes.get(whole.output) ?? []
+  const isCertain = classAxis !== undefined && sumToOne(outputs[0] ?? [], shape, classAxis)
+  const [output, remedy] = [`output ${quote(whole.output)}`, `let the model end in ${activation}`]
+  if (whole.parameters.length > 0) {
+    const warning = `${output} holds probabilities, but training treats it as logits: ${remedy}, or before it`
+    return isCertain ? { warning, ...head } : head
+  }
+  const prepared = { ...head.prepared, probabilities: activation }
+  if (isCertain) return { prepared }
+  if (LINEAR.includes(findLastOperator(whole))) return head
+  const warning = `${output} is read as probabilities, because it stays between 0 and 1 on test values; if it holds logits, ${remedy}`
+  return { prepared, warning }
+}
+
+function mayHoldProbabilities(whole: PreparedModel, { constants, types }: Discovered): boolean {
+  const { output, nodes, parameters } = whole
+  if (types.get(output) !== 'float32' || new ActivationMatcher(nodes, constants).findFinalActivation(output))
+    return false
+  return parameters.length === 0 || NORMALIZING.includes(findLastOperator(whole))
+}
+
+function findLastOperator({ nodes, output }: PreparedModel): string {
+  let value = output
+  for (const { op, inputs, outputs } of nodes.toReversed()) {
+    if (!outputs.includes(value)) continue
+    if (!LAYOUT_OPS.has(op)) return op
+    value = inputs[0] ?? ''
+  }
+  return ''
+}
+
+/** Skips the samples that the model rejects, for example as indices. Zeros are rarely rejected. */
+async function drawOutputs({ run, input }: Probe): Promise<number[][]> {
+  const random = new Random(1)
+  const outputs: number[][] = []
+  for (const deviation of [...DEVIATIONS, 0])
+    outputs.push(await run({ samples: drawSamples(input, random, deviation) }).catch(() => []))
+  return outputs.filter((values) => values.some(Number.isFinite))
+}
+
+function areInRange(values: readonly number[]): boolean {
+  return values.length > 0 && !values.some((value) => value < 0 || value > 1 + TOLERANCE)
+}
+
+function sumToOne(values: readonly number[], shape: readonly number[], axis: number): boolean {
+  const [classes = 1, inner] = [shape[axis], elementCount(shape.slice(axis + 1))]
+  const sums = new Float64Array(values.length / classes)
+  for (const [at, value] of values.entries()) {
+    const position = Math.floor(at / (classes * inner)) * inner + (at % inner)
+    sums[position] = (sums[position] ?? 0) + value
+  }
+  return !sums.some((sum) => Math.abs(sum - 1) > TOLERANCE)
+}
