@@ -3,7 +3,16 @@ import { describe, expect, it } from 'vitest'
 import { floatTensor, int, int64Tensor, ints, type Node } from '../../graph/graph.ts'
 import { LocalTrainer } from '../../runtime/local-trainer.ts'
 import { filled, modelBytes, node, someNumbers, x } from '../../testdata/models.ts'
-import { compile, evaluate, maxError, type Settings, toRequest, toSamples } from './testing/cases.ts'
+import {
+  compile,
+  compileInMicroBatches,
+  evaluate,
+  maxError,
+  type Settings,
+  toRequest,
+  toSamples,
+  trainAndPublish,
+} from './testing/cases.ts'
 
 const ROWS = 5
 const START = [0.3, -0.2]
@@ -126,6 +135,14 @@ describe('a loss that compares the rows of a batch', () => {
   it('does not split a batch across threads', async () => {
     const { result } = await train(COX['a sum'], { batchSize: 6, threads: 2, update: 'Host' })
     expect(maxError(result, computeCox())).toBeLessThan(1e-5)
+  })
+
+  it('stays finite in micro-batches that hold only padding', async () => {
+    const file = survivalModel(COX['a sum'])
+    const settings = { loss: { type: 'Model' }, batchSize: 16 } as const
+    const compiled = await compileInMicroBatches(file, settings, 4)
+    const { losses } = await trainAndPublish(file, compiled, toSamples(DATA, compiled.manifest, ROWS))
+    expect(losses.map(Number.isFinite)).toEqual([true, true, true])
   })
 
   const reversed = [node('CumSum', ['hazard', 'first'], 'total', { reverse: int(1) }), ...fromTotal]

@@ -73,10 +73,13 @@ export function warnAboutBatchLoss(
     return [
       `${problem}, but guarantee Rows computes it for each row alone; use guarantee Nodes or another loss`,
     ]
-  const remedy = microBatches > 1 ? 'raise the memory limit' : 'raise batchSize'
+  if (microBatches > 1)
+    return [
+      `${problem}, but the batch is cut into ${microBatches} parts, which distorts the loss; raise the memory limit`,
+    ]
   return [
-    `${problem}, as a Cox or contrastive loss does. It compares only ${settings.batchSize / microBatches} of a ` +
-      `node's rows at a time; to compare more, ${remedy}`,
+    `${problem}, as a Cox or contrastive loss does. It compares only ${settings.batchSize} of a ` +
+      `node's rows at a time; to compare more, raise batchSize`,
     ...(prepared.maskedAxes
       ? []
       : [

@@ -5,27 +5,23 @@ import { join } from 'node:path'
 
 import { describe, expect, it } from 'vitest'
 
-import { readConfiguration } from '../../configuration.ts'
 import { readModel } from '../../onnx/read.ts'
 import { LocalTrainer } from '../../runtime/local-trainer.ts'
 import { LACKS_GPU_PROVIDER } from '../../testing/gpu.ts'
 import { scriptFullBatches } from '../../testing/scripted-steps.ts'
-import { analyzeModel } from '../analyze.ts'
 import type { CompiledModel } from '../compile.ts'
 import { compilePersonalized } from '../personalization.ts'
-import { compileStep } from '../step/training-step.ts'
-import { prepareSupervised } from './resolve.ts'
 import {
   admit,
   type Case,
   CASES,
   compile,
+  compileInMicroBatches,
   configure,
   evaluate,
   getCase,
   maxError,
   serve,
-  type Settings,
   toRequest,
   toSamples,
   trainAndPublish,
@@ -39,19 +35,6 @@ async function expectParity(each: Case, file: Uint8Array, compiled: CompiledMode
   const { losses, published } = await trainAndPublish(file, compiled, toSamples(each, compiled.manifest))
   expect(maxError(losses, each.losses)).toBeLessThan(TOLERANCE)
   expect(maxError(Object.values(await serve(published, each.x))[0], each.predictions)).toBeLessThan(TOLERANCE)
-}
-
-async function compileInMicroBatches(file: Uint8Array, given: Settings): Promise<CompiledModel> {
-  const supervised = prepareSupervised(readModel(file), readConfiguration(configure(given)))
-  const { prepared, discovered, settings } = await analyzeModel(supervised.prepared, supervised.settings)
-  const step = await compileStep(prepared, discovered, settings, {
-    microBatches: 6,
-    segments: 1,
-    singleStep: true,
-  })
-  if (!step) throw new Error('expected a step')
-  const compiled = await compile(file, { ...given, update: 'Host' })
-  return { ...compiled, trainingStep: step.bytes, manifest: { ...compiled.manifest, ...step.interface } }
 }
 
 describe('losses, compared with PyTorch', () => {

@@ -39,9 +39,11 @@ export async function emitGradients(
   settings: TrainingConfiguration,
   plan: MemoryPlan,
 ): Promise<Gradients | undefined> {
-  if (settings.privacy) return await privateGradients(prepared, settings, settings.privacy)
+  // A part of a batch may lack the row that padding copies. Masking could then empty a sum, and the loss would be NaN.
+  const inParts = { ...prepared, maskedAxes: undefined }
+  if (settings.privacy) return await privateGradients(inParts, settings, settings.privacy)
   return plan.microBatches > 1
-    ? await microBatchGradients(prepared, settings, plan)
+    ? await microBatchGradients(inParts, settings, plan)
     : batchGradients(prepared, discovered, settings)
 }
 

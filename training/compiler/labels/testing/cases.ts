@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib'
 
 import { z } from 'zod'
 
-import type { TrainingConfigurationInput } from '../../../configuration.ts'
+import { readConfiguration, type TrainingConfigurationInput } from '../../../configuration.ts'
 import { type PlannedData, prepareForServing } from '../../../data/data.ts'
 import { readManifest, type TrainingManifest } from '../../../manifest.ts'
 import { InferenceSession, Tensor } from '../../../onnx/onnx-runtime.ts'
@@ -13,7 +13,10 @@ import { readModel } from '../../../onnx/read.ts'
 import { LocalTrainer } from '../../../runtime/local-trainer.ts'
 import type { EvaluatedBatch, EvaluateResult, TrainRequest } from '../../../runtime/requests.ts'
 import type { Samples } from '../../../runtime/samples.ts'
+import { analyzeModel } from '../../analyze.ts'
 import { type CompiledModel, compileTraining } from '../../compile.ts'
+import { compileStep } from '../../step/training-step.ts'
+import { prepareSupervised } from '../resolve.ts'
 
 export const ROWS = 6
 const numbers = z.array(z.number())
@@ -53,6 +56,23 @@ export function configure(settings: Settings): TrainingConfigurationInput {
 export async function compile(file: Uint8Array, settings: Settings = {}): Promise<CompiledModel> {
   const compiled = await compileTraining(readModel(file), configure(settings))
   return { ...compiled, manifest: readManifest(JSON.parse(JSON.stringify(compiled.manifest))) }
+}
+
+export async function compileInMicroBatches(
+  file: Uint8Array,
+  given: Settings,
+  microBatches = ROWS,
+): Promise<CompiledModel> {
+  const supervised = prepareSupervised(readModel(file), readConfiguration(configure(given)))
+  const { prepared, discovered, settings } = await analyzeModel(supervised.prepared, supervised.settings)
+  const step = await compileStep(prepared, discovered, settings, {
+    microBatches,
+    segments: 1,
+    singleStep: true,
+  })
+  if (!step) throw new Error('expected a step')
+  const compiled = await compile(file, { ...given, update: 'Host' })
+  return { ...compiled, trainingStep: step.bytes, manifest: { ...compiled.manifest, ...step.interface } }
 }
 
 export function toSamples(
