@@ -2,9 +2,9 @@
  * Handles an own loss that compares the rows of a batch, such as a Cox or contrastive loss. Padding is masked only if a
  * padded batch then gives the losses of the same rows without padding.
  */
+import type { TrainingConfiguration } from '../../configuration.ts'
 import { ModelError } from '../../errors.ts'
 import { Random } from '../../random.ts'
-import type { AnalyzedModel } from '../analyze.ts'
 import { discover, type Discovered } from '../frontend/discover.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
 import { UNLIMITED } from '../memory/plan.ts'
@@ -64,7 +64,11 @@ function pad(values: Float32Array): Float32Array {
 }
 
 export function warnAboutBatchLoss(
-  { prepared, settings, mixesRows }: AnalyzedModel,
+  {
+    prepared,
+    settings,
+    mixesRows,
+  }: { prepared: PreparedModel; settings: TrainingConfiguration; mixesRows: boolean },
   { microBatches } = UNLIMITED,
 ): string[] {
   if (!mixesRows || settings.loss.type !== 'Model') return []
