@@ -328,8 +328,8 @@ describe('a rollout', () => {
       'more nodes than maxFailedNodes',
     ],
     ['version 2 was aborted by spec.rollout.abort', 'Info', 'Version 2 was aborted on request.'],
-    ['version 2 was rejected before the hub was restored', 'Warning', 'failed and was rolled back'],
-    ['in the words of a newer hub', 'Warning', 'The version failed and was rolled back.'],
+    ['version 2 was rejected before the hub was restored', 'Warning', 'was rejected and rolled back'],
+    ['in the words of a newer hub', 'Warning', 'The version was rejected and rolled back.'],
   ])('explains the rollback "%s"', (message, severity, cause) => {
     const conditions = [
       condition('Ready', 'True', 'RolledBack', message),
@@ -340,6 +340,20 @@ describe('a rollout', () => {
       { reason: 'RolledBack', severity, detail: message, cause: expect.stringContaining(cause) as string },
     ])
   })
+
+  it.each([
+    [[3], 'Info', 'Version 3 was lost, and skipped on request. Its nodes have rolled back to version 1.'],
+    [[3, 4], 'Warning', 'The version was rejected and rolled back.'],
+  ])(
+    'tells a skipped version from a failed one among the rejected %j',
+    (refusedVersions, severity, cause) => {
+      const skipping = model([condition('RolledOut', 'False', 'RolledBack')], {
+        rollout: { ...rollout, refusedVersions },
+      })
+      const models = [{ ...skipping, spec: { ...skipping.spec, recovery: { skipVersions: [3] } } }]
+      expect(diagnose(fleet({ models }))).toMatchObject([{ severity, cause }])
+    },
+  )
 
   it('offers only a read-only command for a rollback, and does not date it by the start of the rollout', () => {
     const [finding] = diagnose(fleet({ models: [model([condition('RolledOut', 'False', 'RolledBack')])] }))

@@ -72,12 +72,12 @@ function refineRollout(model: Model, rollout: Problem, gates: Problem | undefine
 }
 
 /** The status keeps the gates of the last measured version, so only the message tells what ended this one. */
-function explainRollback({ status }: Model, { reason, advice, message = '' }: Problem): Advice {
+function explainRollback({ spec, status }: Model, { reason, advice, message = '' }: Problem): Advice {
   const [, version, event = ''] = /^version (\d+) (was \w+(?= by spec)|failed \w+)/.exec(message) ?? []
-  if (version === undefined) return advice
   const stable = status?.rollout?.stableVersion
   const target = stable === undefined ? '' : ` to version ${stable}`
   const outcome = `Its nodes ${reason === 'RolledBack' ? 'have rolled' : 'are rolling'} back${target}.`
+  if (version === undefined) return explainSkip({ spec, status }, outcome) ?? advice
   if (event.startsWith('was'))
     return info(
       `Version ${version} ${event} on request. ${outcome}`,
@@ -87,4 +87,11 @@ function explainRollback({ status }: Model, { reason, advice, message = '' }: Pr
   const what =
     event === 'failed on' ? 'on more nodes than maxFailedNodes allows' : `the gate ${event.slice(7)}`
   return { ...advice, cause: `Version ${version} failed ${what}. ${outcome}` }
+}
+
+function explainSkip({ spec, status }: Pick<Model, 'spec' | 'status'>, outcome: string): Advice | undefined {
+  const newest = status?.rollout?.refusedVersions?.at(-1)
+  if (newest === undefined || !spec.recovery?.skipVersions?.includes(newest)) return undefined
+  const cause = `Version ${newest} was lost, and skipped on request. ${outcome}`
+  return info(cause, 'Publish the next version.', MODEL_ADVICE.RolledBack?.command)
 }

@@ -49,5 +49,9 @@ function findRejection(before: EdgeModelResource, after: EdgeModelResource): Rol
 
 function listRequestedRejections({ spec }: EdgeModelResource): number[] {
   const { abort, reject } = spec.rollout ?? {}
-  return [...(abort ? [abort.version] : []), ...(reject?.versions ?? [])]
+  return [
+    ...(abort ? [abort.version] : []),
+    ...(reject?.versions ?? []),
+    ...(spec.recovery?.skipVersions ?? []),
+  ]
 }

@@ -319,6 +319,11 @@ describe('rollbacks', () => {
       changes: [before, after('rejected', { reject: { versions: [3] } })],
       want: [],
     },
+    {
+      name: 'a lost version that the user skipped',
+      changes: [before, { ...after('skipped'), spec: { recovery: { skipVersions: [3] } } }],
+      want: [],
+    },
     { name: 'a rollback before the start', changes: [after(GATE), after(GATE)], want: [] },
     { name: 'a restored status', changes: [model('Admitting'), after(GATE)], want: [] },
   ])('after $name are $want, although the next rollout has begun', async ({ changes, want }) => {

@@ -115,9 +115,9 @@ export const MODEL_ADVICE: AdviceTable<keyof typeof REASONS.EdgeModel> = {
     'See what the step waits for, then abort or promote it.',
     SHOW_ROLLOUT,
   ),
-  RollingBack: warning('The version failed, and its nodes are rolling back.', ...FOLLOW),
+  RollingBack: warning('The version was rejected, and its nodes are rolling back.', ...FOLLOW),
   RolledBack: warning(
-    'The version failed and was rolled back.',
+    'The version was rejected and rolled back.',
     'Publish a corrected version. If the version was not at fault, use rollout retry.',
     SHOW_ROLLOUT,
   ),
