@@ -96,6 +96,13 @@ describe('disconnected agent', () => {
   })
 })
 
+it('keeps a model Ready whose selector matches no node, and says that nothing serves it', () => {
+  expect(summarize([], { nodes: [] })).toMatchObject({
+    row: 'Ready 0/0 True AllAgentsUpdated',
+    message: 'spec.serving selects no node, so no agent serves version 2',
+  })
+})
+
 describe('offline node', () => {
   const nodes = [aNode('a'), aNode('b', { ready: 'Unknown' })]
 

@@ -109,7 +109,10 @@ function evaluateRolledOut(observed: Observation, rollout: AgentSummary | undefi
 }
 
 function evaluateAgents({ behind, serving }: AgentSummary, version: number): ConditionState {
-  const count = `${serving.length - behind.length} of ${serving.length} agents have loaded version ${version}`
+  const count =
+    serving.length === 0
+      ? `spec.serving selects no node, so no agent serves version ${version}`
+      : `${serving.length - behind.length} of ${serving.length} agents have loaded version ${version}`
   if (behind.length === 0) return { status: 'True', reason: 'AllAgentsUpdated', message: count }
   const hasOnlyReasons = (reasons: string[]) => behind.every((agent) => reasons.includes(agent.reason))
   if (hasOnlyReasons(OFFLINE_REASONS))
@@ -143,7 +146,7 @@ function evaluateReady(condition: ConditionState, rollout: AgentSummary | undefi
   // After a rollback the fleet serves the previous version, so the model is Ready.
   const rolledOut: ConditionState =
     condition.reason === 'RolledBack' ? { ...condition, status: 'True' } : condition
-  if (rolledOut.status !== 'True' || !rollout || rollout.disconnected.length === 0) return rolledOut
+  if (rolledOut.status !== 'True' || !rollout) return rolledOut
   const { disconnected, serving, updated, latest, behind } = rollout
   const count = `${updated} of ${serving.length} agents serve version ${latest?.version ?? 0}`
   const has = (matches: (reason: string) => boolean) =>
@@ -154,12 +157,17 @@ function evaluateReady(condition: ConditionState, rollout: AgentSummary | undefi
       reason: 'AgentsFailing',
       message: `${count}; see status.agents for the failures`,
     }
-  if (has((reason) => reason === 'NotConnected'))
+  if (has((reason) => reason === 'NotConnected') || lacksAgents(rollout))
     return { status: 'Unknown', reason: 'AgentsNotConnected', message: `${count}; ${NOT_CONNECTED_HINT}` }
   // In a staged rollout, offline nodes may not have the version yet.
-  if (behind.length > 0) return rolledOut
+  if (behind.length > 0 || disconnected.length === 0) return rolledOut
   const offline = updated === 0 ? 'all nodes' : 'the other nodes'
   return { ...rolledOut, message: `${count}; ${offline} have loaded it and are offline` }
+}
+
+/** A staged rollout awaits only connected nodes, so it can end although no agent is known to serve the version. */
+function lacksAgents({ updated, behind }: AgentSummary): boolean {
+  return updated === 0 && behind.some(({ reason }) => reason === 'NotConnected' || reason === 'NoAgent')
 }
 
 export function derivePhase(conditions: ConditionInput[]): string {

@@ -151,6 +151,22 @@ describe('staged rollout status', () => {
     })
   })
 
+  const silent = { connected: false, silentSinceUnixMs: T0 - 600 * SECOND }
+  it.each([
+    { reason: 'RolledBack', agents: [], want: 'Unknown' },
+    { reason: 'RolledBack', agents: [agent('a', V5, silent)], want: 'Unknown' },
+    { reason: 'AllAgentsUpdated', agents: [agent('offline', V4, silent)], want: 'Unknown' },
+    { reason: 'AllAgentsUpdated', agents: [agent('a', V4)], want: 'True' },
+  ])(
+    'has Ready $want after $reason if Ready nodes lack a connected agent (%#)',
+    ({ reason, agents, want }) => {
+      const nodes = [aNode('a'), aNode('b'), aNode('offline', { ready: 'Unknown' })]
+      const observed = anObservation({ stable: 4, reason }, { nodes, now: T0 + 600 * SECOND })
+      if (observed.hub.kind === 'known') observed.hub.state.agents = agents
+      expect(summarize(observed).ready).toBe(want)
+    },
+  )
+
   it('reports how many nodes are on hold, which ones, and why', () => {
     const observed = anObservation(MEASURING, {
       nodes: ['a', 'b', 'c', 'd'].map((name) => aNode(name, { labels: name === 'd' ? HELD : EDGE })),

@@ -131,6 +131,20 @@ describe('rolling out a new version', () => {
     expect([0, 1].map(getReason)).toEqual(['RollingOut', 'AllAgentsUpdated'])
   })
 
+  it.each([
+    { nodes: [], message: 'spec.serving selects no node, so no agent serves version 1' },
+    {
+      nodes: [node('a', { isConnected: false }), node('b', { isConnected: false, version: 0 })],
+      message: 'no agent is connected to the hub; 1 of 2 nodes last reported version 1',
+    },
+    {
+      nodes: [node('a', { isConnected: false }), node('b', { isHeld: true, version: 0 })],
+      message: 'no connected node serves version 1: each is held or has a newer version',
+    },
+  ])('keeps its reason when it awaits no node, and says: $message', ({ nodes, message }) => {
+    expect(plan({ nodes, versions: [1] })).toMatchObject({ reason: 'AllAgentsUpdated', message })
+  })
+
   it('finishes the current rollout first, then starts the newest version', () => {
     expect(plan({ versions: [1, 2, 3, 4], progress: ON_STEP_1 }).progress.candidate?.version).toBe(2)
     const ended = plan({ versions: [1, 2, 3, 4], progress: { stable: 2, refused: [] } })

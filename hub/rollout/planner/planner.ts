@@ -98,7 +98,7 @@ function planIdle(input: PlannerInput, progress: Progress): Plan {
   const isInSpec = ({ metric }: GateRecord): boolean => spec.gates.some((gate) => gate.metric === metric)
   const base = { progress, chosen: NO_NODES, gates: gates.filter(isInSpec) }
   const note = ahead.size > 0 ? `; nodes that keep a newer version: ${formatNodes([...ahead])}` : ''
-  const count = `${awaited.length - behind.length} of ${awaited.length} connected nodes serve version ${stable}${note}`
+  const count = describeFleet(nodes, awaited, stable) + note
   const last = refused.findLast(({ version, isHistory }) => version > stable && !isHistory)
   if (last) {
     const isRolledBackEverywhere = !behind.some(({ version }) => version > stable)
@@ -112,6 +112,16 @@ function planIdle(input: PlannerInput, progress: Progress): Plan {
   if (isWaiting) return { ...base, reason: 'Paused', message: `spec.rollout.paused is true; ${count}` }
   const isServed = nodes.length === ahead.size || nodes.some(({ version }) => version === stable)
   return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
+}
+
+function describeFleet(nodes: readonly FleetNode[], awaited: readonly FleetNode[], stable: number): string {
+  const count = (all: readonly FleetNode[]): string =>
+    `${all.filter(({ version }) => version === stable).length} of ${all.length}`
+  if (awaited.length > 0) return `${count(awaited)} connected nodes serve version ${stable}`
+  if (nodes.length === 0) return `spec.serving selects no node, so no agent serves version ${stable}`
+  return nodes.some(({ isConnected }) => isConnected)
+    ? `no connected node serves version ${stable}: each is held or has a newer version`
+    : `no agent is connected to the hub; ${count(nodes)} nodes last reported version ${stable}`
 }
 
 function getIdleReason(behind: readonly FleetNode[], stable: number, isServed: boolean): Plan['reason'] {
