@@ -9,7 +9,9 @@ import { memoize } from '#lib/memoize.ts'
 import type { SubresourceClient } from '../hub-client/subresource-client.ts'
 import type { KubeClient } from '../kube/api.ts'
 import type { KubeObject, ResourceType } from '../kube/types.ts'
+import type { Caches } from '../runtime/caches.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '../runtime/custom-resources.ts'
+import { addCampaignNames } from './campaign-names.ts'
 import { failure, unavailable } from './errors.ts'
 import { buildRoster, type RosterSources } from './roster/roster.ts'
 
@@ -27,7 +29,7 @@ export interface ForwardContext {
   readonly hub: SubresourceClient
   readonly clock: WallClock
   /** Undefined until the caches have started. */
-  readonly getCaches: () => RosterSources['caches'] | undefined
+  readonly getCaches: () => (RosterSources['caches'] & Pick<Caches, 'campaigns'>) | undefined
   readonly collector?: RosterSources['collector']
 }
 
@@ -53,11 +55,14 @@ export async function forward(
   const { uid, ...parameters } = query
   const object = await resolveObject(context.client, target, uid)
   const { namespace, resource, subresource } = target
-  return context.hub.call({
+  const response = await context.hub.call({
     ...{ namespace, resource, modelUid: object.metadata.uid ?? '', subresource },
     ...{ user, parameters, body: await readBody() },
     roster: subresource === 'nodes' ? serializeRoster(context, resource, object) : undefined,
   })
+  if (subresource !== 'versions') return response
+  const campaigns = context.getCaches()?.campaigns.list(({ metadata }) => metadata.namespace === namespace)
+  return { ...response, body: addCampaignNames(response.body, campaigns ?? []) }
 }
 
 const getRosters = memoize((_: ForwardContext) => new ListingCache<{ nodes: number; json: string }>())
