@@ -112,7 +112,9 @@ export const accountRules = [
 export const PrivacyBudgetStatus = z
   .object({
     observedGeneration: ObservedGeneration,
-    conditions: Conditions.optional().describe('Ready, and Stalled while it is not.'),
+    conditions: Conditions.optional().describe(
+      'Ready, Stalled while it is not, and AccountComplete while that is False.',
+    ),
     epsilon: z
       .string()
       .max(32)

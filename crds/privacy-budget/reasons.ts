@@ -13,6 +13,11 @@ export const BUDGET_REASONS = {
     meaning:
       'No DeviceProfile in the namespace has the data set, so the budget limits nothing. Check the name.',
   },
+  RoundsUncounted: {
+    conditions: ['AccountComplete'],
+    meaning:
+      'A published version states more rounds on the data set than the account has, so `status.epsilon` is too low. The budget was created after those campaigns were deleted, or does not admit their guarantee. Restore the budget from a backup, or lower `epsilon` by what the version states.',
+  },
   AccountTooNew: {
     conditions: ['Ready'],
     meaning: 'A newer release wrote the account. No round starts until the operator is upgraded.',

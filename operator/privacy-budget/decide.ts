@@ -2,10 +2,17 @@
 // and return their own rounds (federated-round/budget).
 import { accountEpsilon, formatEpsilon } from '#crds/privacy-budget/account.ts'
 import type { PrivacyBudgetStatus } from '#crds/privacy-budget/privacy-budget.ts'
-import { buildCommonStatus, buildKstatusConditions, type ConditionState } from '../runtime/conditions.ts'
+import {
+  buildCommonStatus,
+  buildKstatusConditions,
+  type ConditionInput,
+  type ConditionState,
+} from '../runtime/conditions.ts'
+import type { EdgeModelResource } from '../runtime/custom-resources.ts'
 import type { Outcome } from '../runtime/reconcile.ts'
 import { closeEntry, isTooNew, planAccountWrite } from './ledger.ts'
 import type { AccountWrite, Budget } from './types.ts'
+import { describeUncounted } from './uncounted.ts'
 
 export interface BudgetObservation {
   now: number
@@ -14,6 +21,8 @@ export interface BudgetObservation {
   vanished: ReadonlySet<string>
   /** Whether a DeviceProfile of the namespace has the data set. */
   isDatasetKnown: boolean
+  /** Those of the budget's namespace. */
+  models: readonly EdgeModelResource[]
 }
 
 export function decideBudget(observed: BudgetObservation): Outcome<PrivacyBudgetStatus, AccountWrite> {
@@ -27,8 +36,10 @@ export function decideBudget(observed: BudgetObservation): Outcome<PrivacyBudget
   if (actions.length > 0) return { actions }
   const epsilon = accountEpsilon(spec, ledger, 'reserved')
   const ready = evaluateReady(observed, epsilon)
+  const gaps = buildGapConditions(observed)
   const conditions = [
-    { type: 'Ready', ...ready },
+    { type: 'Ready', ...ready, message: [ready, ...gaps].map(({ message }) => message).join('; ') },
+    ...gaps,
     ...buildKstatusConditions(ready, ready.reason !== 'DatasetUnknown'),
   ]
   return {
@@ -41,6 +52,12 @@ export function decideBudget(observed: BudgetObservation): Outcome<PrivacyBudget
       }),
     },
   }
+}
+
+/** The condition exists only while it is False. It is a warning, so it changes neither Ready nor any reservation. */
+function buildGapConditions({ budget, models }: BudgetObservation): ConditionInput[] {
+  const message = isTooNew(budget) ? undefined : describeUncounted(budget, models)
+  return message ? [{ type: 'AccountComplete', status: 'False', reason: 'RoundsUncounted', message }] : []
 }
 
 function evaluateReady({ budget, isDatasetKnown }: BudgetObservation, epsilon: number): ConditionState {

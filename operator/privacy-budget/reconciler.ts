@@ -27,6 +27,7 @@ export function privacyBudgetReconciler(
       return {
         now: sources.now(),
         budget,
+        models: sources.models.list(({ metadata }) => metadata.namespace === ref.namespace),
         vanished: await findVanished(sources, client, budget),
         isDatasetKnown: profiles.some(({ spec }) =>
           spec.datasets.some(({ name }) => name === budget.spec.dataset),
@@ -36,7 +37,7 @@ export function privacyBudgetReconciler(
     subject: ({ budget }) => budget,
     decide: decideBudget,
     transitions: (before, after) =>
-      conditionEvents(before?.conditions, after.conditions, { warnWhenFalse: ['Ready'] }),
+      conditionEvents(before?.conditions, after.conditions, { warnWhenFalse: ['Ready', 'AccountComplete'] }),
     act: (action) => writeAccount(client, action),
   }
 }

@@ -2,7 +2,11 @@
 import type { WorkQueue } from '../kube/queue.ts'
 import { toKey, type KubeObject } from '../kube/types.ts'
 import type { Caches } from '../runtime/caches.ts'
-import type { FederatedRoundResource, PrivacyBudgetResource } from '../runtime/custom-resources.ts'
+import type {
+  EdgeModelResource,
+  FederatedRoundResource,
+  PrivacyBudgetResource,
+} from '../runtime/custom-resources.ts'
 import { hasEnded } from '../runtime/views.ts'
 
 /** Enqueues every budget, then subscribes to the caches. Returns the unsubscribe function. */
@@ -31,6 +35,10 @@ export function wakeOnBudgets(
     caches.campaigns.subscribe(({ type, object }) => {
       if (object.spec.privacy?.guarantee && (type !== 'modified' || hasEnded(object))) wakeBudgets(object)
     }),
+    caches.models.subscribe((change) => {
+      if (change.type !== 'modified' || listVersions(change.object) !== listVersions(change.previous))
+        wakeBudgets(change.object)
+    }),
     caches.profiles.subscribe((change) => {
       if (change.type !== 'modified' || change.object.spec !== change.previous.spec)
         wakeBudgets(change.object)
@@ -40,6 +48,9 @@ export function wakeOnBudgets(
     for (const unsubscribe of subscriptions) unsubscribe()
   }
 }
+
+const listVersions = ({ status }: EdgeModelResource): string | undefined =>
+  status?.versions?.map(({ version }) => version).join()
 
 /** With outputs.later, the labels come from a second data set. */
 function reads({ models }: Caches, { metadata, spec }: FederatedRoundResource, dataset: string): boolean {

@@ -107,6 +107,27 @@ async function protectAccount(context: Context): Promise<void> {
   await waitForEntries(context, '1/20 open')
 }
 
+async function warnOfUncounted(context: Context): Promise<void> {
+  const { apply, hub, namespace } = context
+  await apply(aBudget(namespace))
+  await startCampaign(context, { ...NODES, suspend: true })
+  await until(
+    'a Ready budget',
+    async () => findCondition((await getBudget(context)) ?? {}, 'Ready')?.status === 'True',
+  )
+  const findModel = () => [...hub.models.values()].find(({ plan }) => plan.namespace === namespace)
+  await until('the model is admitted', () => findModel() !== undefined)
+  const guarantees = [{ dataset: 'digits', protects: 'Nodes', epsilon: 3, delta: 0.000001, rounds: 5 }]
+  const { plan, state } = findModel()!
+  state.versions = state.versions.map((each) => ({ ...each, privacy: JSON.stringify({ guarantees }) }))
+  await hub.publishVersion({ modelUid: plan.uid, campaign: 'deleted', round: 5 })
+  await waitForEvent(context, 'RoundsUncounted')
+  expect(findCondition((await getBudget(context)) ?? {}, 'Ready')).toMatchObject({
+    ...{ status: 'True', reason: 'WithinLimit' },
+    message: expect.stringMatching(/at epsilon 0\.00; .* states epsilon 3\.00 after 5 rounds/) as string,
+  })
+}
+
 async function installLate(context: Context, kubectl: Kubectl): Promise<void> {
   await startCampaign(context, NODES)
   await waitForRound(context)
@@ -128,6 +149,10 @@ export const BUDGET_SCENARIOS: {
   {
     name: 'keep the account through replace, apply and a restore',
     run: (cluster, kubectl) => withHub(cluster, kubectl, protectAccount),
+  },
+  {
+    name: 'warn that a budget lacks the rounds that a published version states',
+    run: (cluster, kubectl) => withHub(cluster, kubectl, warnOfUncounted),
   },
   {
     name: 'train without the CRD of budgets, and obey a budget once it is installed',

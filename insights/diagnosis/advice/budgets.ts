@@ -45,6 +45,11 @@ export const ACCOUNT_ADVICE: AdviceTable<keyof typeof BUDGET_REASONS> = {
     'Raise spec.epsilon, or lower spec.rounds of the running campaigns.',
     LIST_BUDGETS,
   ),
+  RoundsUncounted: warning(
+    'The account lacks rounds that published versions state, so it understates the privacy loss of data set {dataset}.',
+    'Restore the budget from a backup, or lower spec.epsilon by what the version states (docs/guides/privacy-budgets.md).',
+    LIST_BUDGETS,
+  ),
   AccountTooNew: critical(
     'A newer release wrote the account, so no round starts on data set {dataset}.',
     'Upgrade the operator.',

@@ -283,7 +283,7 @@ spec:
                   type: integer
                   minimum: -1
                 conditions:
-                  description: Ready, and Stalled while it is not.
+                  description: Ready, Stalled while it is not, and AccountComplete while that is False.
                   maxItems: 16
                   type: array
                   items:
