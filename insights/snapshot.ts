@@ -31,6 +31,7 @@ export type Profile = Resource<DeviceProfileSpec, DeviceProfileStatus>
 /** A pod of the hub or the operator, which its label `app.kubernetes.io/component` tells apart. */
 export interface SystemPod {
   metadata: Metadata
+  spec?: { nodeName?: string | undefined } | undefined
   status?:
     | {
         phase?: string | undefined
@@ -71,6 +72,10 @@ export const DEFAULT_SYSTEM_NAMESPACE = 'tributary-system'
 export interface SystemState {
   namespace?: string | undefined
   pods?: readonly SystemPod[] | undefined
+  /** The nodes of `pods` that are known not to be Ready. */
+  unreadyNodes?: readonly { name: string; since?: string | undefined }[] | undefined
+  /** Whether any agent pod exists. */
+  hasAgents?: boolean | undefined
   lease?: OperatorLease | undefined
   /** Unix milliseconds when the lease was read, if earlier than the snapshot's `now`. */
   readAt?: number | undefined

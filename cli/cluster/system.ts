@@ -1,19 +1,41 @@
-// Reads the pods of hub and operator and the operator's lease, as far as the user may. They refine the diagnosis,
+// Reads Tributary's own pods, their nodes and the operator's lease, as far as the user may. They refine the diagnosis,
 // which also works without them, so no failure here is an error.
 import { LABELS } from '#crds/common/names.ts'
 import { DEFAULT_SYSTEM_NAMESPACE, type SystemState } from '#insights/snapshot.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
-import { type Lease, leases, pods } from '#operator/kube/resources.ts'
+import { type Lease, leases, nodes, type Pod, pods } from '#operator/kube/resources.ts'
 
 const LEASE_NAME = 'tributary-operator'
 const labelSelector = `app.kubernetes.io/name=tributary,${LABELS.component} in (hub,operator)`
+const AGENT_SELECTOR = `app.kubernetes.io/name=tributary,${LABELS.component}=agent`
 
 export async function readSystem(client: KubeClient): Promise<SystemState> {
   const lease = await findLease(client)
   const namespace = lease?.metadata.namespace ?? DEFAULT_SYSTEM_NAMESPACE
   const found = await orUndefined(client.listAll(pods, { namespace, labelSelector }))
   // Without a lease, an empty list may only mean that the chart is installed in another namespace.
-  return lease || found?.length ? { namespace, lease, pods: found } : {}
+  if (!lease && !found?.length) return {}
+  const [agents, unreadyNodes] = await Promise.all([
+    orUndefined(client.list(pods, { namespace, labelSelector: AGENT_SELECTOR, limit: 1 })),
+    listUnreadyNodes(client, found ?? []),
+  ])
+  // A filtered page may be empty although later ones are not.
+  const hasAgents = agents && (agents.items.length > 0 || agents.continueToken !== undefined)
+  return { namespace, lease, pods: found, unreadyNodes, hasAgents }
+}
+
+async function listUnreadyNodes(
+  client: KubeClient,
+  found: readonly Pod[],
+): Promise<SystemState['unreadyNodes']> {
+  const names = [...new Set(found.flatMap(({ spec }) => spec?.nodeName ?? []))]
+  const read = await Promise.all(names.map((name) => orUndefined(client.get(nodes, { name }))))
+  return read.flatMap((node) => {
+    const ready = node?.status?.conditions?.find(({ type }) => type === 'Ready')
+    return node && ready && ready.status !== 'True'
+      ? { name: node.metadata.name, since: ready.lastTransitionTime }
+      : []
+  })
 }
 
 /** Looks in the usual namespace first, because anyone who may create a Lease can give it this name. */

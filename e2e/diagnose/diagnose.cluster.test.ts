@@ -16,7 +16,7 @@ import type { Comparison } from '#insights/comparison/comparison.ts'
 import { campaign, condition, metadata, record, rounds } from '#insights/testing/objects.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { campaignRecords, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
-import { events, leases, namespaces, nodes } from '#operator/kube/resources.ts'
+import { events, leases, namespaces, nodes, pods } from '#operator/kube/resources.ts'
 import { ClusterReader } from '#cli/cluster/reader.ts'
 import { readRecords } from '#cli/cluster/records.ts'
 import { complete } from '#cli/completion/complete.ts'
@@ -234,6 +234,30 @@ describe('why', () => {
     await reader.client.delete(edgeModels, { namespace: 'city', name: 'lost' })
     expect(admin.out).toContain('Critical: HubDataLost in hub')
     expect(viewer.errors).toContain('only namespace plant was checked')
+  })
+
+  it("names the hub's unready node, and says whether any agent exists", async () => {
+    const createPod = (component: string) => {
+      const labels = { 'app.kubernetes.io/name': 'tributary', 'app.kubernetes.io/component': component }
+      const spec = { nodeName: 'cloud-1', containers: [{ name: 'main', image: 'none' }] }
+      const ref = { namespace: 'fl', name: component, labels }
+      return reader.client.create(pods, { apiVersion: 'v1', kind: 'Pod', metadata: ref, spec })
+    }
+    const status = { conditions: [{ type: 'Ready', status: 'Unknown' as const }] }
+    await reader.client.create(nodes, {
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name: 'cloud-1' },
+      status,
+    })
+    await createPod('hub')
+    const alone = await tributary('why', 'hub')
+    await createPod('agent')
+    const { out } = await tributary('why', 'hub')
+    for (const name of ['hub', 'agent'])
+      await reader.client.delete(pods, { namespace: 'fl', name }, { gracePeriodSeconds: 0 })
+    expect(alone.out).toMatch(/No agent pod\s+exists.*on node cloud-1.*kubectl describe node cloud-1/s)
+    expect(out).toMatch(/agents\s+keep\s+serving/)
   })
 
   it('finds the expired lease in any namespace', async () => {

@@ -227,7 +227,7 @@ export function describeLoss(
   })
   const missing = model.history.record.awaited ?? newer?.manifest.version
   if (missing === undefined) return undefined
-  const finding = `the hub has lost version ${missing}; nodes keep serving their current version`
+  const finding = `the hub has lost version ${missing}; running agents keep their current version`
   const remedy = `restore the hub's volume, or add ${missing} to spec.recovery.skipVersions to roll back`
   const stored = recoverable.find(({ manifest }) => manifest.version === missing)
   if (!stored) {

@@ -79,6 +79,39 @@ describe('the hub', () => {
     ])
   })
 
+  it.each([
+    ['not Ready', systemPod('hub', {})],
+    ['still Ready', systemPod('hub')],
+    ['terminating', { ...crashed('Error'), metadata: { ...pending.metadata, deletionTimestamp: at(0) } }],
+  ])('names its unready node while its pod is %s', (_, pod) => {
+    const pods = [{ ...pod, spec: { nodeName: 'cloud-1' } }, systemPod('operator')]
+    const unreadyNodes = [{ name: 'cloud-1', since: at(5) }]
+    expect(diagnose(fleet({ models: [away], system: system({ pods, unreadyNodes }) }))).toMatchObject([
+      {
+        detail: 'pod tributary-hub-0 is on node cloud-1, which is not Ready',
+        next: expect.stringContaining('out-of-service') as string,
+        ...{ command: 'kubectl describe node cloud-1', since: at(5) },
+      },
+    ])
+  })
+
+  it('names its node to a user who may not read nodes', () => {
+    const pods = [{ ...systemPod('hub', {}), spec: { nodeName: 'cloud-1' } }, systemPod('operator')]
+    expect(diagnose(fleet({ system: system({ pods }) }))).toMatchObject([
+      { detail: 'pod tributary-hub-0 on node cloud-1 is not Ready' },
+    ])
+  })
+
+  it.each([
+    [true, 'Running agents keep serving.'],
+    [undefined, 'Running agents keep serving.'],
+    [false, 'No agent pod exists, so no node serves a model.'],
+  ])('and the operator say what still serves (agents exist: %s)', (hasAgents, sentence) => {
+    const systems = [system({ hasAgents }), system({ hasAgents, pods: [] }, -60)]
+    const causes = systems.flatMap((each) => diagnose(fleet({ models: [away], system: each })))
+    expect(causes.map(({ cause }) => cause.slice(-sentence.length))).toEqual([sentence, sentence, sentence])
+  })
+
   it('is known to have no pod if the operator has none either', () => {
     const findings = diagnose(fleet({ models: [away], system: system({ pods: [] }, -60) }))
     expect(findings.find(({ object }) => object.kind === 'Hub')?.command).toContain('describe statefulset')
@@ -135,6 +168,14 @@ describe('the operator', () => {
   ])('when %s', (_, state, isDown) => {
     const expected = isDown ? ['Critical OperatorDown Operator > digits StatusStale'] : []
     expect(summarize({ campaigns: [running], profiles: [], system: state })).toEqual(expected)
+  })
+
+  it('names its unready node', () => {
+    const pods = [systemPod('hub'), { ...systemPod('operator', {}), spec: { nodeName: 'cloud-2' } }]
+    const state = system({ pods, unreadyNodes: [{ name: 'cloud-2' }] }, -60)
+    expect(diagnose(fleet({ system: state }))).toMatchObject([
+      { reason: 'OperatorDown', command: 'kubectl describe node cloud-2' },
+    ])
   })
 
   it('is up for a user who may read its pod but not its lease', () => {

@@ -6,7 +6,7 @@ import {
   type SystemPod,
   type SystemState,
 } from '../snapshot.ts'
-import { type Advice, critical, HUB_LOG, OPERATOR_LOG } from './advice/advice.ts'
+import { type Advice, critical, DESCRIBE_NODE, HUB_LOG, OPERATOR_LOG } from './advice/advice.ts'
 import { HUB_ADVICE } from './advice/hub.ts'
 import { type Problem, type Scope, toFinding } from './symptom.ts'
 
@@ -27,7 +27,8 @@ export interface SystemDiagnosis {
 /** A restart hands the lease over within this time. */
 const HANDOVER_MS = 15_000
 
-const STALE = 'Statuses are stale, and no round or rollout step starts; nodes keep serving.'
+const STALE = 'Statuses are stale, and no round or rollout step starts.'
+const CHECK_NODE = 'Check power, network and kubelet of node {node}.'
 const DESCRIBE_OPERATOR = 'kubectl describe pods -n {system} -l app.kubernetes.io/component=operator'
 
 export function diagnoseSystem({ now, models, system = {} }: FleetSnapshot): SystemDiagnosis {
@@ -39,11 +40,11 @@ export function diagnoseSystem({ now, models, system = {} }: FleetSnapshot): Sys
   const [hub, operator] = [scopeOf('Hub'), scopeOf('Operator')]
   const operatorProblem = checkOperator(system, system.readAt ?? now)
   const hubProblem = checkHub(system, operatorProblem !== undefined)
-  const hubDown = hubProblem && toFinding(hub, hubProblem)
+  const hubDown = hubProblem && toFinding(hub, withServing(hubProblem, system))
   const keysProblem = checkKeys(models)
   return {
     namespace,
-    operatorDown: operatorProblem && toFinding(operator, operatorProblem),
+    operatorDown: operatorProblem && toFinding(operator, withServing(operatorProblem, system)),
     hubDown,
     isOperatorLeading: system.lease && !operatorProblem,
     findHubCause: (problem) => {
@@ -51,14 +52,23 @@ export function diagnoseSystem({ now, models, system = {} }: FleetSnapshot): Sys
       if (!advice.isOfHub) return undefined
       if (reason !== 'HubUnreachable') return toFinding(hub, problem)
       const isReady = listPods(system, 'hub').length > 0
-      return hubDown ?? toFinding(hub, keysProblem ?? { ...problem, advice: isReady ? HUB_CUT_OFF : advice })
+      const outage = withServing({ ...problem, advice: isReady ? HUB_CUT_OFF : advice }, system)
+      return hubDown ?? toFinding(hub, keysProblem ?? outage)
     },
-    suspectOperator: (since) => toFinding(operator, { reason: 'OperatorDown', advice: SUSPECTED, since }),
+    suspectOperator: (since) =>
+      toFinding(operator, withServing({ reason: 'OperatorDown', advice: SUSPECTED, since }, system)),
   }
 }
 
+/** Agents serve through an outage, but an uninstall removes them together with the hub and the operator. */
+function withServing({ advice, ...problem }: Problem, { hasAgents }: SystemState): Problem {
+  const serving =
+    hasAgents === false ? 'No agent pod exists, so no node serves a model.' : 'Running agents keep serving.'
+  return { ...problem, advice: { ...advice, cause: `${advice.cause} ${serving}` } }
+}
+
 const HUB_CUT_OFF = critical(
-  "The hub is unreachable for the operator, although the hub's pod is Ready. Campaigns and rollouts wait; nodes keep serving.",
+  "The hub is unreachable for the operator, although the hub's pod is Ready. Campaigns and rollouts wait.",
   'If the hub has just restarted, wait a minute. Otherwise check network policies, the Service tributary-hub and both logs.',
   HUB_LOG,
 )
@@ -87,7 +97,7 @@ function checkOperator(system: SystemState, now: number): Problem | undefined {
   const { renewTime, leaseDurationSeconds } = system.lease?.spec ?? {}
   const silentMs = renewTime ? now - Date.parse(renewTime) : Infinity
   if (silentMs <= HANDOVER_MS) return undefined
-  const states = listPods(system, 'operator').map(checkPod)
+  const states = listPods(system, 'operator').map((each) => checkPod(each, system))
   const hasNoPod = system.pods !== undefined && states.every((state) => state !== undefined)
   const isExpired = system.lease !== undefined && silentMs > (leaseDurationSeconds ?? 0) * 1000
   if (!hasNoPod && !isExpired) return undefined
@@ -99,6 +109,7 @@ function checkOperator(system: SystemState, now: number): Problem | undefined {
     advice: critical(`The operator is down. ${STALE}`, next, command),
     message: [...pod, ...lease].join('; '),
     since: renewTime ?? undefined,
+    nodes: states[0]?.nodes,
   }
 }
 
@@ -108,9 +119,9 @@ function chooseOperatorStep({ pods }: SystemState, states: (PodState | undefined
       "Check the replicas and events of the operator's Deployment.",
       'kubectl describe deployment -n {system} tributary-operator',
     ]
-  return states.includes(undefined)
-    ? ["Its pod runs but does not lead: read the operator's log.", OPERATOR_LOG]
-    : ["Check the operator's pod.", DESCRIBE_OPERATOR]
+  if (states.includes(undefined))
+    return ["Its pod runs but does not lead: read the operator's log.", OPERATOR_LOG]
+  return states[0]?.nodes ? [CHECK_NODE, DESCRIBE_NODE] : ["Check the operator's pod.", DESCRIBE_OPERATOR]
 }
 
 function checkHub(system: SystemState, isOperatorDown: boolean): Problem | undefined {
@@ -118,7 +129,7 @@ function checkHub(system: SystemState, isOperatorDown: boolean): Problem | undef
   const base = HUB_ADVICE.HubUnreachable
   const cause = base.cause.replace('unreachable', 'down')
   if (pod) {
-    const state = checkPod(pod)
+    const state = checkPod(pod, system)
     return (
       state && { reason: 'HubUnreachable', ...state, advice: { ...base, ...chooseHubStep(state), cause } }
     )
@@ -130,7 +141,11 @@ function checkHub(system: SystemState, isOperatorDown: boolean): Problem | undef
   return { reason: 'HubUnreachable', advice, message: 'the hub has no pod' }
 }
 
-function chooseHubStep({ exit }: PodState): Partial<Advice> {
+function chooseHubStep({ exit, nodes }: PodState): Partial<Advice> {
+  if (nodes) {
+    const next = `${CHECK_NODE} If it stays off, move the hub with the out-of-service taint (docs/guides/operations.md).`
+    return { next, command: DESCRIBE_NODE }
+  }
   if (exit === undefined) return {}
   const command = `${HUB_LOG} --previous`
   return exit === 'OOMKilled'
@@ -142,11 +157,23 @@ interface PodState {
   message: string
   since: string | undefined
   /** Why its container last ended. */
-  exit: string | undefined
+  exit?: string | undefined
+  /** Set if the pod's node is the cause. */
+  nodes?: Problem['nodes']
 }
 
-/** Returns undefined for a Ready pod. */
-function checkPod(pod: SystemPod): PodState | undefined {
+/** Returns undefined for a Ready pod. The node comes first, because a lost node leaves the pod's status stale. */
+function checkPod(pod: SystemPod, { unreadyNodes = [] }: SystemState): PodState | undefined {
+  const node = unreadyNodes.find(({ name }) => name === pod.spec?.nodeName)
+  if (!node) return checkPodStatus(pod)
+  return {
+    message: `pod ${pod.metadata.name} is on node ${node.name}, which is not Ready`,
+    since: node.since,
+    nodes: [{ reason: 'NodeNotReady', nodes: [node.name], message: '' }],
+  }
+}
+
+function checkPodStatus(pod: SystemPod): PodState | undefined {
   const { metadata, status = {} } = pod
   const ready = status.conditions?.find(({ type }) => type === 'Ready')
   if (ready?.status === 'True' && !metadata.deletionTimestamp) return undefined
@@ -154,11 +181,14 @@ function checkPod(pod: SystemPod): PodState | undefined {
   const exit = ended && (ended.reason ?? 'Error')
   const lastRun = ended ? `; its last run ended with ${exit ?? ''}, exit code ${ended.exitCode}` : ''
   return {
-    message: `pod ${metadata.name} ${describePod(pod)}${lastRun}`,
+    message: `${namePod(pod)} ${describePod(pod)}${lastRun}`,
     since: metadata.deletionTimestamp ? undefined : ready?.lastTransitionTime,
     exit,
   }
 }
+
+const namePod = ({ metadata, spec }: SystemPod): string =>
+  `pod ${metadata.name}${spec?.nodeName ? ` on node ${spec.nodeName}` : ''}`
 
 function describePod({ metadata, status = {} }: SystemPod): string {
   if (metadata.deletionTimestamp) return 'is terminating'

@@ -54,7 +54,7 @@ export function evaluateRecovery({ hub, model }: Observation): ConditionState | 
     hub.state.phase === Phase.UNKNOWN
       ? 'has no record of this EdgeModel'
       : 'has an older record of this EdgeModel'
-  const message = `the hub ${finding}, whose status lists version ${newest}; nodes keep serving their current version`
+  const message = `the hub ${finding}, whose status lists version ${newest}; running agents keep their current version`
   return { status: 'False', reason: 'HubDataLost', message }
 }
 

@@ -10,7 +10,7 @@ const ofHub = (advice: Advice): Advice => ({ ...advice, isOfHub: true })
 export const HUB_ADVICE = {
   HubUnreachable: ofHub(
     critical(
-      'The hub is unreachable. Campaigns and rollouts wait and their statuses are stale; nodes keep serving.',
+      'The hub is unreachable. Campaigns and rollouts wait and their statuses are stale.',
       "Check the hub's pod and its node. Everything resumes when the hub is back.",
       'kubectl describe pod -n {system} tributary-hub-0',
     ),
@@ -32,7 +32,7 @@ export const HUB_ADVICE = {
   VolumeAlmostFull: ofHub(warning("The hub's disk is almost full.", MAKE_ROOM, SHOW_VOLUME)),
   HubDataLost: ofHub(
     critical(
-      'The hub has lost data: its volume was emptied, or restored from an older backup. Nodes keep serving, and upload their versions.',
+      'The hub has lost data: its volume was emptied, or restored from an older backup. Running agents keep serving, and upload their versions.',
       'Recreate the campaigns that failed. If a model does not recover, restore the volume or set spec.recovery.skipVersions (docs/guides/backup.md).',
       HUB_LOG,
     ),

@@ -34,7 +34,7 @@ export const MODEL_ADVICE: AdviceTable<keyof typeof REASONS.EdgeModel> = {
     EDIT,
   ),
   AdoptionRequired: critical(
-    'The hub or the nodes have versions of an earlier EdgeModel with this name. Nodes keep serving them.',
+    'The hub or the nodes have versions of an earlier EdgeModel with this name. Running agents keep serving them.',
     'Set spec.recovery.adopt to the UID in the message to keep them, or spec.recovery.discard to delete them.',
     EDIT,
   ),
@@ -166,8 +166,8 @@ export const MODEL_ADVICE: AdviceTable<keyof typeof REASONS.EdgeModel> = {
     'kubectl get nodes',
   ),
   AgentsNotConnected: warning(
-    'Agents on Ready nodes are not connected to the hub. They keep serving, but get no new version.',
-    "Check that the nodes reach the chart's hub.address, and read the fetchers' logs.",
+    'Ready nodes have no agent that is connected to the hub. Running agents keep serving, but get no new version.',
+    "Check that the nodes have agent pods and reach the chart's hub.address, and read the fetchers' logs.",
     'kubectl get pods -n {system} -l app.kubernetes.io/component=agent-fetcher -o wide',
   ),
   AgentsFailing: critical('Agents cannot load the version.', 'Read status.agents.', DESCRIBE_MODEL),
