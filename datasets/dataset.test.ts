@@ -6,7 +6,7 @@ import { BINARY_LABEL } from '#training/manifest.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import type { Table } from './read.ts'
-import { toSamples } from './dataset.ts'
+import { fitToModel, toSamples } from './dataset.ts'
 import { readDatasetConfiguration } from './configuration.ts'
 import { splitSamples } from './testing/samples.ts'
 import type { TrainingFailure } from '#federation/wire/training-failures.ts'
@@ -167,12 +167,6 @@ describe('toSamples', () => {
       want: 'row 2, label column "y" is not a number from 0 to 1',
     },
     {
-      name: "a mask value that the model's own loss cannot take",
-      given: table({ labels: Float32Array.of(1.01, 255) }),
-      model: manifest({ loss: { type: 'Model' }, label: { ...VALUES, name: BINARY_LABEL } }),
-      want: 'row 2, label column "y" is not a number from 0 to 1',
-    },
-    {
       name: 'a token out of range',
       given: table({ features: Float32Array.of(0.5, 9, 0.5, 10) }),
       model: manifest({
@@ -188,6 +182,17 @@ describe('toSamples', () => {
     expect(error.reason).toBe('DatasetMismatch')
     expect(error.message).toContain(want)
   })
+})
+
+it.each([
+  { label: 255, isNoted: true },
+  { label: 1.01, isNoted: false },
+])('accepts the label $label for an own yes/no loss (warning: $isNoted)', ({ label, isNoted }) => {
+  const model = manifest({ loss: { type: 'Model' }, label: { ...VALUES, name: BINARY_LABEL } })
+  const labels = new Float32Array(20).fill(label, 10)
+  const fitted = fitToModel(table({ rows: 20, features: new Float32Array(40), labels }), model)
+  expect(toSamples(fitted, model).y).toEqual(labels)
+  expect(fitted.notes?.join().includes('own loss takes 0 or 1') ?? false).toBe(isNoted)
 })
 
 /** Row i has x = [i, i] and y = i. */

@@ -1,7 +1,6 @@
 // Reads the node's data set and validates it against the compiled model.
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { Samples, TrainingManifest } from '#training/index.ts'
-import { BINARY_LABEL } from '#training/manifest.ts'
 import { copyRows, type Labels, toSource } from '#training/runtime/sample-source.ts'
 
 import { type Table, type TableOptions, readTable } from './read.ts'
@@ -189,19 +188,15 @@ function getSampleSize(shape: readonly number[]): number {
 
 export function isLabel(
   label: number,
-  { loss, label: { name, type, classes, ignores } }: TrainingManifest,
+  { loss, label: { type, classes, ignores } }: TrainingManifest,
 ): boolean {
   if (ignores && Number.isNaN(label)) return true
-  // An own loss may mask negative labels itself, and is not harmed by a label slightly above 1.
-  if (name === BINARY_LABEL && label >= 2) return false
   if (type === 'int32') return Number.isInteger(label) && label >= 0 && label < (classes ?? 2 ** 24)
   return loss.type !== 'BinaryCrossEntropy' || (label >= 0 && label <= 1)
 }
 
-export function describeValidLabel({ label: { name, type, classes } }: TrainingManifest): string {
-  return type === 'int32' && name !== BINARY_LABEL
-    ? `an integer class from 0 to ${(classes ?? 2 ** 24) - 1}`
-    : 'a number from 0 to 1'
+export function describeValidLabel({ label: { type, classes } }: TrainingManifest): string {
+  return type === 'int32' ? `an integer class from 0 to ${(classes ?? 2 ** 24) - 1}` : 'a number from 0 to 1'
 }
 
 /** Validates values that the model treats as integers, such as tokens. */

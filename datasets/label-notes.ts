@@ -2,6 +2,7 @@
 // need a minimum number of samples.
 import { UNEVEN_SPLIT } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
+import { BINARY_LABEL } from '#training/manifest.ts'
 import { type Labels, selectRows } from '#training/runtime/sample-source.ts'
 
 import type { Table } from './read.ts'
@@ -23,6 +24,12 @@ export function noteLabelScale(
   { labels, rows, scaledLabels }: Pick<Table, 'labels' | 'rows' | 'scaledLabels'>,
   manifest: TrainingManifest,
 ): string[] {
+  // An own loss may mask negative labels itself, and is not harmed by a label slightly above 1.
+  if (manifest.label.name === BINARY_LABEL && rows >= MIN_SAMPLES && labels.some((label) => label >= 2))
+    return [
+      "some labels are 2 or more, but the model's own loss takes 0 or 1, so the model will be wrong; " +
+        'store the labels as 0 and 1',
+    ]
   if (scaledLabels || rows < MIN_SAMPLES || hasClassLabels(manifest) || manifest.loss.type === 'Model')
     return []
   let [squares, count] = [0, 0]
