@@ -64,8 +64,10 @@ export interface Table extends SampleRows {
 export async function readTable(
   path: string,
   labelColumns: readonly string[],
-  options: TableOptions,
+  given: TableOptions,
 ): Promise<Table> {
+  // Thinned rows depend on each other anyway, and thinning needs their groups and corrected times.
+  const options = given.window?.everySeconds ? { ...given, independentRows: undefined } : given
   if (!options.unlabeled) return await readSamples(path, labelColumns, options)
   const noLabels = { labelsFrom: undefined, ahead: undefined, steps: undefined }
   return await readSamples(path, [], { ...options, ...noLabels, unusedColumns: labelColumns })

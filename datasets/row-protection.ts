@@ -15,10 +15,7 @@ export function getRowsOptions(
 }
 
 /** A forecast reads a row as one sample's input and another's label, and a delayed label serves several samples. */
-export function mayShareRows(configuration: DatasetConfiguration): boolean {
-  const { window, ahead, labelsFrom, frames, independentRows } = configuration
-  // With everySeconds, a row is used only if no other row precedes it in its interval.
-  if (independentRows && window?.everySeconds !== undefined) return true
+export function mayShareRows({ window, ahead, labelsFrom, frames }: DatasetConfiguration): boolean {
   return (window?.rows ?? 1) > 1 || (ahead ?? labelsFrom ?? frames) !== undefined
 }
 

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { PROTECTIONS } from '#crds/testing/invalid-privacy.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { validate } from '#crds/validation/validate.ts'
+import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { checkPrivacy } from './privacy.ts'
 
 it("reports the conflicts of a campaign's privacy with its model and its data set", () => {
@@ -48,4 +49,21 @@ it('warns that perRound may change the groups of secure aggregation', () => {
   expect(checkPrivacy([{ file: 'a.yaml', object: validate({ ...round }).object }])).toEqual([
     expect.stringContaining('warning: participants.perRound is 9: if more nodes match, the masked groups'),
   ])
+})
+
+it.each([
+  { window: { rows: 1, order: 'RowsFirst', everySeconds: 2 }, want: UNCOVERED.everySeconds },
+  { csv: { skipLines: [3] }, want: UNCOVERED.skipLines },
+  { csv: { skipLines: [2], header: ['a', 'y'] }, want: UNCOVERED.skipLines },
+  { csv: { skipLines: [2] } },
+  { csv: { skipLines: [4, 1, 2] } },
+  { csv: { skipLines: [1], header: ['a', 'y'] } },
+])('warns about rows that are chosen by position: $window $csv', ({ window, csv, want }) => {
+  const manifests = [
+    minimalModel({ inputs: [{ columns: [{ name: 'a' }], ...(window && { window }) }] }),
+    minimalProfile({ datasets: [{ name: 'digits', hostPath: '/srv/a.csv', ...(csv && { csv }) }] }),
+    minimalRound(PROTECTIONS.Rows, 'rows'),
+  ]
+  const checked = manifests.map((manifest) => ({ file: 'a.yaml', object: validate({ ...manifest }).object }))
+  expect(checkPrivacy(checked)).toEqual(want ? [`a.yaml: FederatedRound "rows": warning: ${want}`] : [])
 })

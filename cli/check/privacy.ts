@@ -9,7 +9,11 @@ import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import { formatKindAndName } from '#local/folder/manifests.ts'
 import { findDatasetConflict, findModelConflict } from '#operator/federated-round/privacy-conflicts.ts'
-import { checkChangingGroups, checkReleasedMetric } from '#operator/federated-round/privacy-warnings.ts'
+import {
+  checkChangingGroups,
+  checkReleasedMetric,
+  checkRowsCovered,
+} from '#operator/federated-round/privacy-warnings.ts'
 import { getModelDataConfig, getSurveyShape } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { listBudgetConflicts } from './budgets.ts'
 import { toManifest, type Checked } from './checked.ts'
@@ -28,38 +32,46 @@ export function checkPrivacy(valid: readonly Checked[]): string[] {
   const budgets = ofKind('PrivacyBudget').map(({ object }) => toManifest<PrivacyBudgetSpec>(object))
   return ofKind('FederatedRound').flatMap(({ file, object }) => {
     const campaign = toManifest<FederatedRoundSpec>(object)
+    const { model, datasets } = findInputs(campaign, neighbors)
     return [
       ...[...listPrivacyConflicts(campaign, neighbors), ...listBudgetConflicts(campaign, budgets)].map(
         (conflict) => `the campaign would not start: ${conflict}`,
       ),
       checkReleasedMetric(campaign.spec) ?? [],
       checkChangingGroups(campaign.spec) ?? [],
+      checkRowsCovered(campaign.spec, model?.data, datasets) ?? [],
     ]
       .flat()
       .map((message) => escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`))
   })
 }
 
-export function listPrivacyConflicts(
-  { metadata, spec }: Manifest<FederatedRoundSpec>,
-  { models, profiles }: Neighbors,
-): string[] {
+export function listPrivacyConflicts(campaign: Manifest<FederatedRoundSpec>, neighbors: Neighbors): string[] {
+  const { spec } = campaign
   if (!spec.privacy) return []
+  const { model, datasets } = findInputs(campaign, neighbors)
+  const ofProfiles = datasets.map((dataset) => {
+    const conflict = findDatasetConflict(spec, dataset)
+    return conflict && `DeviceProfile ${dataset.profile}: ${conflict}`
+  })
+  return [findUnreachableEpsilon(spec), model && findModelConflict(spec, model), ...ofProfiles].filter(
+    (conflict) => conflict !== undefined,
+  )
+}
+
+/** Finds the campaign's model, and its data set in each profile. */
+function findInputs({ metadata, spec }: Manifest<FederatedRoundSpec>, { models, profiles }: Neighbors) {
   const { namespace = 'default' } = metadata
   const find = <Spec>(all: readonly Manifest<Spec>[], name: string | undefined) =>
     all.find((each) => (each.metadata.namespace ?? 'default') === namespace && each.metadata.name === name)
       ?.spec
   const model = find(models, spec.modelRef?.name)
-  const ofProfiles = spec.participants.profiles.map((name) => {
-    const profile = find(profiles, name)
-    const { datasets = [] } = profile ? withFiles({ namespace, name, spec: profile }) : {}
-    const dataset = datasets.find((each) => each.name === spec.dataset)
-    const conflict = dataset && findDatasetConflict(spec, dataset)
-    return conflict && `DeviceProfile ${name}: ${conflict}`
-  })
-  return [
-    findUnreachableEpsilon(spec),
-    model && findModelConflict(spec, { data: getModelDataConfig(model), survey: getSurveyShape(model) }),
-    ...ofProfiles,
-  ].filter((conflict) => conflict !== undefined)
+  return {
+    model: model && { data: getModelDataConfig(model), survey: getSurveyShape(model) },
+    datasets: spec.participants.profiles.flatMap((name) => {
+      const profile = find(profiles, name)
+      const { datasets = [] } = profile ? withFiles({ namespace, name, spec: profile }) : {}
+      return datasets.filter((each) => each.name === spec.dataset).map((each) => ({ ...each, profile: name }))
+    }),
+  }
 }

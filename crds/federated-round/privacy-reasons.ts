@@ -16,4 +16,9 @@ export const PRIVACY_REASONS = {
     meaning:
       '`participants.perRound` changes the groups of secure aggregation, so the hub can [solve their sums](../guides/secure-aggregation.md). Remove it, or add a `Rows` guarantee.',
   },
+  RowsNotIndependent: {
+    conditions: ['GuaranteeApplies'],
+    meaning:
+      'A setting lets one row decide about others, which a `Rows` guarantee [does not cover](../guides/privacy.md#input-that-rows-does-not-cover). The message has the remedy.',
+  },
 } as const

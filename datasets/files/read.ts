@@ -1,4 +1,5 @@
 // Reads files into one table, whatever their format and column order. Reports all files' errors together.
+import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { GroupNumbers, type RowKeys } from '../table/row-keys.ts'
@@ -28,6 +29,7 @@ export async function readFiles(
   if (!listed) return limitRows(await read(path, settings, limits), settings)
   const groupNumbers = settings.groupNumbers ?? new GroupNumbers()
   const parts: Part[] = []
+  const notes = new Set(listed.notes)
   const failures = new FileFailures(reasonOf)
   let { maximumBytes, maximumRows } = limits
   for (const file of listed.files) {
@@ -39,8 +41,10 @@ export async function readFiles(
       if (failures.areFatal) continue
       const first = parts[0]?.table ?? table
       checkArrays(first, table)
-      if (settings.independentRows && first.rows === 1) checkSameOrder(first, table)
-      parts.push({ file, table: alignColumns(first, table) })
+      const aligned = alignColumns(first, table)
+      // Without its only row, the first file would be skipped, and the next file would set the order of the features.
+      if (settings.independentRows && first.rows === 1 && aligned !== table) notes.add(UNCOVERED.columnOrder)
+      parts.push({ file, table: aligned })
     } catch (error) {
       failures.add(file, error)
     }
@@ -49,7 +53,10 @@ export async function readFiles(
   checkMissingValues(parts)
   const tables = parts.map(({ table }) => table)
   return limitRows(
-    { ...concatTables(tables), ...mergeReports(parts, failures.addSkippedTo(listed)) },
+    {
+      ...concatTables(tables),
+      ...mergeReports(parts, failures.addSkippedTo({ ...listed, notes: [...notes] })),
+    },
     settings,
   )
 }
@@ -128,14 +135,6 @@ function checkArrays(first: Rows, { arrays }: Rows): void {
       `its array ${quote(name)} has the shape ${describe(found)}, but ${describe(expected)} in the first file; write arrays of one shape`,
     )
   }
-}
-
-/** Without its only row, the first file would be skipped, and the next file would set the order of the features. */
-function checkSameOrder(first: Rows, { featureColumns }: Rows): void {
-  if (first.featureColumns.every((name, place) => name === featureColumns[place])) return
-  throw new MismatchError(
-    "its columns differ from those of the first file, whose only row would decide their order, which a Rows guarantee does not cover; name the columns in the EdgeModel's inputs",
-  )
 }
 
 /** Reorders the feature columns to match the first file. */

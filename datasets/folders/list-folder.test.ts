@@ -3,6 +3,8 @@ import { join } from 'node:path'
 
 import { describe, expect, it } from 'vitest'
 
+import { UNCOVERED } from '#federation/privacy/uncovered.ts'
+
 import type { DatasetConfiguration } from '../configuration.ts'
 import { FORMATS } from '../formats/testing/files.ts'
 import { listFolder } from './list-folder.ts'
@@ -177,5 +179,8 @@ describe('masks', () => {
     const contents: Contents = toImages(['x/a.png', 'y/a.png', 'x/b.png', 'masks/a.png', 'masks/b.png'])
     const found = await list(createFolder(contents), { labels: { type: 'Masks', directory: 'masks' } })
     expect([Object.keys(found.labels), found.notes]).toEqual([['x/b.png'], ['masks without an image: 1']])
+    const labels = { type: 'Masks', directory: 'masks' } as const
+    const { skipped, notes } = await list(createFolder(contents), { labels, independentRows: true })
+    expect([skipped, notes]).toEqual([{ noMask: 2 }, [UNCOVERED.sharedMask, ...found.notes]])
   })
 })

@@ -9,7 +9,6 @@ import {
   isProtected,
   resolveProtection,
 } from '#federation/privacy/settings-from-spec.ts'
-import { hasCorrection, NEWEST_REVISION } from '#federation/revision.ts'
 import { getRevision } from './hub-support.ts'
 import type { ModelView, Observation } from './types.ts'
 
@@ -17,15 +16,12 @@ import type { ModelView, Observation } from './types.ts'
 export function findModelConflict(
   spec: FederatedRoundSpec,
   { data = {}, survey }: Pick<ModelView, 'data' | 'survey'>,
-  revision = NEWEST_REVISION,
 ): string | undefined {
   if (!spec.privacy || getContainerTrainer(spec)) return undefined
   const problem =
     checkSurvey(survey) ??
     checkAnomalies(data) ??
-    (hasRows(spec)
-      ? (checkSharedRows(data) ?? checkIgnored(data) ?? checkThinned(data, revision))
-      : undefined)
+    (hasRows(spec) ? (checkSharedRows(data) ?? checkIgnored(data)) : undefined)
   return problem && `EdgeModel ${spec.modelRef?.name ?? ''} ${problem}`
 }
 
@@ -70,12 +66,6 @@ function checkIgnored({ ignoredLabels }: NonNullable<ModelView['data']>): string
     ignoredLabels &&
     'has outputs[0].ignore, but with guarantee type Rows the model may not choose which rows count: remove such rows from the data and create an EdgeModel without ignore, or use type Nodes'
   )
-}
-
-function checkThinned({ window }: NonNullable<ModelView['data']>, revision: number): string | undefined {
-  return window?.everySeconds !== undefined && hasCorrection({ revision }, 'independentRows')
-    ? 'has inputs[0].window.everySeconds, so one row decides whether the next is used, which guarantee type Rows does not cover: create one without window'
-    : undefined
 }
 
 function checkSharedRows({ window, ahead, later }: NonNullable<ModelView['data']>): string | undefined {

@@ -1,9 +1,12 @@
 // Warns about privacy settings that make a campaign useless, or hide less than they seem to. `check` and `plan` use this too. Pure.
+import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, getContainerTrainer } from '#crds/federated-round/spec-access.ts'
 import { findUnreachableEpsilon, resolveProtection } from '#federation/privacy/settings-from-spec.ts'
+import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { listLosses } from '#training/configuration.ts'
 import { listDeclaredMetrics } from './trainer-plan.ts'
+import type { ModelView } from './types.ts'
 
 /** The norm of the noise in the mean, in clipping norms, above which softmax regression loses over 7 points. */
 const MAX_NOISE_RATIO = 5
@@ -50,6 +53,22 @@ export function checkReleasedMetric(spec: FederatedRoundSpec): string | undefine
   return metric === 'accuracy' && listLosses('Numbers').some((each) => each === loss)
     ? `${start}, which does not apply to loss ${loss}: set privacy.guarantee.maxMetric to release the loss`
     : undefined
+}
+
+/** Finds the settings that choose rows by their position. */
+export function checkRowsCovered(
+  { privacy, dataset }: FederatedRoundSpec,
+  { window }: ModelView['data'] = {},
+  datasets: readonly Pick<FileDataset, 'name' | 'csv'>[] = [],
+): string | undefined {
+  if (privacy?.guarantee?.type !== 'Rows') return undefined
+  // A listed line can follow a row only if a line other than the header is unlisted above it.
+  const maySkipLate = datasets.some(
+    ({ name, csv: { skipLines = [], header } = {} }) =>
+      name === dataset && Math.max(0, ...skipLines) - new Set(skipLines).size > (header ? 0 : 1),
+  )
+  const gaps = [window?.everySeconds && UNCOVERED.everySeconds, maySkipLate && UNCOVERED.skipLines]
+  return gaps.filter(Boolean).join('. ') || undefined
 }
 
 /**

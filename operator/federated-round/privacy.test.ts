@@ -319,6 +319,30 @@ describe('warnings', () => {
   })
 
   it.each([
+    [Rows, /does not cover inputs\[0\].window.everySeconds/],
+    [Nodes, /^$/],
+  ])('say when rows are thinned, and let the campaign start (%#)', (spec, message) => {
+    const observed = observe(spec, { known: false })
+    const data = { labelColumns: [], window: { rows: 1, order: 'RowsFirst', everySeconds: 2 } as const }
+    const decision = decide({ ...observed, model: observed.model && { ...observed.model, data } })
+    expect(findCondition(decision, 'GuaranteeApplies')?.message ?? '').toMatch(message)
+    expect(listKinds(decision)).toContain('applyCampaign')
+  })
+
+  it('say when lines are skipped by their number', () => {
+    const observed = observe(Rows)
+    const profiles = observed.profiles.map((profile) => {
+      const datasets = profile.spec.datasets.map((each) => ({ ...each, csv: { skipLines: [5] } }))
+      return { ...profile, spec: { ...profile.spec, datasets } }
+    })
+    expect(findCondition(decide({ ...observed, profiles }), 'GuaranteeApplies')).toMatchObject({
+      status: 'False',
+      reason: 'RowsNotIndependent',
+      message: expect.stringContaining('csv.skipLines') as unknown,
+    })
+  })
+
+  it.each([
     [Nodes, undefined, /need at least 2\d updates per round with this guarantee, and a round has 5;/],
     [Nodes, 100, /^$/],
     [Rows, undefined, /^$/],

@@ -28,7 +28,7 @@ import { findProfileError } from './participants/profile-errors.ts'
 import { findChartDenial, findDatasetDenial } from './participants/trainer-access.ts'
 import { formatNodeFailure, formatSuspect } from './status/node-failure.ts'
 import { listUnsupportedFields } from './task-plan.ts'
-import { getRevision, isHubTooOld, listUnsupportedProtections } from './hub-support.ts'
+import { isHubTooOld, listUnsupportedProtections } from './hub-support.ts'
 import { findModelConflict, findSettingsConflict } from './privacy-conflicts.ts'
 import { planNextRound } from './next-round.ts'
 import { awaitsSizes } from './planner/round-cost.ts'
@@ -133,8 +133,7 @@ function checkHubUnreachable({ hub }: Observation): Situation | undefined {
 /** Precedes the open round, which would create pods, and the check for lost data, which an older hub cannot answer. */
 function checkProtection(observed: Observation): Situation | undefined {
   const { campaign, model = {} } = observed
-  const conflict =
-    findSettingsConflict(observed) ?? findModelConflict(campaign.spec, model, getRevision(observed))
+  const conflict = findSettingsConflict(observed) ?? findModelConflict(campaign.spec, model)
   if (conflict !== undefined) return toFailed('PrivacyConflict', conflict)
   const fields = listUnsupportedProtections(observed)
   return fields.length === 0 ? undefined : (checkSuspended(observed) ?? toHubOutdated(fields.join(', ')))

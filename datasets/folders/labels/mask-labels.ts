@@ -1,4 +1,6 @@
 // Pairs each image with its mask: a PNG with the same name, in another directory or with a suffix.
+import { UNCOVERED } from '#federation/privacy/uncovered.ts'
+
 import type { DatasetConfiguration } from '../../configuration.ts'
 import { MismatchError } from '../../table/errors.ts'
 import { listIndices } from '../../windows/select.ts'
@@ -26,11 +28,10 @@ export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
   const pattern = `${directory === undefined ? '' : `${directory}/`}**/*${suffix}.png`
   const masks = await walkFolder(root, pattern, { log: new SkipLog(), signal })
   const partners = findPartners(folder, masks)
+  if (configuration.independentRows && partners.includes(SHARED_MASK)) log.notes.unshift(UNCOVERED.sharedMask)
   const indices = listIndices(files.count, (index) => {
     const partner = partners[index] as number
-    // A Rows guarantee rejects a conflict, because one image has then displaced another.
-    const isConflict = partner === SHARED_MASK && configuration.independentRows
-    if (partner < 0) log.addUnlabeled(files.getName(index), isConflict ? 'conflictingLabel' : 'noMask')
+    if (partner < 0) log.addUnlabeled(files.getName(index), 'noMask')
     return partner >= 0
   })
   const misnamed = listIndices(

@@ -183,17 +183,9 @@ export class CsvReader {
     if (zeros) countSkipped(this.#skipped, 'zeroBytes')
     const text = this.#decode(bytes, line)
     if (text.trim() === '') return
-    if (this.#skipLines.has(line)) this.#skipListedLine(line)
+    if (this.#skipLines.has(line)) countSkipped(this.#skipped, 'listedLine')
     else if (this.#isComment(text)) countSkipped(this.#skipped, 'comment')
     else this.#pushLine({ text, line, isUnterminated, ...(zeros && { afterZeros: zeros.place }) })
-  }
-
-  #skipListedLine(line: number): void {
-    if (this.#settings.independentRows && this.#rows?.hasRows)
-      throw new UnreadableError(
-        `csv.skipLines lists line ${line}, whose number depends on the rows above it, which a Rows guarantee does not cover; delete the line, or mark it with csv.comment`,
-      )
-    countSkipped(this.#skipped, 'listedLine')
   }
 
   /** Until the delimiter is known, the joiner cannot tell whether an open quote has swallowed rows. */

@@ -89,10 +89,6 @@ export class CsvRowReader {
     return cells.length >= (this.#layout?.neededCells ?? 1) && isEmptyRow(cells.slice(length))
   }
 
-  get hasRows(): boolean {
-    return (this.#layout?.matrix.rows ?? 0) > 0
-  }
-
   /** With independent rows, a stray quote must not swallow a line that is a row by itself. */
   wouldHideRow(lines: readonly Line[], joined: string): boolean {
     if (!this.#settings.independentRows) return false

@@ -77,6 +77,7 @@ export class JsonLinesReader {
   #lastMessages: { readonly line: number; count: number } | undefined
   /** At most one note of each kind, for the first affected line. */
   readonly #notes: { lateFields?: string; zeros?: string } = {}
+  #uncovered: string[] = []
 
   constructor(settings: TableSettings, limits: Limits) {
     this.#settings = settings
@@ -105,6 +106,7 @@ export class JsonLinesReader {
     return {
       ...rows,
       ...toNotesField([
+        ...this.#uncovered,
         ...Object.values(this.#notes),
         ...this.#noteLastMessages(rows.rows),
         ...(rows.notes ?? []),
@@ -169,7 +171,8 @@ export class JsonLinesReader {
     )
     const rows = new TypedRows(columns.names, this.#settings, { ...this.#limits, unit: 'line' })
     this.#table = { columns, rows }
-    if (this.#settings.independentRows) checkFields(this.#firstLines, this.#table, this.#settings)
+    if (this.#settings.independentRows)
+      this.#uncovered = checkFields(this.#firstLines, this.#table, this.#settings)
     for (const number of this.#broken) this.#skipBroken(number)
     for (const line of this.#firstLines) this.#add(this.#table, line)
     this.#firstLines = []

@@ -12,6 +12,7 @@ import { type Cell, FORMATS } from '#datasets/formats/testing/files.ts'
 import { aManifest } from '#datasets/testing/models.ts'
 import { readAll } from '#datasets/testing/samples.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
+import { listUncovered, UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { markScratch } from '#lib/files/scratch.ts'
@@ -27,6 +28,7 @@ interface Sides {
   readonly training: readonly string[]
   readonly heldOut: readonly string[]
   readonly countForMinRows: number
+  readonly uncovered: readonly string[]
 }
 
 const SPLITS: readonly Split[] = ['Tail', 'Random']
@@ -58,8 +60,15 @@ async function load(dir: string, settings: Settings, job: GraphJob, manifest = T
     { dataset, dataFolder: dir, samplesFile: join(dir, '.state', 's.json') },
     () => {},
   )
-  const { training, heldOut, countForMinRows } = await new CampaignSamples(read).load(job, manifest)
-  return { training: await list(training, manifest), heldOut: await list(heldOut, manifest), countForMinRows }
+  const samples = new CampaignSamples(read)
+  const { training, heldOut, countForMinRows } = await samples.load(job, manifest)
+  const uncovered = listUncovered(samples.updateReport().notes)
+  return {
+    training: await list(training, manifest),
+    heldOut: await list(heldOut, manifest),
+    countForMinRows,
+    uncovered,
+  }
 }
 
 async function list(source: SampleSource, { input }: TrainingManifest): Promise<string[]> {
@@ -89,23 +98,29 @@ function expectNeighbors(smaller: Sides, larger: Sides, split: Split): void {
   else expect([lost, [...gained, ...trained].slice(1)]).toEqual([[], []])
 }
 
-/** Adds `extra` to the items at `place`. Returns false if either data set is rejected, which no guarantee covers. */
+/**
+ * Adds `extra` to the items at `place`. Returns false if the guarantee does not cover the pair: a data set has a warning
+ * that says so, or is rejected. A rejection fails the test unless a campaign of release 0.3.0 rejects the data too.
+ */
 async function compare<Item>(
   { items, extra, place, split }: { items: Item[]; extra: Item; place: number; split: Split },
   read: (items: readonly Item[], job: GraphJob) => Promise<Sides>,
 ): Promise<boolean> {
-  try {
-    const smaller = await read(items, aJob(split))
-    expectNeighbors(
-      smaller,
-      await read(items.toSpliced(place % (items.length + 1), 0, extra), aJob(split)),
-      split,
-    )
-    return true
-  } catch (error) {
-    if (error instanceof TrainingFailure) return false
-    throw error
+  const readCovered = async (given: Item[]): Promise<Sides | undefined> => {
+    try {
+      const sides = await read(given, aJob(split))
+      return sides.uncovered.length === 0 ? sides : undefined
+    } catch (error) {
+      if (!(error instanceof TrainingFailure)) throw error
+      await expect(read(given, aJob(split, 0)), error.message).rejects.toThrow(TrainingFailure)
+      return undefined
+    }
   }
+  const smaller = await readCovered(items)
+  const larger = await readCovered(items.toSpliced(place % (items.length + 1), 0, extra))
+  if (!smaller || !larger) return false
+  expectNeighbors(smaller, larger, split)
+  return true
 }
 
 /** Returns the share of the pairs that were compared. */
@@ -205,11 +220,14 @@ describe('untidy text', () => {
       odd: '{"a":#,"B":#,"y":#}',
       settings: { featureColumns: ['a', 'B'], optionalColumns: ['B'] },
     },
-  ])('lets no JSON line set the $name of the fields of others', async ({ odd, settings }) => {
-    const usual = '{"a":#,"b":#,"y":#}'
-    const lines = { item: toLines(usual), extra: toLines(usual, usual, odd), numRuns: 40 }
-    expect(await checkNeighbors(lines, readLines('', settings))).toBeGreaterThan(0.25)
-  })
+  ])(
+    'lets no JSON line set the $name of the fields of others without a warning',
+    async ({ odd, settings }) => {
+      const usual = '{"a":#,"b":#,"y":#}'
+      const lines = { item: toLines(usual), extra: toLines(usual, usual, odd), numRuns: 40 }
+      expect(await checkNeighbors(lines, readLines('', settings))).toBeGreaterThan(0.25)
+    },
+  )
 
   it.each([
     {
@@ -240,18 +258,55 @@ describe('untidy text', () => {
     }
     expect(await checkNeighbors({ item: fc.integer({ min: 0, max: 59 }), numRuns: 10 }, read)).toBe(1)
   })
+})
 
-  it.each([
-    { settings: { csv: { skipLines: [5] } }, want: 'csv.skipLines lists line 5' },
+describe('input that the guarantee does not cover', () => {
+  const toText = (toLine: (at: number) => string): string =>
+    Array.from({ length: 30 }, (_, at) => `${toLine(at)}\n`).join('')
+  const json = toText((at) => `{"a":${at},"b":1,"y":2}`)
+  const csv = `a,b,y\n${toText((at) => `${at},1,2`)}`
+  const swapped = 'b,a,y\n7,8,9\n'
+
+  it.each<{ name: string; files: Record<string, string>; settings?: Settings; want?: string }>([
     {
-      settings: { window: { rows: 1, order: 'RowsFirst', everySeconds: 2 } as const },
-      want: 'cannot cover windows',
+      name: 'everySeconds',
+      files: { data: `a,b,y,g\n${toText((at) => `${at},1,2,g${at % 2}`)}` },
+      settings: { ...NAMED, groupBy: ['g'], window: { rows: 1, order: 'RowsFirst', everySeconds: 2 } },
     },
-  ])('rejects rows that are chosen by their position: $settings', async ({ settings, want }) => {
-    const [read, lines] = [readLines('a,b,y\n', settings), Array.from({ length: 30 }, (_, at) => `${at},1,1`)]
-    await expect(read(lines, aJob('Tail'))).rejects.toThrow(want)
-    expect((await read(lines, aJob('Tail', 0))).heldOut).not.toEqual([])
-  })
+    { name: 'skipLines', files: { data: csv }, settings: { csv: { skipLines: [5] } } },
+    {
+      name: 'mixed spellings',
+      files: { data: `{"a":7,"B":8,"y":9}\n${json}` },
+      settings: { ...NAMED, optionalColumns: ['b'] },
+      want: UNCOVERED.fieldSpelling,
+    },
+    { name: 'a mixed order', files: { data: `{"b":7,"a":8,"y":9}\n${json}` }, want: UNCOVERED.fieldOrder },
+    {
+      name: 'a mixed order of named fields',
+      files: { data: `{"b":7,"a":8,"y":9}\n${json}` },
+      settings: NAMED,
+    },
+    {
+      name: 'a one-row first file',
+      files: { 'data/1.csv': swapped, 'data/2.csv': csv },
+      want: UNCOVERED.columnOrder,
+    },
+    {
+      name: 'a one-row first file with named columns',
+      files: { 'data/1.csv': swapped, 'data/2.csv': csv },
+      settings: NAMED,
+    },
+    { name: 'a two-row first file', files: { 'data/1.csv': `${swapped}4,5,6\n`, 'data/2.csv': csv } },
+  ])(
+    'has the samples of release 0.3.0, and a note if only the data shows it: $name',
+    async ({ files, settings = {}, want }) => {
+      const dir = createFolder(files)
+      const all = { ...settings, ...(!files['data'] && { path: join(dir, 'data', '*.csv') }) }
+      const [old, now] = [await load(dir, all, aJob('Tail', 0)), await load(dir, all, aJob('Tail'))]
+      expect([...now.training, ...now.heldOut].sort()).toEqual([...old.training, ...old.heldOut].sort())
+      expect([old.uncovered, now.uncovered]).toEqual([[], want ? [want] : []])
+    },
+  )
 })
 
 describe('folders', () => {

@@ -33,7 +33,7 @@ const PUBLIC_MESSAGES: ReadonlySet<string> = new Set<FailureReason>([
   'UpdateRefused',
 ])
 
-/** `error` and `detail` come from the main thread, which never reads the data set, or from `discloseFailure`. */
+/** `error` and `detail` come from the main thread, which never reads the data set, `discloseFailure` or `UNCOVERED`. */
 const LOG_FIELDS = new Set(
   'accepted deadline detail error folder group kernels kind members parent reason restarts round tier waitMs'.split(
     ' ',

@@ -46,7 +46,7 @@ function createThread(options: BuiltinOptions): TrainerThread {
   const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
   return new TrainerThread(options.threadEntry, settings, {
     limits: chooseHeapLimits(dataset),
-    onRead: createDataLog(log),
+    onRead: createDataLog(log, options.log),
     onDecode: (progress) => {
       log.info(progress, "decoding the data set's files")
     },

@@ -54,6 +54,11 @@ export const CAMPAIGN_ADVICE: AdviceTable<keyof typeof REASONS.FederatedRound> =
     'Add nodes or raise spec.participants.perRound, or recreate the campaign with fewer trained parameters, fewer maxRounds or type Rows.',
     DESCRIBE_CAMPAIGN,
   ),
+  RowsNotIndependent: warning(
+    'A setting lets one row decide about others, so the campaign can reveal more than its epsilon states.',
+    'Remove the setting that the message names, and recreate the campaign (docs/guides/privacy.md).',
+    DESCRIBE_CAMPAIGN,
+  ),
   GroupsChange: warning(
     "The masked groups change between rounds, so the hub can estimate each node's update from their sums.",
     'Remove spec.participants.perRound, or recreate the campaign with a Rows guarantee (docs/guides/secure-aggregation.md).',

@@ -34,7 +34,7 @@ import type { Observation } from '../types.ts'
 import { checkPrivateGroups } from './divided-groups.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
 import { checkHeldOut } from './held-out.ts'
-import { checkGroups, checkNoiseLevel } from './privacy.ts'
+import { checkCoverage, checkGroups, checkNoiseLevel } from './privacy.ts'
 import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
 
@@ -52,6 +52,7 @@ export const WARNING_TYPES = [
   'StatisticsComplete',
   'NoiseTolerable',
   'UpdatesHidden',
+  'GuaranteeApplies',
 ] as const
 
 export const listWarnings = (status: FederatedRoundStatus | undefined): Condition[] =>
@@ -83,6 +84,7 @@ export function buildWarnings(
     CompiledCleanly: checkCompiler(observed),
     NoiseTolerable: checkNoiseLevel(observed),
     UpdatesHidden: checkGroups(observed),
+    GuaranteeApplies: checkCoverage(observed),
     FitsMemory: checkLimits(observed, isComplete),
     StatisticsComplete:
       isComplete && observed.campaign.spec.task?.statistics ? checkStatistics(statistics) : undefined,

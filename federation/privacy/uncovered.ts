@@ -1,0 +1,17 @@
+// Input in which one row decides about others. Release 0.3.0 accepted it under a Rows guarantee, so it is read as it was
+// then, with one of these warnings. They are fixed texts, because they leave the node in the pod's log.
+const START = 'the Rows guarantee does not cover'
+
+export const UNCOVERED = {
+  everySeconds: `${START} inputs[0].window.everySeconds, with which one row decides whether the next is used; create an EdgeModel without window`,
+  skipLines: `${START} csv.skipLines below the first row, where one more row changes which line is skipped; delete those lines, or mark them with csv.comment`,
+  fieldSpelling: `${START} JSON lines that spell a field differently, because one line can decide which spelling is read; use one spelling in each file`,
+  fieldOrder: `${START} JSON lines that order their fields differently, because one line can decide the order of the features; name the columns in the EdgeModel's inputs`,
+  columnOrder: `${START} a first file whose only row decides the order of the other files' columns; name the columns in the EdgeModel's inputs`,
+  sharedMask: `${START} a mask that fits images in several directories, because one image makes the node skip the other; give each image its own mask`,
+} as const
+
+/** Returns the warnings among these notes, without anything that was added to them, such as a file's title. */
+export function listUncovered(notes: readonly string[]): string[] {
+  return Object.values(UNCOVERED).filter((text) => notes.some((note) => note.includes(text)))
+}
