@@ -22,9 +22,14 @@ function script(replies: Reply[]) {
   }
   const fetch = withRetries(server, {
     sleep: async (ms) => Promise.resolve(void (state.nowMs += ms)),
-    monotonic: () => state.nowMs,
+    now: () => state.nowMs,
   })
-  return { state, get: async (url = FILE) => fetch(url, { method: 'GET', signal }) }
+  return {
+    state,
+    fetch,
+    get: async (url = FILE, authorization = '') =>
+      fetch(url, { method: 'GET', headers: { authorization }, signal }),
+  }
 }
 
 const after = (value: string, date?: string): Reply => [429, { 'retry-after': value, date }]
@@ -41,6 +46,7 @@ it.each<[string, Reply[], number, number[]]>([
     200,
     [0, 9000],
   ],
+  ['uses its own clock without that date', [after('Thu, 01 Jan 1970 00:00:05 GMT')], 200, [0, 5000]],
   ['backs off if Retry-After is zero or malformed', [after('0'), after('soon')], 200, [0, 1000, 3000]],
 ])('%s', async (_title, replies, status, sentAtMs) => {
   const { state, get } = script(replies)
@@ -57,15 +63,29 @@ it.each([
   const message = `https://store.example responded with status 429, and asks to wait ${seconds} s`
   await expect(get()).rejects.toThrow(message)
   state.nowMs = pauseMs - 1
-  await expect(get(`${FILE}?signature=other`)).rejects.toThrow(message)
-  expect(await get('https://store.example/other.onnx')).toMatchObject({ status: 200 })
+  await expect(get()).rejects.toThrow(message)
   state.nowMs = pauseMs
   expect(await get()).toMatchObject({ status: 200 })
-  expect(state.sentAtMs).toEqual([0, pauseMs - 1, pauseMs])
+  expect(state.sentAtMs).toEqual([0, pauseMs])
 })
 
 it('adds up the waits of one request', async () => {
   const { state, get } = script([after('20'), after('20')])
   await expect(get()).rejects.toThrow('asks to wait 20 s')
   expect(state.sentAtMs).toEqual([0, 20_000])
+})
+
+it('pauses only the same request of the same account', async () => {
+  const { get } = script([after('90')])
+  const sign = (key: string, day: number) => `AWS4-HMAC-SHA256 Credential=${key}/${day}/eu, Signature=${day}`
+  await expect(get(FILE, sign('one', 1))).rejects.toThrow('asks to wait')
+  await expect(get(FILE, sign('one', 2))).rejects.toThrow('asks to wait')
+  const others = [get(FILE), get(FILE, sign('other', 1)), get(`${FILE}?scope=b`, sign('one', 1))]
+  expect((await Promise.all(others)).map(({ status }) => status)).toEqual([200, 200, 200])
+})
+
+it("repeats a registry's blob upload after 429, but returns its 500", async () => {
+  const { fetch } = script([429, 500, 404])
+  const upload = 'https://registry.example/v2/a/blobs/uploads/one?digest=sha256:0'
+  expect(await fetch(upload, { method: 'PUT', signal })).toMatchObject({ status: 500 })
 })

@@ -1,5 +1,5 @@
-// Repeats a request that a storage server rejected as overloaded or failing. Every request of the storage clients can
-// be repeated: writes store the same bytes again, and the caller of a conditional write reads back what it finds.
+// Repeats a request that a storage server rejected as overloaded or failing. Writes can be repeated too: they store the
+// same bytes again, and the caller of a conditional write reads back what it finds.
 import type { IncomingHttpHeaders } from 'node:http'
 import { Readable } from 'node:stream'
 import { sleep } from '#lib/sleep.ts'
@@ -11,7 +11,7 @@ type Request<Response> = (url: string, outgoing: HttpRequest) => Promise<Respons
 const BACKOFF_MS = [1000, 2000, 4000]
 /** A longer wait fails the request, so that the user sees why nothing happens. */
 const MAX_TOTAL_WAIT_MS = 30_000
-/** The user may have removed the cause, for example with credentials that raise a rate limit. */
+/** The user may have removed the cause, for example by buying a higher rate limit. */
 const MAX_PAUSE_MS = 10 * 60_000
 /** Not Implemented, HTTP Version Not Supported and Insufficient Storage. */
 const LASTING_STATUSES = [501, 505, 507]
@@ -22,27 +22,27 @@ const LASTING_STATUSES = [501, 505, 507]
  */
 export function withRetries<Response extends HttpResponse | HttpStream>(
   request: Request<Response>,
-  time = { sleep, monotonic: () => performance.now() },
+  time = { sleep, now: () => performance.timeOrigin + performance.now() },
 ): Request<Response> {
   const pauses = new Map<string, { untilMs: number; error: StorageError }>()
   return async (url, outgoing) => {
-    const { origin, pathname } = new URL(url)
-    const key = `${outgoing.method} ${origin}${pathname}`
-    for (const [each, { untilMs }] of pauses) if (untilMs <= time.monotonic()) pauses.delete(each)
+    const key = identify(url, outgoing)
+    for (const [each, { untilMs }] of pauses) if (untilMs <= time.now()) pauses.delete(each)
     const pause = pauses.get(key)
     if (pause) throw pause.error
     for (let attempt = 0, totalMs = 0; ; attempt++) {
       const response = await request(url, outgoing)
       const { status, headers, body } = response
-      if (!isTransient(status)) return response
-      const [requestedMs, backoffMs] = [readRetryAfterMs(headers), BACKOFF_MS[attempt]]
+      if (!isTransient(url, status)) return response
+      const [requestedMs, backoffMs] = [readRetryAfterMs(headers, time.now()), BACKOFF_MS[attempt]]
       const isTooLong = requestedMs > 0 && totalMs + requestedMs > MAX_TOTAL_WAIT_MS
       if (backoffMs === undefined && !isTooLong) return response
       if (body instanceof Readable) body.destroy()
       if (isTooLong) {
-        const message = `${origin} responded with status ${status}, and asks to wait ${requestedMs / 1000} s`
+        const wait = `asks to wait ${Math.ceil(requestedMs / 1000)} s`
+        const message = `${new URL(url).origin} responded with status ${status}, and ${wait}`
         const error = new StorageError('Failed', message, { status })
-        pauses.set(key, { untilMs: time.monotonic() + Math.min(requestedMs, MAX_PAUSE_MS), error })
+        pauses.set(key, { untilMs: time.now() + Math.min(requestedMs, MAX_PAUSE_MS), error })
         throw error
       }
       const waitMs = Math.max(requestedMs, backoffMs ?? 0)
@@ -52,12 +52,22 @@ export function withRetries<Response extends HttpResponse | HttpStream>(
   }
 }
 
-function isTransient(status: number): boolean {
+/** Rate limits apply to an account, so one caller's pause must not stop another. An S3 signature changes every time. */
+function identify(url: string, { method, headers }: HttpRequest): string {
+  const authorization = headers?.['authorization'] ?? ''
+  const [account = authorization] = /Credential=[^/]*/.exec(authorization) ?? []
+  return `${method} ${url} ${account}`
+}
+
+function isTransient(url: string, status: number): boolean {
+  // A registry cancels an upload that it fails to store, so a repetition would only report an unknown upload.
+  if (url.includes('/blobs/uploads/') && new URL(url).searchParams.has('digest')) return status === 429
   return status === 429 || (status >= 500 && !LASTING_STATUSES.includes(status))
 }
 
-/** The header holds seconds or a date. A date is compared with the server's own, because a device's clock may be wrong. */
-function readRetryAfterMs({ 'retry-after': value = '', date = '' }: IncomingHttpHeaders): number {
-  const waitMs = /^\d{1,9}$/.test(value) ? Number(value) * 1000 : Date.parse(value) - Date.parse(date)
+/** The header holds seconds or a date. The server's own date is preferred, because a device's clock may be wrong. */
+function readRetryAfterMs({ 'retry-after': value = '', date }: IncomingHttpHeaders, nowMs: number): number {
+  const sentMs = date === undefined ? nowMs : Date.parse(date)
+  const waitMs = /^\d{1,9}$/.test(value) ? Number(value) * 1000 : Date.parse(value) - sentMs
   return waitMs > 0 ? waitMs : 0
 }
