@@ -61,3 +61,10 @@ it.each<[Record<string, string>, string[]]>([
   }
   expect(keys).toEqual(expected)
 })
+
+it('names the variable of a credentials file that cannot be read', async () => {
+  const environment = { AWS_SHARED_CREDENTIALS_FILE: import.meta.dirname }
+  const fetch: Fetch = async () => Promise.reject(new Error('no request is expected'))
+  const exported = openExportedModel('s3://models/city/digits', { fetch, environment, now: () => 0 })
+  await expect(exported.readPointer(signal)).rejects.toThrow('AWS_SHARED_CREDENTIALS_FILE names')
+})

@@ -3,7 +3,6 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { readFileBounded } from '#lib/files/bounded.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
-import { addKeysFromFile } from '../s3/credentials-file.ts'
 import { DOCKER_CONFIG_KEY } from './oci.ts'
 import { type CredentialKind, type SourceCredentials, SourceError, type Variables } from './source.ts'
 
@@ -27,7 +26,7 @@ export function createLocalCredentials(environment: Environment): SourceCredenti
   const readers: Record<CredentialKind, () => Promise<Variables | undefined> | Variables> = {
     https: () => parseHttpsCredentials(variables[HTTPS_VARIABLE] ?? ''),
     registry: async () => readAs(DOCKER_CONFIG_KEY, dockerConfig),
-    s3: async () => addKeysFromFile(variables),
+    s3: () => variables,
     huggingface: async () => ({ ...(await readAs('HF_TOKEN', getTokenPath(variables, home))), ...variables }),
   }
   return { read: async (kind) => readers[kind](), describe: (kind) => places[kind] }
