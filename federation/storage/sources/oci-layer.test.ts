@@ -30,6 +30,14 @@ it.each<[string, object]>([
   ],
   ['an index of 2 manifests', { manifests: [layer('1', ''), layer('2', '')] }],
   ['has 2 files', { layers: ['1', '2'].map((digit) => layer(digit, `${MODEL_PACK}.weight.v1.raw`)) }],
+  [
+    '"model.onnx", "model.tflite"',
+    {
+      layers: ['model.onnx', 'model.tflite'].map((name) =>
+        layer('1', '', { 'org.opencontainers.image.title': name }),
+      ),
+    },
+  ],
   ['is an archive', { layers: [layer('1', `${MODEL_PACK}.weight.v1.tar`)] }],
   ["an export's pointer", { layers: [layer('1', 'application/vnd.dsse.envelope.v1+json')] }],
   ['has no file', { layers: [layer('1', 'application/vnd.oci.empty.v1+json')] }],

@@ -27,9 +27,10 @@ export function selectModel(bytes: Uint8Array): Selection {
   const { config, layers, manifests } = parseManifest(bytes)
   if (manifests) return { manifest: selectManifest(manifests) }
   const all = layers ?? []
-  if (IMAGE_CONFIG.test(config?.mediaType ?? '') && all.every((layer) => getName(layer) === undefined))
+  const hasImageTypes = IMAGE_CONFIG.test(config?.mediaType ?? '')
+  if (hasImageTypes && all.every((layer) => getName(layer) === undefined))
     throw unsupported(`it is a container image, not a model; ${REMEDY}`)
-  const [file, ...others] = listModelFiles(all)
+  const [file, ...others] = listModelFiles(all, hasImageTypes)
   if (!file) throw unsupported(`the artifact has no file; ${REMEDY}`)
   if (others.length > 0)
     throw unsupported(
@@ -59,10 +60,11 @@ function selectManifest(manifests: readonly Descriptor[]): string {
 }
 
 /** A ModelPack marks its weights. In an export, model.tflite is a second form that model.onnx can reproduce. */
-function listModelFiles(layers: readonly Descriptor[]): readonly Descriptor[] {
+function listModelFiles(layers: readonly Descriptor[], hasImageTypes: boolean): readonly Descriptor[] {
   const weights = layers.filter(({ mediaType }) => MODEL_PACK_WEIGHTS.test(mediaType))
   const files =
     weights.length > 0 ? weights : layers.filter(({ mediaType }) => !mediaType.includes('vnd.oci.empty.'))
+  if (weights.length === 0 && !hasImageTypes) return files
   const hasOnnx = files.some((layer) => getName(layer) === 'model.onnx')
   return files.filter((layer) => !hasOnnx || getName(layer) !== 'model.tflite')
 }
