@@ -73,3 +73,40 @@ it('withholds a lone cell, although windows repeat it often enough', async () =>
   const summary = await survey(LAYOUTS[2]!, (row) => (row === 100 ? 7731.94 : null))
   expect(summary).toEqual({ count: 0, mean: 0, squares: 0, missing: 0 })
 })
+
+describe.each([undefined, '0'])('the survey of delayed labels with otherwise: %s', (otherwise) => {
+  /** A label serves 15 samples. The first samples get none in time, and the second label is ignored. */
+  async function surveyDelayed(cell: Cell) {
+    await using dir = await mkdtempDisposable(join(tmpdir(), 'survey-'))
+    const formatTime = (minute: number): string => new Date(Date.UTC(2026, 0, 1, 0, minute)).toISOString()
+    const readings = Array.from({ length: 640 }, (_, row) => `${formatTime(row)},${row % 7}\n`)
+    const labels = Array.from(
+      { length: 40 },
+      (_, row) => `${formatTime(15 * row + 37)},${row === 1 ? -1 : cell(row)}\n`,
+    )
+    await writeFile(join(dir.path, 'x.csv'), `t,x\n${readings.join('')}`)
+    await writeFile(join(dir.path, 'y.csv'), `t,y\n${labels.join('')}`)
+    const table = await readTable(join(dir.path, 'x.csv'), ['y'], {
+      ...{ maximumBytes: 2 ** 26, maximumRows: 1000, featureColumns: ['x'], ignoredLabels: [-1] },
+      time: { column: 't', format: 'Auto', timeZone: 'UTC' },
+      labelsFrom: { file: 'y.csv', withinSeconds: 900, otherwise },
+    })
+    const samples = sequentialIndices(table.rows).subarray(4)
+    return summarizeTable(table, samples, { minimum: 20, columns: 1, labels: 1 }).labels?.columns[0]
+  }
+
+  it('is the same for different outliers', async () => {
+    const withOutlier = (value: number) => surveyDelayed((row) => (row === 11 ? value : 0))
+    const summary = await withOutlier(7731.94)
+    expect(summary).toMatchObject({ coarse: true, mean: 0 })
+    expect(summary).toEqual(await withOutlier(15_000))
+  })
+
+  it.each([
+    [9, true],
+    [10, undefined],
+  ])('needs ten labels that differ from the others: %d', async (count, coarse) => {
+    const summary = await surveyDelayed((row) => (row >= 10 && row < 10 + count ? 1 : 0))
+    expect([summary?.count !== 0, summary?.coarse]).toEqual([true, coarse])
+  })
+})

@@ -6,6 +6,7 @@ import { selectRows } from '#training/runtime/sample-source.ts'
 import type { Table } from './read.ts'
 import type { SurveyRequest } from './sample-set.ts'
 import { createInputReader } from './windows/inputs.ts'
+import { pickRows } from './windows/select.ts'
 
 /** All elements of an array, and all rows of a window, count toward the same column. */
 export function summarizeTable(table: Table, samples: Uint32Array, request: SurveyRequest): Summary {
@@ -22,8 +23,9 @@ export function summarizeTable(table: Table, samples: Uint32Array, request: Surv
   const read = createInputReader(table)
   const x = { width, source, read: (sample: number) => read(samples[sample] ?? 0) }
   const y = selectRows(table.labels, table.rows, samples)
+  const labelRows = table.labelRows && pickRows(table.labelRows, table.rows, samples)
   return summarize(
-    { x, y, count: samples.length },
+    { x, y, labelRows, count: samples.length },
     { classes, ...request, columnOf, countsSamples: owners !== undefined, steps: table.labelShape?.[0] },
   )
 }

@@ -24,6 +24,8 @@ export interface EncodedFiles {
   readonly labelColumns: readonly string[]
   /** `labelColumns.length` class indices or numbers per file. NaN is an ignored label. */
   readonly labels: Float32Array
+  /** For delayed labels: see MatchedLabels. */
+  readonly labelRows?: Float64Array | undefined
   readonly hasMasks?: boolean
   /** Unix seconds per file. With times, a Tail split holds out the newest files. */
   readonly times?: Float64Array | undefined
@@ -42,11 +44,12 @@ export interface EncodedFiles {
 
 /** Returns a view of some files, such as the share of a simulated node. It reports nothing as skipped. */
 export function selectFiles(files: EncodedFiles, indices: Uint32Array): EncodedFiles {
-  const { path, count, labelColumns, labels, hasMasks = false, times } = files
+  const { path, count, labelColumns, labels, labelRows, hasMasks = false, times } = files
   const locate = (index: number): number => indices[index] as number
   return {
     ...{ path, labelColumns, hasMasks, count: indices.length, skipped: {}, notes: [] },
     labels: pickRows(labels, count, indices),
+    labelRows: labelRows && pickRows(labelRows, count, indices),
     times: times && Float64Array.from(indices, (index) => times[index] as number),
     getName: (index) => files.getName(locate(index)),
     getStamp: (index) => files.getStamp(locate(index)),

@@ -161,7 +161,8 @@ export class FileSet implements SampleSet {
         ? listIndices(count, () => true)
         : (await this.#split(hashed, split)).training
     const samples = { x: new Float32Array(), y: pickRows(labels, count, training), count: training.length }
-    return summarize(samples, { ...request, classes, columns: 0, columnOf: () => 0 })
+    const labelRows = this.#files.labelRows && pickRows(this.#files.labelRows, count, training)
+    return summarize({ ...samples, labelRows }, { ...request, classes, columns: 0, columnOf: () => 0 })
   }
 
   getReport(): DataReport {

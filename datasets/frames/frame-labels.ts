@@ -15,6 +15,8 @@ export interface FrameLabels {
   readonly column: string
   /** One per frame, before `encodeLabels`. NaN if the frame has none. */
   readonly labels: Float32Array
+  /** For delayed labels: see MatchedLabels. */
+  readonly labelRows?: Float64Array
   /** Why frames have no label. */
   readonly skipped: Skipped
   readonly notes: readonly string[]
@@ -49,7 +51,7 @@ async function labelByReadings(
   const labeledDevices = groupNumbers.listGroupCells(['device']).length
   const groups = Uint32Array.from(frames, ({ device }) => groupNumbers.getOrAssign('device', device))
   const times = Float64Array.from(frames, ({ time }) => time)
-  const labels = delayed.labels.match(groups, times, times.at(-1) ?? 0)
+  const { labels, labelRows } = delayed.labels.match(groups, times, times.at(-1) ?? 0)
   const noLabel = labels.filter(Number.isNaN).length
   const hasOtherDevices = labeledDevices > 0 && groups.every((group) => group >= labeledDevices)
   const hint = "all labels are for other devices: give the camera the same device name as the labels' sensor"
@@ -59,7 +61,7 @@ async function labelByReadings(
     )
   const { skipped, notes = [] } = delayed.report
   return {
-    ...{ column: labelColumns[0] ?? 'label', labels, lastRow: delayed.lastRow },
+    ...{ column: labelColumns[0] ?? 'label', labels, labelRows, lastRow: delayed.lastRow },
     skipped: { ...skipped, noLabel },
     notes: hasOtherDevices ? [...notes, hint] : notes,
   }

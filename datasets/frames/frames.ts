@@ -17,7 +17,7 @@ const MAX_FRAMES = 500_000
 /** Hexadecimal digits of a digest that fit exactly into a number. */
 const STAMP_DIGITS = 12
 
-type Selection = Pick<EncodedFiles, 'labelColumns' | 'labels' | 'skipped' | 'notes'> & {
+type Selection = Pick<EncodedFiles, 'labelColumns' | 'labels' | 'labelRows' | 'skipped' | 'notes'> & {
   readonly frames: readonly StoredFrame[]
 }
 
@@ -86,6 +86,7 @@ function selectLabeled(
     frames: Array.from(kept, (index) => frames[index] as StoredFrame),
     labelColumns: [labeled.column],
     labels: pickRows(labels, frames.length, kept),
+    labelRows: labeled.labelRows && pickRows(labeled.labelRows, frames.length, kept),
     skipped: sumSkipped([labeled.skipped, { ignoredLabel }]),
     notes: labeled.notes,
   }

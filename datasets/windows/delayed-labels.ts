@@ -13,9 +13,17 @@ export interface DelayedLabelSettings {
 interface Labels {
   readonly times: Float64Array
   readonly values: Float32Array
+  readonly rows: Uint32Array
 }
 
-const NO_LABELS: Labels = { times: new Float64Array(), values: new Float32Array() }
+export interface MatchedLabels {
+  /** NaN if the sample has no label yet. */
+  readonly labels: Float32Array
+  /** The row that each label comes from, or NaN if there is none. One row can serve many samples. */
+  readonly labelRows: Float64Array
+}
+
+const NO_LABELS: Labels = { times: new Float64Array(), values: new Float32Array(), rows: new Uint32Array() }
 
 export class DelayedLabels {
   readonly #settings: DelayedLabelSettings
@@ -33,20 +41,26 @@ export class DelayedLabels {
       return {
         times: Float64Array.from(indices, (index) => times[index] as number),
         values: Float32Array.from(indices, labelAt),
+        rows: indices.map((index) => numbers[index] as number),
       }
     })
   }
 
-  /** Returns each sample's label, or NaN if it has none yet. `newest` is the time of the newest row. */
-  match(groups: Uint32Array, ends: Float64Array, newest: number): Float32Array {
+  /** Returns each sample's label. `newest` is the time of the newest row. */
+  match(groups: Uint32Array, ends: Float64Array, newest: number): MatchedLabels {
     const { withinMs, otherwise = NaN } = this.#settings
     const now = Math.max(newest, this.#newest)
-    return Float32Array.from(ends, (end, sample) => {
-      const { times, values } = this.#groups[groups[sample] ?? 0] ?? NO_LABELS
+    const labels = new Float32Array(ends.length).fill(NaN)
+    const labelRows = new Float64Array(ends.length).fill(NaN)
+    for (const [sample, end] of ends.entries()) {
+      const { times, values, rows } = this.#groups[groups[sample] ?? 0] ?? NO_LABELS
       const first = lowerBound(end, times)
-      if ((times[first] ?? Infinity) <= end + withinMs) return values[first] as number
-      return now > end + withinMs ? otherwise : NaN
-    })
+      if ((times[first] ?? Infinity) <= end + withinMs) {
+        labels[sample] = values[first] as number
+        labelRows[sample] = rows[first] as number
+      } else if (now > end + withinMs) labels[sample] = otherwise
+    }
+    return { labels, labelRows }
   }
 }
 

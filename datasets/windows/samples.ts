@@ -51,6 +51,8 @@ export interface SampleRows
   readonly groups?: Float64Array
   /** For forecasts: the label columns at each sample's last input row. NaN if missing or ignored. */
   readonly lastKnown?: Float32Array
+  /** For delayed labels: see MatchedLabels. */
+  readonly labelRows?: Float64Array
 }
 
 const SECOND_MS = 1000
@@ -79,7 +81,8 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
   const breaks = createBreaks()
   const all = cutTable(orderRows(table, settings), toWindowSpec(settings), breaks)
   const whole = settings.mayLackValues ? dropIncomplete(all, table, settings.optionalColumns) : all
-  const { cut, labels } = dropUnlabeled(whole, gatherLabels(whole, table, delayedLabels, settings))
+  const { labels: found, labelRows } = gatherLabels(whole, table, delayedLabels, settings)
+  const { cut, labels } = dropUnlabeled(whole, found)
   const skipped = {
     gap: breaks.lostWindows,
     missingValue: all.begins.length - whole.begins.length,
@@ -91,6 +94,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     ...(window ? viewWindows(table, cut, window) : gatherRows(table, cut)),
     rows: cut.begins.length,
     labels,
+    ...(labelRows && { labelRows: labelRows.filter((_, sample) => !Number.isNaN(found[sample])) }),
     ...gatherLastKnown(table, cut),
     ...gatherGroups(table, cut, settings),
     spans: computeSpans(cut),
@@ -199,13 +203,13 @@ function gatherLabels(
   table: Rows,
   delayedLabels: DelayedLabels | undefined,
   { stepSeconds = 0, steps = 1, maximumBytes = Infinity }: SampleSettings,
-): Float32Array {
+): Pick<SampleRows, 'labels' | 'labelRows'> {
   if (!delayedLabels) {
     const describe = (size: string): string =>
       `its ${cut.begins.length} labels of ${steps} steps need ${size}; set or raise window.everySeconds in the EdgeModel's inputs`
     if (steps > 1)
       checkSize((cut.begins.length * steps * table.labels.length) / table.rows, maximumBytes, describe)
-    return selectRows(table.labels, table.rows, listLabelRows(cut, steps))
+    return { labels: selectRows(table.labels, table.rows, listLabelRows(cut, steps)) }
   }
   const { order, begins, form } = cut
   const groups = begins.map((begin) => table.groups?.[order.rows[begin] as number] ?? 0)

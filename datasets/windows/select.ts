@@ -9,10 +9,11 @@ export interface PerSample {
   readonly spans?: Float64Array
   readonly groups?: Float64Array
   readonly lastKnown?: Float32Array
+  readonly labelRows?: Float64Array
 }
 
 export function selectSamples<Table extends PerSample>(table: Table, samples: Uint32Array): Table {
-  const { rows, features, starts, labels, spans, groups, lastKnown } = table
+  const { rows, features, starts, labels, spans, groups, lastKnown, labelRows } = table
   return {
     ...table,
     rows: samples.length,
@@ -23,6 +24,7 @@ export function selectSamples<Table extends PerSample>(table: Table, samples: Ui
     ...(spans && { spans: pickRows(spans, rows, samples) }),
     ...(groups && { groups: pickRows(groups, rows, samples) }),
     ...(lastKnown && { lastKnown: pickRows(lastKnown, rows, samples) }),
+    ...(labelRows && { labelRows: pickRows(labelRows, rows, samples) }),
   }
 }
 

@@ -37,6 +37,8 @@ export interface SurveySamples {
   /** Row-major, samples × values. NaN marks a missing value. */
   readonly x: Float32Array | RowReader
   readonly y: Values
+  /** For delayed labels: the row that each label comes from, or NaN if the label is the default. */
+  readonly labelRows?: Float64Array | undefined
   readonly count: number
 }
 
@@ -69,15 +71,16 @@ interface Sums {
   squares: number
 }
 
-export function summarize({ x, y, count }: SurveySamples, options: SurveyOptions): Summary {
+export function summarize({ x, y, labelRows, count }: SurveySamples, options: SurveyOptions): Summary {
   const { minimum, classes, labels = 0, steps } = options
   if (count < minimum) return { samples: 0, columns: [], classes: [] }
   const labelOptions = { minimum, columns: 1, columnOf: () => 0, countsSamples: true, steps }
+  const readLabels = (): RowReader => toRowReader(y, count, labelOptions.columnOf, labelRows)
   return {
     samples: count,
     columns: summarizeColumns(x, count, { ...options, steps: 1 }),
     classes: classes === 0 ? [] : countClasses(y, classes),
-    ...(labels > 0 && { labels: { columns: summarizeColumns(y, count, labelOptions) } }),
+    ...(labels > 0 && { labels: { columns: summarizeColumns(readLabels(), count, labelOptions) } }),
   }
 }
 
@@ -126,11 +129,25 @@ function toRowReader(
   values: Values | RowReader,
   count: number,
   columnOf: SurveyOptions['columnOf'],
+  origins?: Float64Array,
 ): RowReader {
   if ('read' in values) return values
   const width = values.length / count
-  const source = { values, width, rows: new Uint32Array(count).map((_, row) => row), columnOf }
+  const source = { values, width, rows: listDistinct(count, origins), columnOf }
   return { width, source, read: (sample) => values.subarray(sample * width, (sample + 1) * width) }
+}
+
+/** Of the samples that copy the same row, only the first is listed. */
+function listDistinct(count: number, origins: Float64Array | undefined): Uint32Array {
+  const all = new Uint32Array(count).map((_, sample) => sample)
+  if (!origins) return all
+  const seen = new Set<number>()
+  return all.filter((sample) => {
+    const origin = origins[sample] as number
+    const isCopy = seen.has(origin)
+    if (!Number.isNaN(origin)) seen.add(origin)
+    return !isCopy
+  })
 }
 
 function addValues(row: Values, places: readonly (Sums | undefined)[], sample: number): void {

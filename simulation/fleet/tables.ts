@@ -124,9 +124,17 @@ function combineTables(tables: readonly [Table, ...Table[]]): Table {
     ...(first.lastKnown && {
       lastKnown: toSharedArray(...tables.flatMap(({ lastKnown }) => (lastKnown ? [lastKnown] : []))),
     }),
+    ...(first.labelRows && { labelRows: concatenateLabelRows(tables) }),
     ...(first.groups && { groups: Float64Array.from(tables.flatMap(({ groups = [] }) => [...groups])) }),
     ...(first.spans && { spans: Float64Array.from(tables.flatMap(({ spans = [] }) => [...spans])) }),
   }
+}
+
+/** Each file numbers its own rows, so the numbers are interleaved to keep them distinct. */
+function concatenateLabelRows(tables: readonly Table[]): Float64Array {
+  return Float64Array.from(
+    tables.flatMap(({ labelRows = [] }, file) => Array.from(labelRows, (row) => row * tables.length + file)),
+  )
 }
 
 /** Reads one device's data. A read error fails only that device, as on a cluster. */

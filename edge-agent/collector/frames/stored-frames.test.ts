@@ -8,7 +8,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { DatasetConfiguration } from '#datasets/configuration.ts'
 import type { EncodedFiles } from '#datasets/folders/encoded-files.ts'
+import { FileSet } from '#datasets/folders/file-set.ts'
 import { listFrames } from '#datasets/frames/frames.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { readRecentRows } from '../actuators/recent-rows.ts'
 import type { Row } from '../row.ts'
@@ -88,6 +90,24 @@ describe('stored frames', () => {
     expect(summarize(otherwise)).toEqual(['1: 1', '2: 7', '3: 0', '10: 7'])
     const ignoring = await list({ ...LATER, ignoredLabels: [0] })
     expect([summarize(ignoring), ignoring.skipped]).toEqual([['1: 1'], { noLabel: 3, ignoredLabel: 1 }])
+  })
+
+  it('do not reveal a label in the survey by repeating it', async () => {
+    camera.write(
+      Array.from({ length: 200 }, (_, index) => frame((index + 1) / 10)),
+      0,
+    )
+    plc.write(
+      Array.from({ length: 20 }, (_, index) => reading(index + 1, index === 5 ? 7731.94 : 0)),
+      0,
+    )
+    const set = new FileSet(
+      await list(LATER),
+      DatasetConfiguration.parse({ path: file, labelColumns: ['state'] }),
+    )
+    const split = { fraction: 0.2, kind: HoldoutSplit.TAIL, seed: 1 }
+    const { labels } = await set.summarize(split, { minimum: 20, columns: 0, labels: 1 })
+    expect(labels?.columns).toMatchObject([{ coarse: true, mean: 0 }])
   })
 
   it('are listed as before in a restarted round, and anew in the next', async () => {
