@@ -64,6 +64,19 @@ describe('a Groups split', () => {
     await expect(divide(toVisits(patients), { ...settings, splitsGroups: true })).rejects.toThrow(want)
   })
 
+  it.each([
+    { sizes: [700, ...new Array<number>(10).fill(30)], wanted: 200, want: [210] },
+    { sizes: [700, 290, 10], wanted: 200, want: [290, 300] },
+    { sizes: [500, 200, 300], wanted: 50, want: [200] },
+  ])('holds out $want samples for $wanted with any seed', ({ sizes, wanted, want }) => {
+    const groups = Float64Array.from(sizes.flatMap((size, id) => new Array<number>(size).fill(id)))
+    const counts = Array.from(
+      { length: 20 },
+      (_, seed) => splitByGroup(groups, wanted, seed, '').heldOut.length,
+    )
+    expect(new Set(counts)).toEqual(new Set(want))
+  })
+
   it('gives each side a group, and misses the wanted number by less than one group', () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 2, maxLength: 20 })
     fc.assert(

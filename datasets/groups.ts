@@ -8,8 +8,8 @@ import { countByClass } from './stratified.ts'
 import { listIndices } from './windows/select.ts'
 
 /**
- * Holds out the groups that come closest to `heldOut` samples, in an order that depends only on their ids and the seed.
- * Each side gets at least one group.
+ * Draws the groups in an order that depends only on their ids and the seed, and holds out each one that does not take
+ * the count further from `heldOut`. Each side gets at least one group: if all are too large, the smallest is held out.
  */
 export function splitByGroup(
   groups: Float64Array,
@@ -20,13 +20,15 @@ export function splitByGroup(
   const sizes = countByClass(groups)
   if (sizes.size < 2) throw noGroupsError(path)
   const drawn = [...sizes].map(([id, size]) => ({ id, size, rank: hashNumbers(Float64Array.of(seed, id)) }))
+  drawn.sort((one, other) => one.rank - other.rank)
   const chosen = new Set<number>()
   let count = 0
-  for (const { id, size } of drawn.sort((one, other) => one.rank - other.rank).slice(0, -1)) {
-    if (count > 0 && count + size / 2 > heldOut) break
+  for (const { id, size } of drawn) {
+    if (count + size / 2 > heldOut || count + size === groups.length) continue
     chosen.add(id)
     count += size
   }
+  if (count === 0) chosen.add(drawn.reduce((least, group) => (group.size < least.size ? group : least)).id)
   const select = (isHeld: boolean) =>
     listIndices(groups.length, (at) => chosen.has(groups[at] as number) === isHeld)
   return { training: select(false), heldOut: select(true) }
