@@ -6,7 +6,8 @@ import { BOUNDS } from '#federation/privacy/settings.ts'
 import { Conditions, ObjectName, ObservedGeneration } from '../common/kubernetes.ts'
 import { immutable, rule, validations } from '../common/rules.ts'
 
-export const ACCOUNT_FORMAT = 1
+/** The newest format that this release can read. */
+export const ACCOUNT_FORMAT = 2
 export const MAX_ENTRIES = 256
 
 export const PrivacyBudgetSpec = z
@@ -80,7 +81,9 @@ export const Account = z
     formatVersion: z
       .int()
       .min(1)
-      .describe('Version of this format: 1. The operator starts no round against a newer one.'),
+      .describe(
+        'Version of this format: 2 if an entry has exchangesRows, otherwise 1. The operator starts no round against a newer one.',
+      ),
     revision: z.int().min(1).describe('Must increase with every change.'),
     budgetUid: z
       .string()

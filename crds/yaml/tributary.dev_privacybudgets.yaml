@@ -136,7 +136,8 @@ spec:
                 formatVersion:
                   type: integer
                   minimum: 1
-                  description: "Version of this format: 1. The operator starts no round against a newer one."
+                  description: "Version of this format: 2 if an entry has exchangesRows, otherwise 1. The operator starts no
+                    round against a newer one."
                 revision:
                   type: integer
                   minimum: 1

@@ -114,9 +114,14 @@ export function planAccountWrite(budget: Budget, ledger: Ledger): AccountWrite[]
     {
       kind: 'writeAccount',
       budget: { namespace, name, uid, resourceVersion },
-      account: { formatVersion: ACCOUNT_FORMAT, revision, budgetUid: uid, ...next },
+      account: { formatVersion: getFormatVersion(next), revision, budgetUid: uid, ...next },
     },
   ]
+}
+
+/** Release 0.3.0 would ignore `exchangesRows` and charge too little. It reads all else, including a folded curve. */
+function getFormatVersion({ entries }: Ledger): number {
+  return entries.some(({ mechanism }) => mechanism.exchangesRows) ? 2 : 1
 }
 
 /** Keeps the account bounded. Curves add up, so folding changes no epsilon, whatever delta the owner chooses later. */

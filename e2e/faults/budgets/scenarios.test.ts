@@ -243,7 +243,7 @@ describe('a campaign that does not fit', () => {
   })
 
   it('does not start against an account of a newer release', async () => {
-    await createWith({ formatVersion: 2, entries: [] })
+    await createWith({ formatVersion: 3, entries: [] })
     await createCampaign(world, 'a', { type: 'Nodes' })
     await settle()
     expect([getCondition()?.reason, getBudget().account?.revision, world.list(pods)]).toEqual([

@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest'
+import type { Entry } from '#crds/privacy-budget/privacy-budget.ts'
+import { isTooNew, planAccountWrite } from './ledger.ts'
+import type { Budget } from './types.ts'
+
+const SPEC = { dataset: 'digits', protects: 'Rows', epsilon: 50, delta: 1e-6 }
+const ROWS = { type: 'Rows', noiseMultiplier: 2, samplingRate: 0.1, stepsPerRound: 10 } as const
+const EXCHANGING = { ...ROWS, exchangesRows: true }
+
+function aBudget(formatVersion: number): Budget {
+  return { spec: SPEC, account: { formatVersion, revision: 1, entries: [] } } as unknown as Budget
+}
+
+function anEntry(mechanism: Entry['mechanism'], index: number): Entry {
+  const rounds = { reserved: 1, spent: 0, lastRound: 0 }
+  return { campaign: 'a', uid: `u${index}`, createdAt: '2026-01-01T00:00:00Z', mechanism, ...rounds }
+}
+
+it.each([
+  { stored: 1, mechanisms: [ROWS], want: 1 },
+  { stored: 1, mechanisms: [ROWS, EXCHANGING], want: 2 },
+  { stored: 2, mechanisms: [EXCHANGING], want: 2 },
+  { stored: 2, mechanisms: [ROWS], want: 1 },
+])(
+  'writes format 2 only while an entry has exchangesRows: from $stored to $want',
+  ({ stored, mechanisms, want }) => {
+    const writes = planAccountWrite(aBudget(stored), { entries: mechanisms.map(anEntry) })
+    expect(writes.map(({ account }) => account.formatVersion)).toEqual([want])
+  },
+)
+
+it('reads formats up to 2', () => {
+  expect([1, 2, 3].map((version) => isTooNew(aBudget(version)))).toEqual([false, false, true])
+})
