@@ -185,14 +185,15 @@ describe('toSamples', () => {
 })
 
 it.each([
-  { label: 255, isNoted: true },
-  { label: 1.01, isNoted: false },
-])('accepts the label $label for an own yes/no loss (warning: $isNoted)', ({ label, isNoted }) => {
+  { label: 255, want: ['own loss takes 0 or 1'] },
+  { label: -1, want: ['list them in ignore'] },
+  { label: 1.01, want: [] },
+])('accepts the label $label for an own yes/no loss (warnings: $want)', ({ label, want }) => {
   const model = manifest({ loss: { type: 'Model' }, label: { ...VALUES, name: BINARY_LABEL } })
   const labels = new Float32Array(20).fill(label, 10)
   const fitted = fitToModel(table({ rows: 20, features: new Float32Array(40), labels }), model)
   expect(toSamples(fitted, model).y).toEqual(labels)
-  expect(fitted.notes?.join().includes('own loss takes 0 or 1') ?? false).toBe(isNoted)
+  expect(fitted.notes ?? []).toEqual(want.map((text) => expect.stringContaining(text) as unknown))
 })
 
 /** Row i has x = [i, i] and y = i. */

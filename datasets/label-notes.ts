@@ -24,26 +24,39 @@ export function noteLabelScale(
   { labels, rows, scaledLabels }: Pick<Table, 'labels' | 'rows' | 'scaledLabels'>,
   manifest: TrainingManifest,
 ): string[] {
-  // An own loss may mask negative labels itself, and is not harmed by a label slightly above 1.
-  if (manifest.label.name === BINARY_LABEL && rows >= MIN_SAMPLES && labels.some((label) => label >= 2))
-    return [
-      "some labels are 2 or more, but the model's own loss takes 0 or 1, so the model will be wrong; " +
-        'store the labels as 0 and 1',
-    ]
+  if (manifest.label.name === BINARY_LABEL && rows >= MIN_SAMPLES) return noteBinaryLabels(labels)
   if (scaledLabels || rows < MIN_SAMPLES || hasClassLabels(manifest) || manifest.loss.type === 'Model')
     return []
+  const size = computeRootMeanSquare(labels)
+  const isLarge = size > SCALE_FACTOR
+  if (!isLarge && !(size > 0 && size < 1 / SCALE_FACTOR)) return []
+  return [
+    `the labels are far ${isLarge ? 'above' : 'below'} unit scale, so the model may learn badly; ` +
+      "unless it scales its own output, set scale: { type: Standard } in the EdgeModel's outputs",
+  ]
+}
+
+function computeRootMeanSquare(labels: Table['labels']): number {
   let [squares, count] = [0, 0]
   for (const label of labels) {
     if (Number.isNaN(label)) continue
     squares += label * label
     count += 1
   }
-  const size = Math.sqrt(squares / count)
-  const isLarge = size > SCALE_FACTOR
-  if (!isLarge && !(size > 0 && size < 1 / SCALE_FACTOR)) return []
+  return Math.sqrt(squares / count)
+}
+
+/** An own loss is not harmed by a label slightly above 1. It may mask negative labels itself, but the metrics do not. */
+function noteBinaryLabels(labels: Table['labels']): string[] {
+  const large =
+    "some labels are 2 or more, but the model's own loss takes 0 or 1, so the model will be wrong; " +
+    'store the labels as 0 and 1'
+  const negative =
+    "some labels are below 0, and the metrics count them as class 0 even if the model's own loss skips them; " +
+    "if they mark missing labels, list them in ignore of the EdgeModel's outputs"
   return [
-    `the labels are far ${isLarge ? 'above' : 'below'} unit scale, so the model may learn badly; ` +
-      "unless it scales its own output, set scale: { type: Standard } in the EdgeModel's outputs",
+    ...(labels.some((label) => label >= 2) ? [large] : []),
+    ...(labels.some((label) => label < 0) ? [negative] : []),
   ]
 }
 
