@@ -6,6 +6,7 @@ import { checkRanking } from './ranking.ts'
 const FILE = { name: 'digits', hostPath: '/srv/a.csv' }
 const REREAD = { ...FILE, reread: 'EachRound' }
 const BEST = { publish: 'BestRound' }
+const SAMPLED = { participants: { profiles: ['gateway'], perRound: 9 } }
 
 it.each([
   { name: 'BestRound', dataset: REREAD, spec: BEST, want: ['publish BestRound publishes the last round'] },
@@ -25,7 +26,21 @@ it.each([
     spec: { ...BEST, participants: { profiles: ['other'] } },
     want: [],
   },
-])('warns only if rounds are ranked on data that is reread: $name', ({ dataset, spec, want }) => {
+  { name: 'perRound alone', dataset: FILE, spec: SAMPLED, want: [] },
+  {
+    name: 'perRound and a threshold',
+    dataset: FILE,
+    spec: { ...SAMPLED, until: { metric: 'loss', atMost: 2 } },
+    want: [],
+  },
+  { name: 'perRound and BestRound', dataset: FILE, spec: { ...SAMPLED, ...BEST }, want: ['perRound is 9'] },
+  {
+    name: 'perRound, patience and reread',
+    dataset: REREAD,
+    spec: { ...SAMPLED, until: { metric: 'loss', patience: 2 } },
+    want: ['is reread', 'perRound is 9'],
+  },
+])('warns only if rounds are ranked on samples that can change: $name', ({ dataset, spec, want }) => {
   const manifests = [minimalProfile({ datasets: [dataset] }), minimalRound(spec)]
   const checked = manifests.map((manifest) => ({ file: 'a.yaml', object: validate({ ...manifest }).object }))
   expect(checkRanking(checked)).toEqual(want.map((text) => expect.stringContaining(text) as unknown))

@@ -1,4 +1,4 @@
-// Warns about campaigns that rank their rounds although their data can change between rounds.
+// Warns about campaigns that rank their rounds although their data or their nodes can change between rounds.
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
@@ -19,18 +19,31 @@ export function checkRanking(valid: readonly Checked[]): string[] {
   })
   return ofKind('FederatedRound').flatMap(({ file, object }) => {
     const { metadata, spec } = toManifest<FederatedRoundSpec>(object)
-    const effects = listUnrankedEffects(spec)
+    if (listUnrankedEffects(spec).length === 0) return []
     const found = reread.find(
       ({ namespace, profile, dataset }) =>
         namespace === (metadata.namespace ?? 'default') &&
         dataset === spec.dataset &&
         spec.participants.profiles.includes(profile),
     )
-    if (!found || effects.length === 0) return []
-    const when = spec.privacy?.guarantee ? 'With privacy.guarantee' : 'Once its held-out samples change'
-    const message =
-      `data set ${found.dataset} of DeviceProfile ${found.profile} is reread in each round. ${when}, the rounds are ` +
-      `not comparable: ${effects.join(', and ')}. To rank rounds, train on files without reread`
-    return escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`)
+    return [...(found ? [describeReread(spec, found)] : []), ...describeSampling(spec)].map((message) =>
+      escapeControlChars(`${file}: ${formatKindAndName(object)}: warning: ${message}`),
+    )
   })
+}
+
+function describeReread(spec: FederatedRoundSpec, found: { profile: string; dataset: string }): string {
+  const when = spec.privacy?.guarantee ? 'With privacy.guarantee' : 'Once its held-out samples change'
+  return (
+    `data set ${found.dataset} of DeviceProfile ${found.profile} is reread in each round. ${when}, the rounds are ` +
+    `not comparable: ${listUnrankedEffects(spec).join(', and ')}. To rank rounds, train on files without reread`
+  )
+}
+
+function describeSampling({ participants: { perRound } }: FederatedRoundSpec): string[] {
+  if (perRound === undefined) return []
+  return [
+    `participants.perRound is ${perRound}: if more nodes match, different nodes evaluate each round, so the round ` +
+      'with the easiest nodes may look like the best one. To rank rounds on the same samples, remove perRound',
+  ]
 }
