@@ -2,6 +2,7 @@
 import { readTextChunks } from './text-chunks.ts'
 import type { DetectedFormat } from '../table/detected-format.ts'
 import { toNotesField } from '../table/notes.ts'
+import { warnUncovered } from '../table/report.ts'
 import type { Rows } from '../table/table.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
 import { ManyShortRowsError } from './csv/short-rows.ts'
@@ -30,9 +31,9 @@ export async function readText(path: string, settings: TableSettings, limits: Li
   } catch (error) {
     return await (!settings.csv && hasObjectInSecondLine(start)
       ? read({ isJson: true })
-      : recover(error, read, getEvidence(start, settings)))
+      : recover(error, read, start))
   }
-  return settings.independentRows ? first : await preferLenient(first, read, start, settings)
+  return await preferLenient(first, read, start, settings)
 }
 
 /** Reads a file with broken lines again as release 0.1.0 did, and returns the better result. */
@@ -80,16 +81,14 @@ async function readOnce(
     reader.read(attempt.hasReturnsAsSpaces ? withReturnsAsSpaces(chunk) : chunk, total)
   }
   const rows = await (reader ?? new CsvReader(settings, limits.maximumRows)).end()
-  return {
+  const table: Rows = {
     ...rows,
     detected: [{ format: 'JSON lines', ...wrapping, ...rows.detected?.[0] }],
     ...(attempt.hasReturnsAsSpaces && toNotesField([RETURNS_AS_SPACES, ...(rows.notes ?? [])])),
   }
-}
-
-/** The text that decides whether a lenient attempt is made. With independent rows, only the first line does. */
-function getEvidence(start: string, { independentRows }: TableSettings): string {
-  return independentRows ? start.slice(0, start.indexOf('\n') + 1) : start
+  return attempt.hasReturnsAsSpaces || attempt.allowsZeros
+    ? warnUncovered(table, 'strayBytes', settings)
+    : table
 }
 
 function countBroken({ skipped }: Rows): number {

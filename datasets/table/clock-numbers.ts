@@ -15,11 +15,12 @@ export function encodeClockNumber(digits: string): number | undefined {
   return -1 - number - (digits.length > 2 ? LONG : 0)
 }
 
-/** Replaces the codes with milliseconds since midnight. With `assumesHhmm`, hours become minutes and keep their order. */
-export function decodeClockNumbers(values: Float64Array, assumesHhmm: boolean): void {
+/** Replaces the codes with milliseconds since midnight. Returns whether other cells turned a possible hour into minutes. */
+export function decodeClockNumbers(values: Float64Array): boolean {
   const count = (least: number): number => values.reduce((sum, value) => sum + Number(-1 - value >= least), 0)
-  const isHhmm = assumesHhmm || count(25) > 0
-  if (count(25) > 0 && count(LONG) < count(0) * MIN_LONG_SHARE)
+  const isHhmm = count(25) > 0
+  const hasGuessedMinutes = isHhmm && count(1) > count(25)
+  if (isHhmm && count(LONG) < count(0) * MIN_LONG_SHARE)
     throw new UnreadableError(
       'the numbers in time.timeOfDayColumn may be hours or hhmm; write them as in 23:59',
     )
@@ -28,4 +29,5 @@ export function decodeClockNumbers(values: Float64Array, assumesHhmm: boolean): 
     const number = (-1 - value) % LONG
     values[row] = (isHhmm ? Math.floor(number / 100) * 60 + (number % 100) : number * 60) * MINUTE_MS
   }
+  return hasGuessedMinutes
 }

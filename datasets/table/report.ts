@@ -1,4 +1,5 @@
 // Merges the skip counts, notes and detected formats of one reading step into a table's report.
+import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { type Skipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { DetectedFormat } from './detected-format.ts'
@@ -8,6 +9,15 @@ export interface ReadReport {
   readonly skipped?: Skipped | undefined
   readonly notes?: readonly string[] | undefined
   readonly detected?: readonly DetectedFormat[] | undefined
+}
+
+/** Under a Rows guarantee, adds the warning that some lines have decided how others are read. */
+export function warnUncovered<T extends ReadReport>(
+  table: T,
+  gap: keyof typeof UNCOVERED,
+  { independentRows }: { readonly independentRows?: boolean | undefined },
+): T {
+  return independentRows ? withReport(table, { notes: [UNCOVERED[gap]] }) : table
 }
 
 export function withReport<T extends ReadReport>(

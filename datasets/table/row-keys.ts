@@ -11,7 +11,7 @@ export interface RowKeySettings {
   readonly groupBy?: readonly string[] | undefined
   /**
    * Set under a Rows guarantee. Whether and how a line is used then depends only on that line and the header. Other
-   * lines can only make the read fail.
+   * lines can only make the read fail, unless the table has a note from `UNCOVERED`.
    */
   readonly independentRows?: boolean | undefined
   /** Shared by all files of a data set, so that a group has the same number in each. */
@@ -76,12 +76,11 @@ export class RowKeyReader {
     groupNumbers = new GroupNumbers(),
     extraKeys = [],
     partitionValues,
-    independentRows = false,
   }: RowKeySettings) {
     this.#partitionValues = partitionValues
     this.#extra = extraKeys
     this.#numbers = groupNumbers
-    this.#time = time && new TimeColumns(time, independentRows)
+    this.#time = time && new TimeColumns(time)
     this.#groups = groupBy.map((name) => createGroupColumn(name, groupNumbers))
   }
 

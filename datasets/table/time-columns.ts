@@ -19,6 +19,8 @@ export interface TimeKeys {
   readonly timeFormat: string
   /** Rows whose local time is ambiguous or nonexistent. Absent if there are no such rows. */
   readonly clockChanges?: readonly ClockChange[]
+  /** See `decodeClockNumbers`. */
+  readonly hasGuessedMinutes?: true
 }
 
 /** Appears in `timeFormat` if the times of day could also be ordinary numbers. */
@@ -40,11 +42,8 @@ export class TimeColumns {
   readonly #timeOfDay: KeyColumn | undefined
   readonly #formats = new Set<string>()
   readonly #marked: LocalTime[] = []
-  readonly #assumesHhmm: boolean
 
-  /** @param assumesHhmm see `decodeClockNumbers` */
-  constructor(settings: TimeSettings, assumesHhmm = false) {
-    this.#assumesHhmm = assumesHhmm
+  constructor(settings: TimeSettings) {
     const { timeOfDayColumn, timeZone } = settings
     this.#zone = loadTimeZone(timeZone)
     this.#time =
@@ -60,7 +59,7 @@ export class TimeColumns {
   keys(rows: number): TimeKeys {
     const times = this.#time.values(rows)
     const timesOfDay = this.#timeOfDay?.values(rows)
-    if (timesOfDay) decodeClockNumbers(timesOfDay, this.#assumesHhmm)
+    const hasGuessedMinutes = timesOfDay && decodeClockNumbers(timesOfDay)
     const clockChanges: ClockChange[] = []
     for (let row = 0; row < rows; row++) {
       const value = times[row] as number
@@ -74,6 +73,7 @@ export class TimeColumns {
       times,
       timeFormat: [...this.#formats].join(' + '),
       ...(clockChanges.length > 0 && { clockChanges }),
+      ...(hasGuessedMinutes && { hasGuessedMinutes }),
     }
   }
 

@@ -6,6 +6,7 @@ import { readFiles } from '../files/read.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { KeyColumn } from '../table/key-column.ts'
 import { LongCells, type LongForm } from './long-form.ts'
+import { warnUncovered } from '../table/report.ts'
 import { GroupNumbers } from '../table/row-keys.ts'
 import type { ClockChange } from '../table/time-columns.ts'
 
@@ -46,11 +47,15 @@ export class DataSource {
     const read: ReadFile = async (path, own, limits) => {
       this.#first ??= { path, settings: own }
       const shared = { ...own, groupNumbers: settings.groupNumbers, longForm: settings.longForm }
-      const { clockChanges: changes = [], ...rows } = await this.#readFile(path, shared, limits)
+      const {
+        clockChanges: changes = [],
+        hasGuessedMinutes,
+        ...rows
+      } = await this.#readFile(path, shared, limits)
       const start = files.at(-1)?.end ?? 0
       files.push({ start, end: start + rows.rows, timeFormat: rows.timeFormat })
       for (const { row, shift } of changes) clockChanges.push({ row: start + row, shift })
-      return rows
+      return hasGuessedMinutes ? warnUncovered(rows, 'shortTimes', settings) : rows
     }
     const table = await readFiles(this.#path, settings, {
       limits: this.#limits,

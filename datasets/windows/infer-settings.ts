@@ -5,7 +5,7 @@ import type { Rows } from '../table/table.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { quote } from '../table/diagnosis.ts'
 import { LONG_WIDTH, TAG, UNUSED } from './long-form.ts'
-import { withReport } from '../table/report.ts'
+import { warnUncovered, withReport } from '../table/report.ts'
 import { listKeyColumns } from '../table/row-keys.ts'
 import { forEachAdjacentPair, sortRows } from './row-order.ts'
 import type { RawTable, DataSource, SourceSettings } from './data-source.ts'
@@ -67,11 +67,24 @@ async function readWithTimes(
     // If the model names no inputs, a time-of-day column may have been parsed as a feature.
     const mayBeSplit = error instanceof UnreadableError && !settings.featureColumns
     const joined = mayBeSplit && (await readWithTimeOfDay(source, settings))
-    if (!joined) throw error
+    if (!joined || hasClockNumbers(joined)) throw error
     return joined
   }
-  const joined = needsOrder && repeatsDates(raw.table) ? await readWithTimeOfDay(source, settings) : undefined
-  return joined ?? (await checkNumericTimes(source, raw, settings))
+  return await (needsOrder ? checkDates : checkNumericTimes)(source, raw, settings)
+}
+
+async function checkDates(source: DataSource, raw: RawTable, settings: SourceSettings): Promise<RawTable> {
+  const isSplit = repeatsDates(raw.table)
+  // One sample can also prevent the guess, so a Rows guarantee warns whenever the column could be used.
+  const joined = isSplit || settings.independentRows ? await readWithTimeOfDay(source, settings) : undefined
+  const chosen =
+    isSplit && joined && !hasClockNumbers(joined) ? joined : await checkNumericTimes(source, raw, settings)
+  return joined ? { ...chosen, table: warnUncovered(chosen.table, 'timeOfDay', settings) } : chosen
+}
+
+/** Such a column may contain ordinary numbers, so it is not taken for the times of day. */
+function hasClockNumbers({ table }: RawTable): boolean {
+  return table.timeFormat?.includes(CLOCK_NUMBERS) === true
 }
 
 async function checkNumericTimes(
@@ -80,10 +93,10 @@ async function checkNumericTimes(
   settings: SourceSettings,
 ): Promise<RawTable> {
   const { time } = settings
-  if (time?.format === 'Auto' && !settings.independentRows && looksCompact(raw)) {
+  if (time?.format === 'Auto' && looksCompact(raw)) {
     const compact = await source.read({ ...settings, time: { ...time, format: 'Compact' } })
     return addNote(
-      compact,
+      { ...compact, table: warnUncovered(compact.table, 'compactTimes', settings) },
       `column ${quote(time.column)} is read as yyyymmddhh, not as Unix time; set time.format to Compact or Seconds to make this explicit`,
     )
   }
@@ -137,7 +150,7 @@ async function readWithTimeOfDay(
   const raw = await source
     .read({ ...settings, time: { ...time, timeOfDayColumn: column } })
     .catch(ignoreRejection)
-  if (!raw || raw.table.timeFormat?.includes(CLOCK_NUMBERS)) return undefined
+  if (!raw) return undefined
   return addNote(
     raw,
     `column ${quote(time.column)} has only dates, so the times of day are taken from column ${quote(column)}; set time.timeOfDayColumn to make this explicit`,

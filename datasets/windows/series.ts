@@ -1,6 +1,7 @@
 // Reads and cleans the time series that samples are built from. Single-row samples need no cleaning.
 import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
+import { warnUncovered } from '../table/report.ts'
 import { resolveClockChanges } from './clock-changes.ts'
 import { dropRows } from './drop-rows.ts'
 import { dropDuplicates } from './duplicates.ts'
@@ -30,7 +31,8 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
     throw new MismatchError('it is in long form, where the label cannot be an array; name its elements')
   const { longForm } = raw.settings
   const groupIds = listGroupIds(raw, settings.splitsGroups ?? !hasWindows)
-  const timed = settings.independentRows ? raw.table : reconcileKeys(raw, settings, hasWindows)
+  // In wide form, the keys only order the samples. In long form, they decide which lines form a sample.
+  const timed = settings.independentRows && !longForm ? raw.table : reconcileKeys(raw, settings, hasWindows)
   if (!longForm) return { rows: hasWindows ? dropDuplicates(timed) : timed, isPivoted: false, groupIds }
   const unused = new Uint8Array(timed.rows).map((_, row) => Number(getTag(timed, row) === UNUSED))
   return {
@@ -58,7 +60,9 @@ function reconcileKeys(raw: RawTable, settings: SeriesSettings, hasWindows: bool
   const changes = longForm
     ? raw.clockChanges.filter(({ row }) => getTag(grouped, row) !== UNUSED)
     : raw.clockChanges
-  return resolveClockChanges(grouped, changes, { getSeries, needsOrder })
+  const noted = grouped === raw.table ? grouped : warnUncovered(grouped, 'groupSpelling', settings)
+  const timed = resolveClockChanges(noted, changes, { getSeries, needsOrder })
+  return changes.length > 0 ? warnUncovered(timed, 'clockChange', settings) : timed
 }
 
 function checkLongForm({ longForm, featureColumns, time }: SeriesSettings): void {

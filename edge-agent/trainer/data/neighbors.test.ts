@@ -229,22 +229,6 @@ describe('untidy text', () => {
     },
   )
 
-  it.each([
-    {
-      name: 'carriage returns',
-      header: 'a,b,y,n\n',
-      odd: ['7,7\r,7,x', '8,8,8,x\r8,8'],
-      extra: '9,9,9,x\r9,9',
-    },
-    { name: 'hours as hhmm', header: 'a,b,y,h,t\n', odd: [], extra: '9,9,9,0130,2025-01-01' },
-  ])('lets no line decide how others are read: $name', async ({ header, odd, extra }) => {
-    const isTimed = odd.length === 0
-    const toEnd = (at: number): string => `${at < 5 ? '1' : '00:30'},2026-01-01`
-    const items = [...Array.from({ length: 60 }, (_, at) => `${at},0,0,${isTimed ? toEnd(at) : 'x'}`), ...odd]
-    const settings = { ...NAMED, ...(isTimed && { time: { ...TIME.time, timeOfDayColumn: 'h' } }) }
-    expect(await compare({ items, extra, place: 0, split: 'Tail' }, readLines(header, settings))).toBe(true)
-  })
-
   it('changes by one sample in long form', async () => {
     const dir = createFolder()
     const settings = { ...NAMED, ...TIME, groupBy: ['g'], longForm: { tagColumn: 'k', valueColumn: 'v' } }
@@ -305,6 +289,107 @@ describe('input that the guarantee does not cover', () => {
       const [old, now] = [await load(dir, all, aJob('Tail', 0)), await load(dir, all, aJob('Tail'))]
       expect([...now.training, ...now.heldOut].sort()).toEqual([...old.training, ...old.heldOut].sort())
       expect([old.uncovered, now.uncovered]).toEqual([[], want ? [want] : []])
+    },
+  )
+})
+
+describe('guesses from other lines', () => {
+  const pad = (number: number): string => String(number).padStart(2, '0')
+  const repeat = (toLines: (at: number) => string): string =>
+    Array.from({ length: 48 }, (_, at) => toLines(at)).join('')
+  const toSample = (keys: string, value: number): string =>
+    ['a', 'b', 'y'].map((tag) => `${keys},${tag},${value}\n`).join('')
+  /** Two days of hourly samples in long form. */
+  const hourly = (header: string, toKeys: (day: string, hour: number) => string): string =>
+    `${header},k,v\n${repeat((at) => toSample(toKeys(pad(1 + Math.floor(at / 24)), at % 24), at))}`
+  const long = { ...NAMED, ...TIME, longForm: { tagColumn: 'k', valueColumn: 'v' } }
+  const stepped = { ...long, longForm: { ...long.longForm, stepSeconds: 3600 } }
+  const withClock = { ...stepped, time: { ...TIME.time, timeOfDayColumn: 'time' } }
+  const compact = hourly('t', (day, hour) => `202601${day}${pad(hour)}`)
+  const dated = hourly('t,time', (day, hour) => `2026-01-${day},${pad(hour)}:00`)
+  const autumn = (toOffset: (at: number) => string): string =>
+    `t,k,v\n${repeat((at) => toSample(`2026-10-25T02:${pad((at % 24) * 2)}:00${toOffset(at)}`, at))}`
+  const numbered = (toNumber: (hour: number) => string): string =>
+    hourly('t,time', (day, hour) => `2026-01-${day},${toNumber(hour)}`)
+
+  it.each<{ name: string; data: string; settings: Settings; want?: keyof typeof UNCOVERED; count?: number }>([
+    { name: 'hours', data: numbered(String), settings: withClock },
+    { name: 'hhmm', data: numbered((hour) => `${pad(hour)}15`), settings: withClock },
+    {
+      name: 'short hhmm',
+      data: numbered((hour) => `${hour * 100 + 15}`),
+      settings: withClock,
+      want: 'shortTimes',
+    },
+    {
+      name: 'hours that one row turns into minutes in wide form',
+      data: `a,b,y,t,time\n${repeat((at) => `${at},1,2,2026-01-01,${['0130', '1', '2'][at] ?? '00:30'}\n`)}`,
+      settings: { ...NAMED, time: withClock.time },
+      want: 'shortTimes',
+    },
+    { name: 'guessed yyyymmddhh', data: compact, settings: stepped, want: 'compactTimes' },
+    {
+      name: 'declared yyyymmddhh',
+      data: compact,
+      settings: { ...stepped, time: { ...TIME.time, format: 'Compact' } },
+    },
+    { name: 'a guessed time column', data: dated, settings: long, want: 'timeOfDay' },
+    { name: 'a declared time column', data: dated, settings: withClock },
+    {
+      name: 'a time column in guessed long form',
+      data: dated.replace('k,v', 'tag,value'),
+      settings: { ...NAMED, ...TIME },
+      want: 'timeOfDay',
+    },
+    {
+      name: 'a time column beside whole timestamps',
+      data: hourly('t,time', (day, hour) => `2026-01-${day} ${pad(hour)}:30,08:00`),
+      settings: long,
+    },
+    ...['2026-12-01 08:07,08:07', '2026-12-01,0807'].map((keys) => ({
+      name: `a time column that ${keys} rules out`,
+      data: `t,time,g,k,v\n${repeat((at) => toSample(`2026-01-${pad(1 + (at % 24))},08:00,g${at}`, at))}${toSample(`${keys},g0`, 99)}`,
+      settings: { ...long, groupBy: ['g'] },
+      want: 'timeOfDay' as const,
+      count: 49,
+    })),
+    { name: 'a repeated hour', data: autumn(() => ''), settings: long, want: 'clockChange' },
+    {
+      name: 'a repeated hour with offsets',
+      data: autumn((at) => (at < 24 ? '+02:00' : '+01:00')),
+      settings: long,
+    },
+    {
+      name: "two spellings of a group's id",
+      data: hourly('g,t', (day, hour) => `p,2026-01-${day} ${pad(hour)}:00`).replaceAll(
+        /^p(.*):00,y/gm,
+        'P$1:30,y',
+      ),
+      settings: { ...stepped, groupBy: ['g'] },
+      want: 'groupSpelling',
+    },
+    {
+      name: 'a return in every row',
+      data: `a,b,y,n\n${repeat((at) => `${at},1\r,2,x\n`)}`,
+      settings: NAMED,
+      want: 'strayBytes',
+    },
+    {
+      name: 'a return in one row',
+      data: `a,b,y,n\n${repeat((at) => `${at},1${at === 9 ? '\r' : ''},2,x\n`)}`,
+      settings: NAMED,
+      want: 'strayBytes',
+    },
+    { name: 'CRLF', data: `a,b,y\r\n${repeat((at) => `${at},1,2\r\n`)}`, settings: NAMED },
+  ])(
+    'keep the samples of release 0.3.0, and warn if they apply: $name',
+    async ({ data, settings, want, count = 48 }) => {
+      const dir = createFolder({ data })
+      const [old, now] = [await load(dir, settings, aJob('Tail', 0)), await load(dir, settings, aJob('Tail'))]
+      const samples = [...now.training, ...now.heldOut].sort()
+      expect(samples).toHaveLength(count)
+      expect(samples).toEqual([...old.training, ...old.heldOut].sort())
+      expect([old.uncovered, now.uncovered]).toEqual([[], want ? [UNCOVERED[want]] : []])
     },
   )
 })
