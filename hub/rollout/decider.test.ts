@@ -282,12 +282,13 @@ describe('a pin below the stable version', () => {
     expect([(await syncAgents(hub)).stable, desiredVersions(hub)]).toEqual([2, '2222'])
   })
 
-  it('does not return to the displaced version after a newer one was stable', async () => {
+  it('rolls back to the displaced version if a newer stable one is rejected', async () => {
     const { hub, edit } = await pinFirstOfThree()
     edit({})
-    expect(await syncAgents(hub)).toMatchObject({ stable: 3, previous: 1 })
+    expect(await syncAgents(hub)).toMatchObject({ stable: 3, previous: 2 })
+    expect(hub.decider.neededVersions).toContain(2)
     edit({ reject: { versions: [3] } })
-    expect(await syncAgents(hub)).toMatchObject({ stable: 1, candidate: 0, reason: 'RolledBack' })
+    expect(await syncAgents(hub)).toMatchObject({ stable: 2, candidate: 0, reason: 'RolledBack' })
   })
 })
 

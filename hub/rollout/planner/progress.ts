@@ -80,17 +80,20 @@ export function findPreviousStable(versions: readonly number[], progress: Progre
   )
 }
 
+function listOnceStable({ previous = [], stable, displaced = [] }: Progress): number[] {
+  return [...previous, stable, ...displaced]
+}
+
 export function withStable(progress: Progress, stable: number): Progress {
   if (stable === progress.stable) return progress
-  const previous = [...(progress.previous ?? []), progress.stable].filter((version) => version < stable)
+  const previous = listOnceStable(progress).filter((version) => version < stable)
   const displaced = listDisplaced(progress, stable)
   return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS), displaced }
 }
 
 /** Returns `Progress.displaced` for a new stable version, or undefined if that displaces none. */
 export function listDisplaced(progress: Progress, stable: number): number[] | undefined {
-  const { previous = [], displaced = [] } = progress
-  const above = [...previous, progress.stable, ...displaced].filter((version) => version > stable)
+  const above = listOnceStable(progress).filter((version) => version > stable)
   return above.length > 0 ? above.slice(-MAX_PREVIOUS) : undefined
 }
 
