@@ -7,14 +7,19 @@ const SPEC = { dataset: 'scans', protects: 'Nodes', epsilon: 8, delta: 1e-6 } as
 const [BEFORE, PUBLISHED, AFTER] = ['2026-01-01T00:00:00Z', '2026-01-02T00:00:00Z', '2026-01-03T00:00:00Z']
 
 const version = (number: number, dataset: string, rounds: number) => ({
-  ...{ version: number, createdAt: PUBLISHED },
+  ...{ version: number, createdAt: PUBLISHED, federatedRound: `uid-${number}` },
   privacy: { guarantees: [{ dataset, rounds, epsilon: rounds / 4 }] },
 })
-const versions = [version(2, 'scans', 10), version(3, 'scans', 20), version(4, 'other', 90), { version: 1 }]
+const versions = [
+  version(2, 'scans', 10),
+  version(3, 'scans', 20),
+  { ...version(4, 'other', 90), createdAt: AFTER },
+  { version: 1, createdAt: BEFORE },
+]
 const MODELS = [{ metadata: { name: 'lungs' }, status: { versions } }, { metadata: { name: 'new' } }]
 
-const entry = (model: string, createdAt: string, spent: number) =>
-  ({ model, createdAt, spent, reserved: 50 }) as Entry
+const entry = (model: string, createdAt: string, spent: number, uid = 'uid') =>
+  ({ uid, model, createdAt, spent, reserved: 50 }) as Entry
 const FOLDED = { campaigns: 1, rounds: 15, createdUntil: BEFORE, curve: [] }
 
 it.each([
@@ -23,7 +28,16 @@ it.each([
   { what: 'has only a later campaign of another model', entries: [entry('new', AFTER, 30)], counted: 0 },
   { what: 'has all rounds', entries: [entry('lungs', BEFORE, 20)] },
   { what: 'has the rounds before a promotion', entries: [entry('staging', BEFORE, 20)] },
-  { what: 'has a restored campaign', entries: [entry('lungs', AFTER, 20)] },
+  { what: 'has only a later campaign of the same model', entries: [entry('lungs', AFTER, 30)], counted: 0 },
+  {
+    what: 'has only the campaign of a later version',
+    entries: [entry('lungs', AFTER, 30, 'uid-4')],
+    counted: 0,
+  },
+  {
+    what: 'has restored campaigns',
+    entries: [entry('lungs', AFTER, 10, 'uid-2'), entry('lungs', AFTER, 10, 'uid-3')],
+  },
   { what: 'has folded rounds', entries: [entry('lungs', BEFORE, 5)], folded: FOLDED },
 ])('compares the versions with an account that $what', ({ entries, folded, counted }) => {
   expect(describeUncounted({ spec: SPEC, ledger: { entries, folded } }, MODELS as EdgeModelResource[])).toBe(

@@ -14,12 +14,20 @@ export function describeUncounted(
   const versions = models.flatMap(({ metadata, status }) =>
     (status?.versions ?? []).map((version) => ({ ...version, model: metadata.name })),
   )
+  // A campaign may publish several versions. The earliest comes last, so the map keeps it.
+  const publishedAt = new Map(
+    versions
+      .toSorted((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt))
+      .map(({ federatedRound, createdAt }) => [federatedRound, createdAt]),
+  )
   const uncounted = versions.flatMap(({ model, version, createdAt, privacy }) => {
     const guarantee = privacy?.guarantees.find(({ dataset }) => dataset === spec.dataset)
     if (!guarantee) return []
-    // A promoted version was trained under another model, and a restored campaign is younger than its version.
+    const isNoLater = (time: string): boolean => Date.parse(time) <= Date.parse(createdAt)
+    // A restored campaign is younger than its version, but its entry has the UID under which it ran.
+    const isRestored = (uid: string): boolean => isNoLater(publishedAt.get(uid) ?? '')
     const counted = ledger.entries
-      .filter((entry) => entry.model === model || Date.parse(entry.createdAt) <= Date.parse(createdAt))
+      .filter((entry) => isNoLater(entry.createdAt) || isRestored(entry.uid))
       .reduce((sum, { spent }) => sum + spent, ledger.folded?.rounds ?? 0)
     return guarantee.rounds > counted ? { ...guarantee, model, version, counted } : []
   })
