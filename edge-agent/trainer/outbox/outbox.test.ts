@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { computeDigest } from '#lib/digest.ts'
 
-import { type FinishedUpdate, Outbox } from './outbox.ts'
+import { FinishedUpdate, Outbox } from './outbox.ts'
 
 let outbox: Outbox
 
@@ -50,6 +50,12 @@ describe('Outbox', () => {
     const restarted = new Outbox(outbox.folder)
     await restarted.open()
     expect(restarted.newestRound).toBe(3)
+  })
+
+  it('has only the fields that release 0.3.0 accepts', () => {
+    expect(Object.keys(FinishedUpdate.shape).join(' ')).toBe(
+      'round parameters key training file digest size samples steps loss initialLoss state',
+    )
   })
 
   it('keeps only the newest update', async () => {

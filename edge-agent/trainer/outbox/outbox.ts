@@ -4,7 +4,6 @@ import { join } from 'node:path'
 
 import * as z from 'zod'
 
-import { UpdateMetrics } from '#federation/trainer/report.ts'
 import { computeFileDigest } from '#lib/digest.ts'
 import { writeDurably } from '#lib/files/durable.ts'
 import { tryReadRecord } from '#lib/files/records.ts'
@@ -13,6 +12,7 @@ import { StateVector } from './client-state.ts'
 
 const RECORD = 'update.json'
 
+/** Release 0.3.0 rejects unknown fields, so a new one would lose the update after a rollback. */
 export const FinishedUpdate = z.strictObject({
   round: z.int().min(1),
   /** Digest of the parameters that the update was trained from. */
@@ -29,8 +29,6 @@ export const FinishedUpdate = z.strictObject({
   steps: z.int().min(1),
   loss: z.number(),
   initialLoss: z.number().optional(),
-  /** A container trainer's metrics. They are sent with the next evaluation. */
-  metrics: UpdateMetrics.optional(),
   /** The state vectors to commit once the update is accepted. */
   state: z.array(StateVector).max(16),
 })

@@ -25,6 +25,7 @@ import {
   getSplitSettings,
   getTrainSettings,
 } from './job-settings.ts'
+import { readMetrics, saveMetrics } from './metrics-file.ts'
 import type { Engine, EvaluateJob, ModelFiles, TrainJob, TrainerProgress } from '../jobs.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'
 import { type DownloadContext, prepare, type Prepared } from './prepare-work.ts'
@@ -109,10 +110,11 @@ async function train(
   const report = (progress: TrainerProgress) => {
     context.notify({ kind: { $case: 'progress', value: { round, ...progress } } })
   }
-  const answer = await context.trainer.train(job, report, signal)
+  const { metrics, ...answer } = await context.trainer.train(job, report, signal)
   await recordStateLoss(context, assignment, { read: job.state, written: answer.state })
   const signed = context.masker && { training: digestTraining(assignment) }
   const update: FinishedUpdate = { round, parameters: parametersDigest, key, file, ...answer, ...signed }
+  if (metrics) await saveMetrics(getMetricsPath(context), update, metrics)
   await context.outbox.put(update)
   context.reportKept()
   context.log.info(
@@ -120,6 +122,10 @@ async function train(
     'training finished',
   )
   return { update, path: context.outbox.path(update) }
+}
+
+function getMetricsPath({ blobFolder }: WorkContext): string {
+  return join(dirname(blobFolder), 'update-metrics.json')
 }
 
 function openStateLoss({ blobFolder, campaign }: WorkContext): StateLossFile {
@@ -205,11 +211,12 @@ async function evaluate(
 }
 
 async function buildTrainerReport(
-  { outbox }: WorkContext,
+  context: WorkContext,
   warnings: string[],
 ): Promise<Pick<EvaluationResult, 'trainer'>> {
-  const { round = 0, metrics } = (await outbox.newest()) ?? {}
-  if (metrics) return { trainer: { round, ...metrics, warnings } }
+  const update = await context.outbox.newest()
+  const metrics = update && (await readMetrics(getMetricsPath(context), update))
+  if (metrics) return { trainer: { round: update.round, ...metrics, warnings } }
   return warnings.length === 0 ? {} : { trainer: keepWarnings({ warnings }) }
 }
 
