@@ -24,6 +24,8 @@ Capture: TypeAlias = pytest.CaptureFixture[str]
 Run = Callable[..., str]
 TRAINED = {"samples": 1, "metrics": {}}
 SKIPPED = {"samples": 0, "metrics": {}}
+RECEIVE = "params = flare.receive().params"
+IMPORT_UNFLAT = "from nvflare.app_opt.tf.utils import unflat_layer_weights_dict as unflat"
 ALWAYS_TRAINS = """
 while flare.is_running():
     flare.send(flare.FLModel(params=flare.receive().params, metrics={"accuracy": 50}))
@@ -32,6 +34,8 @@ while flare.is_running():
 
 @pytest.fixture
 def run(tributary: Tributary, monkeypatch: pytest.MonkeyPatch, capsys: Capture) -> Run:
+    # This file's own import must not count as the script's.
+    monkeypatch.delitem(sys.modules, "nvflare.app_opt.tf.utils")
     # A loop stands in for the exit and the exec, which would import NVFlare again for each run.
     at_exit: list[Callable[[], None]] = []
     monkeypatch.setattr(_rerun, "atexit", SimpleNamespace(register=at_exit.append))
@@ -109,6 +113,17 @@ def test_a_script_that_makes_the_lists_itself_gets_tensors(tributary: Tributary,
         flare.send(flare.FLModel(params=utils.flat_layer_weights_dict({"dense": layers["dense"]})))
     """)
     assert tributary.output() == {"dense_nvf_0": [1], "dense_nvf_1": [2]}
+
+
+@pytest.mark.parametrize("imports", [f"{RECEIVE}; {IMPORT_UNFLAT}", f"from conversion import unflat; {RECEIVE}"])
+def test_finds_a_conversion_under_another_name(tributary: Tributary, run: Run, imports: str) -> None:
+    offer_layers(tributary)
+    Path("conversion.py").write_text(IMPORT_UNFLAT)
+    run(f"""
+        {imports}
+        flare.send(flare.FLModel(params={{"dense_nvf_0": unflat(params)["dense"][0]}}))
+    """)
+    assert tributary.output() == {"dense_nvf_0": [1]}
 
 
 def test_rejects_what_does_not_fit_the_keras_format(tributary: Tributary, run: Run) -> None:

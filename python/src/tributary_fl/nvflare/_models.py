@@ -20,6 +20,8 @@ SAMPLES_KEY = "samples"
 def choose_exchange(task: Task, handles_layers: bool) -> str:
     """A script that converts between layers and tensors by itself needs the tensors."""
     exchange = "pytorch" if "torch" in sys.modules else "numpy"
+    # The import also reveals a conversion in one of the script's modules.
+    handles_layers = handles_layers or "nvflare.app_opt.tf.utils" in sys.modules
     if has_layer_names(task.names) and not handles_layers:
         exchange = "keras"
     log_once(f"the script receives parameters in the {exchange} format: see --exchange")

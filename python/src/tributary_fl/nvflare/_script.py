@@ -17,7 +17,11 @@ from ._api import ClientAPI
 def mentions(script: Path, *names: str) -> bool:
     """Whether the script's own code uses one of these functions."""
     nodes = ast.walk(ast.parse(script.read_bytes(), str(script)))
-    return any(getattr(node, "attr", getattr(node, "id", "")) in names for node in nodes)
+    return any(_get_name(node) in names for node in nodes)
+
+
+def _get_name(node: ast.AST) -> str:
+    return node.name if isinstance(node, ast.alias) else getattr(node, "attr", getattr(node, "id", ""))
 
 
 def run_script(script: Path, arguments: list[str], api: ClientAPI) -> None:
