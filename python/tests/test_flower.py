@@ -116,6 +116,7 @@ def read_node_config(tributary: Tributary, run: Run, read: Callable[[Any], Any],
         (lambda config: [*config, *dict(config), len(config)], ["data-path", "data-path", 1], False),
         (lambda config: (Path(config["data-path"]).name, config.get("other", 3)), ("data", 3), False),
         (lambda config: (config["partition-id"], config["num-partitions"]), (0, 1), True),
+        (lambda config: (config.copy()["partition-id"], list(config.copy())), (0, ["data-path"]), True),
         (lambda config: (config.get("partition-id"), config.get("num-partitions", 10)), (0, 1), True),
     ],
 )

@@ -29,6 +29,9 @@ class NodeConfig(dict[str, Any]):
         # Many apps read the partition this way, as Flower itself does for `client_fn(cid)`, and fail without it.
         return self[key] if key in self or key in PARTITION else default
 
+    def copy(self) -> NodeConfig:
+        return NodeConfig(self)
+
 
 def make_node_config(task: Task, options: list[str]) -> NodeConfig:
     """All nodes run the same command, so `{node}` and `{data}` stand for what differs between them."""
