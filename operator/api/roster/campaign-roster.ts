@@ -8,6 +8,7 @@ import { diagnoseTrainer } from '../../federated-round/status/trainer-issues.ts'
 import { getModelDataConfig } from '../../federated-round/training-pod/dataset-config.ts'
 import { explainUnschedulable } from '../../pods/taints.ts'
 import type { Caches } from '../../runtime/caches.ts'
+import { KEYS_CHANGED } from '../../runtime/changed-keys.ts'
 import type { FederatedRoundResource } from '../../runtime/custom-resources.ts'
 import type { FederatedRound, NodeView, PodView } from '../../runtime/types.ts'
 import { hasEnded, toDataProfile, toNodeViews, toObserved, toTrainingPodView } from '../../runtime/views.ts'
@@ -61,6 +62,7 @@ function indexTrainingPods(
 }
 
 function diagnosePod(campaign: FederatedRound, pod: PodView, now: number): NodeCause | undefined {
+  if (pod.reason === KEYS_CHANGED) return { state: 'Failed', reason: pod.reason, message: pod.message }
   const trainer = diagnoseTrainer({ campaign, now }, pod)
   if (trainer) return { state: 'Failed', ...trainer }
   if (pod.phase === 'Failed')

@@ -32,7 +32,7 @@ function list(
   resource: Resource,
   spec: object,
   pods: object[],
-  changes: Partial<RosterSources> = {},
+  { detail = 'message', ...changes }: Partial<RosterSources> & { detail?: 'message' | 'reason' } = {},
 ): string[] {
   const nodes = ['a', 'b', 'c', 'far'].map((name) => ({
     metadata: { name, labels: { site: name === 'far' ? 'south' : 'north' } },
@@ -49,7 +49,7 @@ function list(
   const sources = { caches, collector: { ...settings.collector, tolerations: [] }, nowMs: T0, ...changes }
   const { groups, notes } = buildRoster(sources, resource, anObject('any', spec))
   const describe = ({ nodes, cause }: (typeof groups)[number]): string[] =>
-    nodes.map((node) => [node, cause?.state, cause?.message].join(' ').trim())
+    nodes.map((node) => [node, cause?.state, cause?.[detail]].join(' ').trim())
   return [...groups.flatMap(describe).sort(), ...notes]
 }
 
@@ -65,6 +65,16 @@ it("uses only the training pods of the campaign's namespace", () => {
     'b Idle',
     expect.stringContaining('c Idle the node has the taint busy'),
   ])
+})
+
+it('gives a training pod with changed keys the same reason as the status', () => {
+  const pod = {
+    ...aCrashedPod('city', 'a', { [LABELS.federatedRound]: 'uid' }),
+    status: { phase: 'Running', reason: 'KeysChanged', message: 'delete the pod' },
+  }
+  expect(list('federatedrounds', aCampaign().spec, [pod], { detail: 'reason' })).toContain(
+    'a Failed KeysChanged',
+  )
 })
 
 it("uses only the collector pods of the profile's namespace", () => {
