@@ -68,7 +68,7 @@ describe('a hub with a certificate of another CA', () => {
       kind: 'unreachable',
       isUntrusted: true,
       message: expect.stringContaining(
-        'the Secret tributary-hub-tls was replaced: restore it, or restart',
+        'the Secret tributary-hub-tls was replaced: restore it and restart the operator, or restart',
       ) as string,
     })
   })

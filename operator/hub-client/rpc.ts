@@ -154,7 +154,7 @@ function isServiceError(error: unknown): error is ServiceError {
 const GRPC_TIMESTAMP = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
 
 const OTHER_CERTIFICATE =
-  'the hub and the operator have different certificates, because the Secret tributary-hub-tls was replaced: restore it, or restart the operator, the hub and the agents'
+  'the hub and the operator have different certificates, because the Secret tributary-hub-tls was replaced: restore it and restart the operator, or restart the operator, the hub and the agents'
 
 export class HubError extends Error {
   override readonly name = 'HubError'

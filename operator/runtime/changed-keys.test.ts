@@ -45,3 +45,9 @@ it.each([
 ])('gives the right reason to %s', (_, pod, reason) => {
   expect(toPodView(markChangedKeys(pod, CERTIFICATE)).reason).toBe(reason)
 })
+
+it('says that a restored Secret needs a restart of the operator', () => {
+  expect(toPodView(markChangedKeys(trainingPod('old'), CERTIFICATE)).message).toContain(
+    'restore the Secret tributary-hub-tls and restart the operator',
+  )
+})

@@ -17,7 +17,7 @@ const MARGIN_MS = 10_000
 /** Gives such a pod the reason `KeysChanged`, which its view then shows like any other problem. */
 export function markChangedKeys(pod: Pod, certificate: HubCertificate | undefined): Pod {
   if (!certificate || pod.status?.phase !== 'Running' || !trustsAnother(pod, certificate)) return pod
-  const message = `pod ${pod.metadata.name} trusts an earlier certificate of the hub: delete the pod, or restore the Secret tributary-hub-tls`
+  const message = `pod ${pod.metadata.name} trusts an earlier certificate of the hub: delete the pod, or restore the Secret tributary-hub-tls and restart the operator`
   return { ...pod, status: { ...pod.status, reason: KEYS_CHANGED, message } }
 }
 
