@@ -51,7 +51,7 @@ function handedOver(at: number, constants: Record<string, number>): Series {
 }
 
 const hubDown = (cause: string): Firing => ({
-  description: `Cause: ${cause}. Campaigns and rollouts wait; agents keep serving. ${STATUS}`,
+  description: `Cause: ${cause}. Campaigns and rollouts wait; running agents keep serving. ${STATUS}`,
 })
 const noLeader = (cause: string): Firing => ({
   description: `Cause: ${cause}. No round starts, and statuses are stale. ${STATUS}`,

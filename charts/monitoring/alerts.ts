@@ -106,7 +106,7 @@ export const ALERTS = {
     description:
       'Cause: {{ with query "tributary_hub_pod_problem" }}{{ . | first | label "reason" }}{{ else }}' +
       `{{ if query \`${HUB_IS_UP}\` }}repeated restarts{{ else }}it does not answer scrapes{{ end }}{{ end }}. ` +
-      'Campaigns and rollouts wait; agents keep serving. Run: kubectl tributary status -A',
+      'Campaigns and rollouts wait; running agents keep serving. Run: kubectl tributary status -A',
   },
   TributaryNoOperatorLeads: {
     severity: 'critical',

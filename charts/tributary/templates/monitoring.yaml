@@ -173,7 +173,7 @@ spec:
             {{- end }}
           annotations:
             summary: {{ "The hub is down or keeps restarting." | quote }}
-            description: {{ "Cause: {{ with query \"tributary_hub_pod_problem\" }}{{ . | first | label \"reason\" }}{{ else }}{{ if query `up{job=\"tributary-hub\"} == 1` }}repeated restarts{{ else }}it does not answer scrapes{{ end }}{{ end }}. Campaigns and rollouts wait; agents keep serving. Run: kubectl tributary status -A" | quote }}
+            description: {{ "Cause: {{ with query \"tributary_hub_pod_problem\" }}{{ . | first | label \"reason\" }}{{ else }}{{ if query `up{job=\"tributary-hub\"} == 1` }}repeated restarts{{ else }}it does not answer scrapes{{ end }}{{ end }}. Campaigns and rollouts wait; running agents keep serving. Run: kubectl tributary status -A" | quote }}
             {{- if .Values.monitoring.alerts.runbookUrl }}
             runbook_url: {{ print .Values.monitoring.alerts.runbookUrl "#tributaryhubdown" | quote }}
             {{- end }}
