@@ -102,6 +102,9 @@ def run(task: tributary_fl.Task) -> None:
         misbehave(task, task.config["fault"])
     else:
         time.sleep(float(task.config.get("pauseSeconds", 0)))
+        if (task.node, str(task.round)) == (task.config.get("waitingNode"), task.config.get("faultyRound")):
+            while not Path("/tmp/proceed").exists():
+                time.sleep(0.1)
         model, state = train(task, features[HELD_OUT:], labels[HELD_OUT:])
         print(f"round {task.round} train ends")
         loss = measure(model, features[HELD_OUT:], labels[HELD_OUT:])["loss"]

@@ -113,6 +113,11 @@ export async function killAfterLog(cluster: Cluster, kill: Kill): Promise<string
   return trigger
 }
 
+export async function createFile(cluster: Cluster, container: Container, path: string): Promise<void> {
+  const [pid = ''] = await listProcesses(cluster, container)
+  await cluster.execOnNode(container.node, ['touch', `/proc/${pid}/root${path}`])
+}
+
 async function listProcesses(cluster: Cluster, { node, id }: Container): Promise<string[]> {
   if (!/^[0-9a-f]{64}$/.test(id)) throw new Error(`unexpected container id "${id}"`)
   const script = 'grep -ls "$1" /proc/[0-9]*/cgroup | cut -d/ -f3'

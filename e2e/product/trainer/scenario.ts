@@ -7,12 +7,13 @@ import { trainerReference } from '#e2e/images/trainer/image.ts'
 import { getRound, type Ref, waitForRollout, waitForRound } from '../campaign-status.ts'
 import { edgeNodes } from '../install.ts'
 import { DATA_FILE, readVersionOnNode, startTrainerCampaign } from './campaign.ts'
-import { findContainer, killAfterLog, waitForLog } from './containers.ts'
+import { createFile, findContainer, killAfterLog, waitForLog } from './containers.ts'
 import { auditLedger } from './ledger.ts'
 
 const MINUTE = 60_000
 const ROUNDS = 3
 const FAULTY = { node: 'edge-b2', round: 2 }
+const WAITING_NODE = 'edge-a2'
 
 /** What the faulty trainer writes to its termination message and sends as its error. */
 export const SECRET = `private-to-${FAULTY.node}`
@@ -42,7 +43,13 @@ export async function trainInContainers(cluster: Cluster, ref: Ref): Promise<Tra
   })
   await startTrainerCampaign(cluster, ref, {
     spec: { rounds: ROUNDS, completion: { minUpdates: 3, deadlineSeconds: 300 } },
-    config: { pauseSeconds: '2', fault: 'leak', faultyNode: FAULTY.node, faultyRound: String(FAULTY.round) },
+    config: {
+      pauseSeconds: '2',
+      fault: 'leak',
+      faultyNode: FAULTY.node,
+      faultyRound: String(FAULTY.round),
+      waitingNode: WAITING_NODE,
+    },
   })
   const seen = new Set<string>()
   const kill = { ...ref, after: `round ${FAULTY.round} train begins`, lines: 'all', delayMs: 0 } as const
@@ -56,6 +63,7 @@ export async function trainInContainers(cluster: Cluster, ref: Ref): Promise<Tra
     waitForTerminationMessage(cluster, ref),
     killAfterLog(cluster, { ...kill, node: 'edge-a1', container: 'trainer' }),
     killAfterLog(cluster, { ...kill, node: 'edge-b1', container: 'train' }),
+    proceedAfterFailure(cluster, ref, seen),
   ])
   const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
   const files = await Promise.all(nodes.map((node) => readVersionOnNode(cluster, node, ref)))
@@ -71,6 +79,15 @@ export async function trainInContainers(cluster: Cluster, ref: Ref): Promise<Tra
       pods: (await listCreatedPods(cluster, ref.namespace)).filter((pod) => !pod.startsWith(ref.name)),
     },
   }
+}
+
+/** A status lists a failure only during its round, so another trainer keeps that round open until this has seen it. */
+async function proceedAfterFailure(cluster: Cluster, ref: Ref, seen: ReadonlySet<string>): Promise<void> {
+  await waitFor({ what: 'TrainerFailed in the status', timeoutMs: 10 * MINUTE, intervalMs: 200 }, () =>
+    Promise.resolve([...seen].find((status) => status.includes('"TrainerFailed"'))),
+  )
+  const trainer = await findContainer(cluster, 'trainer', { ...ref, node: WAITING_NODE })
+  await createFile(cluster, trainer, '/tmp/proceed')
 }
 
 async function readSandbox(cluster: Cluster, { namespace }: Ref): Promise<unknown> {
