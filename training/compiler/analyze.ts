@@ -53,7 +53,7 @@ async function analyzeOwnLoss({
 }: Omit<AnalyzedModel, 'prepared'>): Promise<{ prepared: PreparedModel; warnings: string[] }> {
   const stable = { ...whole, nodes: stabilizeLoss(whole.nodes, discovered) }
   const maskedAxes = mixesRows ? await findMaskedAxes(whole, stable) : undefined
-  return await measurePrediction({ ...stable, maskedAxes }, discovered)
+  return await measurePrediction({ ...stable, maskedAxes }, discovered, mixesRows)
 }
 
 /**

@@ -21,8 +21,12 @@ const EVENTS = [1, 1, 0, 1, 1]
 const DATA = { x: someNumbers(2 * ROWS), y: TIMES.flatMap((time, row) => [time, EVENTS[row] ?? 0]) }
 const flat = { keepdims: int(0) }
 
-/** The nodes compute `term`. They can read `risk`, its exponential `hazard`, and the matrix `later`. */
+/**
+ * The nodes compute `term`. They can read `risk`, its exponential `hazard`, and the matrix `later`.
+ * They may also compute `events`, in their own order.
+ */
 function survivalModel(nodes: Node[]): Uint8Array {
+  const event = nodes.some(({ outputs }) => outputs.includes('events')) ? 'events' : 'event'
   return modelBytes({
     inputs: [x('batch', 2), { ...x('batch'), name: 'time' }, { ...x('batch'), name: 'event' }],
     initializers: {
@@ -40,7 +44,7 @@ function survivalModel(nodes: Node[]): Uint8Array {
       node('GreaterOrEqual', ['time', 'own'], 'later'),
       node('Cast', ['later'], 'atRisk', { to: int(1) }),
       ...nodes,
-      node('Mul', ['term', 'event'], 'loss'),
+      node('Mul', ['term', event], 'loss'),
     ],
     outputs: ['risk', 'loss'],
   })
@@ -146,7 +150,20 @@ describe('a loss that compares the rows of a batch', () => {
   })
 
   const reversed = [node('CumSum', ['hazard', 'first'], 'total', { reverse: int(1) }), ...fromTotal]
+  const sorted = (largest: number): Node[] => [
+    node('Shape', ['time'], 'rows'),
+    { ...node('TopK', ['time', 'rows'], '', { largest: int(largest) }), outputs: ['times', 'order'] },
+    node('Gather', ['risk', 'order'], 'sorted'),
+    node('Gather', ['event', 'order'], 'events'),
+    node('Exp', ['sorted'], 'hazards'),
+    node('CumSum', ['hazards', 'first'], 'total', { reverse: int(1 - largest) }),
+    node('Log', ['total'], 'log'),
+    node('Sub', ['log', 'sorted'], 'term'),
+  ]
   it.each<[string, Node[], Settings, string]>([
+    ['a descending sort', sorted(1), {}, 'enter the loss and distort it'],
+    ['an ascending sort', sorted(0), {}, 'enter the loss and distort it'],
+    ['a sorted risk score that it does not score', sorted(1), {}, 'only the loss is reported'],
     ['padding that it cannot mask', reversed, {}, 'enter the loss and distort it'],
     ['batches of one row', COX['a sum'], { batchSize: 1 }, "only 1 of a node's rows"],
     ['DP-SGD', COX['a sum'], { privacy: { clippingNorm: 1, noiseMultiplier: 1 } }, 'for each row alone'],

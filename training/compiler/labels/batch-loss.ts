@@ -4,6 +4,7 @@
  */
 import type { TrainingConfiguration } from '../../configuration.ts'
 import { ModelError } from '../../errors.ts'
+import { elementCount } from '../../manifest.ts'
 import { Random } from '../../random.ts'
 import { discover, type Discovered } from '../frontend/discover.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
@@ -46,7 +47,7 @@ function findBatchAxes(short: Discovered, long: Discovered): BatchAxes {
 async function agree(plain: Probe, padded: Probe): Promise<boolean> {
   const random = new Random(1)
   const weights = new Float32Array(PADDED).fill(1, 0, SAMPLES)
-  for (const labels of drawLabelSets(plain, random)) {
+  for (const labels of [...drawLabelSets(plain, random), ...listOrderedLabels(plain)]) {
     const samples = drawSamples(plain.input, random)
     const expected = await plain.run({ samples, labels })
     const found = await padded.run({ samples: pad(samples), labels: pad(labels), weights })
@@ -55,6 +56,13 @@ async function agree(plain: Probe, padded: Probe): Promise<boolean> {
     if (!areClose(expected, found, [0, 1])) return false
   }
   return true
+}
+
+/** A sort can leave the padding at the end, where it has no effect. It cannot do so for both of these orders. */
+function listOrderedLabels({ labelShape }: Probe): Float32Array[] {
+  const width = elementCount(labelShape.slice(1))
+  const rising = new Float32Array(SAMPLES * width).map((_, at) => Math.floor(at / width) / (SAMPLES - 1))
+  return [rising, rising.toReversed()]
 }
 
 /** Repeats the first row, as nodes do. */

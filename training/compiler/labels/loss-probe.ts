@@ -25,6 +25,7 @@ type LossAt = (pair: Pair, rest: Pair) => Promise<number>
 export async function measurePrediction(
   prepared: PreparedModel,
   discovered: Discovered,
+  mixesRows: boolean,
 ): Promise<{ prepared: PreparedModel; warnings: string[] }> {
   const { supervision = {} } = prepared
   const { ownLoss, scale, ignored } = supervision
@@ -35,7 +36,7 @@ export async function measurePrediction(
   const source = findSource(prepared, scored.ending?.logits ?? scored.output)
   const measure = async (probe: Probe) => {
     const lossAt = createLossAt(probe, elementCount(scored.scoring.label.shape.slice(1)))
-    const holds = scale ? 'Values' : await classify(lossAt)
+    const holds = scale ? 'Values' : await classify(lossAt, mixesRows)
     const isBinary = type === 'bool' || (holds === 'Logits' && (await breaksAtWhite(lossAt)))
     const marker = type === 'float32' || otherLabels.length > 0 ? NaN : -1
     const countsIgnored = ignored !== undefined && (await dependsOnPrediction(lossAt, marker))
@@ -99,7 +100,7 @@ const isBelow = (one: number, other: number): boolean =>
 const differ = (one: number, other: number): boolean => isBelow(one, other) || isBelow(other, one)
 
 /** The loss of values is lowest at the label. That of logits keeps falling above label 1 and below label 0. */
-async function classify(lossAt: LossAt): Promise<NonNullable<OwnLoss['holds']>> {
+async function classify(lossAt: LossAt, mixesRows: boolean): Promise<NonNullable<OwnLoss['holds']>> {
   const at = (label: number, prediction: number, other = 1 - label): Promise<number> =>
     lossAt({ label, prediction }, { label: 1 - label, prediction: other })
   const [yes, aboveYes, belowYes] = [await at(1, 1), await at(1, 2), await at(1, 0)]
@@ -107,6 +108,8 @@ async function classify(lossAt: LossAt): Promise<NonNullable<OwnLoss['holds']>> 
   // A Softmax over soft labels reads only the differences between predictions, and a cosine only their direction.
   const isAbsolute = differ(no, await at(0, 3, 4)) && differ(aboveNo, await at(0, 2, 2))
   if (isAbsolute && aboveYes <= yes && isBelow(yes, belowYes) && isBelow(belowNo, no)) return 'Logits'
+  // A loss that sorts the batch moves the measured row, so it must prove that it is lowest at the label.
+  if (mixesRows && !isBelow(yes, belowYes)) return 'Other'
   return isBelow(aboveYes, yes) || isBelow(belowYes, yes) || isBelow(aboveNo, no) ? 'Other' : 'Values'
 }
 
