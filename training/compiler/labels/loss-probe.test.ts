@@ -14,6 +14,8 @@ function model(nodes: Node[], output = 'z'): Uint8Array {
     one: filled(1),
     two: filled(2),
     white: filled(255),
+    spread: filled(0.6),
+    floor: filled(0.2),
     axes: int64Tensor([1]),
   }
   return modelBytes({
@@ -45,12 +47,20 @@ const SKIPS_WHITE = model([
   node('Cast', ['counts'], 'factor', { to: int(1) }),
   node('Mul', ['all', 'factor'], 'loss'),
 ])
+const hinge = (sign: string): Node[] => [
+  node('Mul', [sign, 'z'], 'margin'),
+  node('Sub', ['one', 'margin'], 'gap'),
+  node('Relu', ['gap'], 'loss'),
+]
 const HINGE = model([
   node('Mul', ['y', 'two'], 'double'),
   node('Sub', ['double', 'one'], 'sign'),
-  node('Mul', ['sign', 'z'], 'margin'),
-  node('Sub', ['one', 'margin'], 'gap'),
-  node('Relu', ['gap'], 'loss'),
+  ...hinge('sign'),
+])
+const SMOOTHED = model([
+  node('Mul', ['y', 'spread'], 'part'),
+  node('Add', ['part', 'floor'], 's'),
+  ...entropy('s'),
 ])
 const SOFT_LABELS = model([
   node('LogSoftmax', ['z'], 'log'),
@@ -88,6 +98,8 @@ describe('the probe of an own loss', () => {
       false,
     ],
     ['a log rate', POISSON, undefined, false],
+    ['the hinge loss for labels -1 and 1', model(hinge('y')), undefined, false],
+    ['logits with strongly smoothed labels', SMOOTHED, undefined, false],
     ['a Softmax with soft labels', SOFT_LABELS, undefined, false],
   ])('finds the scoring and the labels of %s', async (...[, file, scoring, needsBinaryLabels]) => {
     const { manifest, warnings } = await compile(file, { loss })

@@ -108,9 +108,12 @@ async function classify(lossAt: LossAt, mixesRows: boolean): Promise<NonNullable
   // A Softmax over soft labels reads only the differences between predictions, and a cosine only their direction.
   const isAbsolute = differ(no, await at(0, 3, 4)) && differ(aboveNo, await at(0, 2, 2))
   if (isAbsolute && aboveYes <= yes && isBelow(yes, belowYes) && isBelow(belowNo, no)) return 'Logits'
-  // A loss that sorts the batch moves the measured row, so it must prove that it is lowest at the label.
-  if (mixesRows && !isBelow(yes, belowYes)) return 'Other'
-  return isBelow(aboveYes, yes) || isBelow(belowYes, yes) || isBelow(aboveNo, no) ? 'Other' : 'Values'
+  const falls =
+    [aboveYes, belowYes].some((loss) => isBelow(loss, yes)) ||
+    [aboveNo, belowNo].some((loss) => isBelow(loss, no))
+  // A hinge loss rises only below the label. A loss that sorts the batch moves the measured row, and so looks flat.
+  const isOneSidedOrMoved = isBelow(yes, belowYes) ? aboveYes === yes : mixesRows
+  return falls || isOneSidedOrMoved ? 'Other' : 'Values'
 }
 
 /** A loss that divides, thresholds or masks its labels stays within its usual range, and must keep receiving 255. */
