@@ -187,6 +187,11 @@ describe('a registry', () => {
     const address = `${host}/models/city/strict`
     await registry.oras(['pull', `${address}:v7`], dir)
     expect(await readFile(join(dir, 'model.onnx'), 'utf8')).toBe('model 7')
+    expect(JSON.parse(await registry.oras(['manifest', 'fetch-config', `${address}:v7`], dir))).toEqual({
+      architecture: 'unknown',
+      os: 'unknown',
+      rootfs: { type: 'layers', diff_ids: [version.model.digest, version.tflite.digest] },
+    })
     const select = async (tag: string) =>
       selectModel(Buffer.from(await registry.oras(['manifest', 'fetch', `${address}:${tag}`], dir)))
     expect(await select('v7')).toEqual({ layer: version.model.digest })

@@ -36,7 +36,9 @@ export interface Descriptor extends BlobReference {
 
 interface ManifestFields {
   readonly artifactType: string
-  readonly config: Descriptor
+  readonly config: { readonly content: Content; readonly mediaType: string }
+  /** The layers' blobs. */
+  readonly contents: readonly Content[]
   readonly layers: readonly Descriptor[]
   readonly subject?: Descriptor
   readonly annotations?: Readonly<Record<string, string>>
@@ -54,9 +56,10 @@ export function buildModelArtifact(exported: ExportedVersion, types: MediaTypes)
     config: { format },
     modelfs: { type: 'layers', diffIds: files.map(({ content }) => content.digest) },
   })
-  const manifest = buildManifest(types, {
+  return buildArtifact(types, {
     artifactType: MODEL,
-    config: toDescriptor(config, CONFIG),
+    config: { content: config, mediaType: CONFIG },
+    contents: files.map(({ content }) => content),
     layers: files.map(({ file, content }) => ({
       ...toDescriptor(content, WEIGHTS),
       annotations: { [TITLE]: file, 'org.cncf.model.filepath': file },
@@ -66,7 +69,6 @@ export function buildModelArtifact(exported: ExportedVersion, types: MediaTypes)
       'org.opencontainers.image.version': `v${version}`,
     },
   })
-  return { manifest, blobs: [...files.map(({ content }) => content), config] }
 }
 
 export function buildSignatureArtifact(
@@ -74,25 +76,24 @@ export function buildSignatureArtifact(
   subject: BlobReference,
   types: MediaTypes,
 ): Artifact {
-  const config = jsonContent({})
-  const manifest = buildManifest(types, {
+  return buildArtifact(types, {
     artifactType: MANIFEST_PAYLOAD_TYPE,
-    config: toDescriptor(config, EMPTY),
+    config: { content: jsonContent({}), mediaType: EMPTY },
+    contents: [signed],
     layers: [{ ...toDescriptor(signed, ENVELOPE), annotations: { [TITLE]: SIGNED_MANIFEST_FILE } }],
     subject: toDescriptor(subject, IMAGE_MANIFEST),
   })
-  return { manifest, blobs: [signed, config] }
 }
 
 export function buildPointerArtifact(envelope: Buffer, types: MediaTypes): Artifact {
-  const [config, pointer] = [jsonContent({}), bytesContent(envelope)]
+  const pointer = bytesContent(envelope)
   const embedded = { data: envelope.toString('base64'), annotations: { [TITLE]: POINTER_FILE } }
-  const manifest = buildManifest(types, {
+  return buildArtifact(types, {
     artifactType: POINTER_PAYLOAD_TYPE,
-    config: toDescriptor(config, EMPTY),
+    config: { content: jsonContent({}), mediaType: EMPTY },
+    contents: [pointer],
     layers: [{ ...toDescriptor(pointer, ENVELOPE), ...embedded }],
   })
-  return { manifest, blobs: [pointer, config] }
 }
 
 export function toReferrerEntry({ manifest }: Artifact, types: MediaTypes): Descriptor {
@@ -101,12 +102,19 @@ export function toReferrerEntry({ manifest }: Artifact, types: MediaTypes): Desc
   return { ...toDescriptor(manifest, IMAGE_MANIFEST), artifactType }
 }
 
-function buildManifest(types: MediaTypes, fields: ManifestFields): Content {
-  const manifest = { schemaVersion: 2, mediaType: IMAGE_MANIFEST, ...fields }
-  if (types === 'artifact') return jsonContent(manifest)
-  const config = { ...fields.config, mediaType: IMAGE_CONFIG }
+function buildArtifact(types: MediaTypes, given: ManifestFields): Artifact {
+  const { contents, ...fields } = types === 'image' ? asImage(given) : given
+  const config = toDescriptor(fields.config.content, fields.config.mediaType)
+  const manifest = jsonContent({ schemaVersion: 2, mediaType: IMAGE_MANIFEST, ...fields, config })
+  return { manifest, blobs: [...contents, fields.config.content] }
+}
+
+/** The image specification requires these fields of a config, and some registries check them. */
+function asImage({ artifactType: _type, ...fields }: ManifestFields): Omit<ManifestFields, 'artifactType'> {
+  const rootfs = { type: 'layers', diff_ids: fields.layers.map(({ digest }) => digest) }
+  const content = jsonContent({ architecture: 'unknown', os: 'unknown', rootfs })
   const layers = fields.layers.map((layer) => ({ ...layer, mediaType: IMAGE_LAYER }))
-  return jsonContent({ ...manifest, artifactType: undefined, config, layers })
+  return { ...fields, config: { content, mediaType: IMAGE_CONFIG }, layers }
 }
 
 function toDescriptor({ digest, size }: BlobReference, mediaType: string): Descriptor {
