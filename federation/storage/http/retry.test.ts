@@ -47,6 +47,7 @@ it.each<[string, Reply[], number, number[]]>([
     [0, 9000],
   ],
   ['uses its own clock without that date', [after('Thu, 01 Jan 1970 00:00:05 GMT')], 200, [0, 5000]],
+  ['reads a date without a zone as UTC', [after('Thu Jan  1 00:00:05 1970')], 200, [0, 5000]],
   ['backs off if Retry-After is zero or malformed', [after('0'), after('soon')], 200, [0, 1000, 3000]],
 ])('%s', async (_title, replies, status, sentAtMs) => {
   const { state, get } = script(replies)

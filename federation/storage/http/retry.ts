@@ -67,7 +67,12 @@ function isTransient(url: string, status: number): boolean {
 
 /** The header holds seconds or a date. The server's own date is preferred, because a device's clock may be wrong. */
 function readRetryAfterMs({ 'retry-after': value = '', date }: IncomingHttpHeaders, nowMs: number): number {
-  const sentMs = date === undefined ? nowMs : Date.parse(date)
-  const waitMs = /^\d{1,9}$/.test(value) ? Number(value) * 1000 : Date.parse(value) - sentMs
+  const sentMs = date === undefined ? nowMs : parseDate(date)
+  const waitMs = /^\d{1,9}$/.test(value) ? Number(value) * 1000 : parseDate(value) - sentMs
   return waitMs > 0 ? waitMs : 0
+}
+
+/** Every HTTP date is in UTC, although the asctime form does not say so. */
+function parseDate(text: string): number {
+  return Date.parse(/:\d\d \d{4}$/.test(text) ? `${text} GMT` : text)
 }
