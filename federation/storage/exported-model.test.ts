@@ -35,7 +35,7 @@ it.each([
 const PROFILES = [
   '\uFEFF[default]\r\naws_access_key_id = first\r\naws_secret_access_key = a/b+c=\r\n',
   '[default]\n# aws_access_key_id = first\nAWS_ACCESS_KEY_ID=second\naws_secret_access_key=x\naws_session_token=t==\n' +
-    '[edge]\naws_access_key_id = other\naws_secret_access_key = y',
+    '[edge]\naws_access_key_id: other\naws_secret_access_key = y',
 ]
 
 it.each<[Record<string, string>, string[]]>([

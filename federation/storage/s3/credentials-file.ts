@@ -7,7 +7,7 @@ import { StorageError } from '../storage-error.ts'
 type Variables = Readonly<Record<string, string | undefined>>
 
 const MAX_FILE_BYTES = 2 ** 20
-const KEY_LINE = /^(aws_(?:access_key_id|secret_access_key|session_token))\s*=\s*(.*)$/i
+const KEY_LINE = /^(aws_(?:access_key_id|secret_access_key|session_token))\s*[=:]\s*(.*)$/i
 
 /**
  * Adds the keys of the profile AWS_PROFILE in the file AWS_SHARED_CREDENTIALS_FILE to the variables. As in the AWS
