@@ -5,7 +5,7 @@ import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
 
 const WARNINGS: Record<TrainerWarning, string> = {
   SamePartition:
-    'the Flower app read partition-id or num-partitions, and every node gets partition 0 of 1, so all may train on the same data: load the data from node_config["data-path"], or set both keys with --node-config',
+    'the Flower app read partition-id or num-partitions, and every node gets partition 0 of 1, so all may train on the same data: load the data from node_config["data-path"], or, unless the app tests for these keys, set both with --node-config',
   MissedFirstRound:
     "the NVFlare script started after round 0, so it trained without whatever it sets up in that round, such as differential privacy: do the setup in the script's first training, whichever round that is",
 }
