@@ -37,6 +37,10 @@ it('fits 200 campaigns with 100 failures on one screen, and counts the rest', ()
   expect(text).not.toMatch(/^federatedround-\d+ +Completed/m)
 })
 
+it('says that Tributary may be uninstalled if it finds neither pods nor a lease', () => {
+  expect(format(false).split('\n')[1]).toContain('or Tributary is not installed and statuses are stale')
+})
+
 it('shows every object and finding with -o wide', () => {
   const text = format(true)
   expect(text.match(/^\w+-\d+ /gm)).toHaveLength(300)

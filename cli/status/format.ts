@@ -48,7 +48,7 @@ function formatHeadline({ namespace, findings, hub, operator }: FleetSummary): s
   const scope = namespace === null ? 'All namespaces' : `Namespace ${sanitize(namespace)}`
   const system =
     hub === 'Unknown' && operator === 'Unknown'
-      ? 'Hub and operator: no sign of an outage, but their pods were not found or are not visible to you.'
+      ? 'Hub and operator: either their pods are not visible to you, or Tributary is not installed and statuses are stale.'
       : `Hub: ${hub}. Operator: ${operator}.`
   return [`${scope}: ${state}${notes > 0 ? ` (${countOf(notes, 'note')}, shown by -o wide)` : ''}.`, system]
 }

@@ -104,7 +104,7 @@ function findProgram(fleet: Fleet, findings: readonly Finding[], text: string): 
   if (program !== 'hub' && program !== 'operator') return []
   const health = getSystemHealth(fleet, findings)[program]
   const state =
-    health === 'Unknown' ? 'no sign of an outage, but its pod was not found or is not visible to you' : health
+    health === 'Unknown' ? 'either its pod is not visible to you, or Tributary is not installed' : health
   const namespace = fleet.system?.namespace ?? ''
   return [{ kind: program === 'hub' ? 'Hub' : 'Operator', namespace, name: `tributary-${program}`, state }]
 }
