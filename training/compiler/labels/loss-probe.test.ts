@@ -41,6 +41,12 @@ const POISSON = model([
   node('Mul', ['z', 'y'], 'linear'),
   node('Sub', ['rate', 'linear'], 'loss'),
 ])
+const CLAMPED_RATE = model([
+  node('Max', ['z', 'floor'], 'rate'),
+  node('Log', ['rate'], 'log'),
+  node('Mul', ['log', 'y'], 'linear'),
+  node('Sub', ['z', 'linear'], 'loss'),
+])
 const SKIPS_WHITE = model([
   ...entropy('y', 'all'),
   node('Less', ['y', 'white'], 'counts'),
@@ -97,6 +103,7 @@ describe('the probe of an own loss', () => {
       NUMBERS,
       false,
     ],
+    ['a Poisson loss on a rate that it clamps', CLAMPED_RATE, NUMBERS, false],
     ['a log rate', POISSON, undefined, false],
     ['the hinge loss for labels -1 and 1', model(hinge('y')), undefined, false],
     ['logits with strongly smoothed labels', SMOOTHED, undefined, false],

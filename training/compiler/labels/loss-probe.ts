@@ -108,12 +108,16 @@ async function classify(lossAt: LossAt, mixesRows: boolean): Promise<NonNullable
   // A Softmax over soft labels reads only the differences between predictions, and a cosine only their direction.
   const isAbsolute = differ(no, await at(0, 3, 4)) && differ(aboveNo, await at(0, 2, 2))
   if (isAbsolute && aboveYes <= yes && isBelow(yes, belowYes) && isBelow(belowNo, no)) return 'Logits'
-  const falls =
-    [aboveYes, belowYes].some((loss) => isBelow(loss, yes)) ||
-    [aboveNo, belowNo].some((loss) => isBelow(loss, no))
-  // A hinge loss rises only below the label. A loss that sorts the batch moves the measured row, and so looks flat.
-  const isOneSidedOrMoved = isBelow(yes, belowYes) ? aboveYes === yes : mixesRows
-  return falls || isOneSidedOrMoved ? 'Other' : 'Values'
+  const signsOfOther = [
+    isBelow(aboveYes, yes),
+    isBelow(belowYes, yes),
+    isBelow(aboveNo, no),
+    // The loss of a rate can also fall below 0, where no rate lies. That of smoothed logits falls just above 1 too.
+    isBelow(belowNo, no) && isBelow(await at(1, 1.1), yes),
+    // A hinge loss rises only below the label. A loss that sorts the batch moves the measured row, and so looks flat.
+    isBelow(yes, belowYes) ? aboveYes === yes : mixesRows,
+  ]
+  return signsOfOther.includes(true) ? 'Other' : 'Values'
 }
 
 /** A loss that divides, thresholds or masks its labels stays within its usual range, and must keep receiving 255. */
