@@ -69,9 +69,18 @@ describe.each(LAYOUTS)('the survey of $name', (layout) => {
   })
 })
 
-it('withholds a lone cell, although windows repeat it often enough', async () => {
-  const summary = await survey(LAYOUTS[2]!, (row) => (row === 100 ? 7731.94 : null))
-  expect(summary).toEqual({ count: 0, mean: 0, squares: 0, missing: 0 })
+describe('the survey of a few cells that windows repeat often enough', () => {
+  it.each([
+    [[7731.94], 10_000],
+    [[-31_000], 10_000],
+    [[0], 1],
+    [[1013, 1013, 1013], 1000],
+    [[36.1, 36.2, 36.3, 36.4, 36.5, 36.6, 36.7, 36.8, 36.9], 100],
+  ])('reports only the order of magnitude of %j', async (cells, deviation) => {
+    const summary = await survey(LAYOUTS[2]!, (row) => cells[row - 100] ?? null)
+    const count = 24 * cells.length
+    expect(summary).toMatchObject({ coarse: true, count, mean: 0, squares: count * deviation ** 2 })
+  })
 })
 
 describe.each([undefined, '0'])('the survey of delayed labels with otherwise: %s', (otherwise) => {

@@ -111,7 +111,7 @@ function summarizeColumns(
       Math.floor((place * steps) / source.width),
     )
     const parts = [...byStep.values()].map((own) => ({ ...source, places: own }))
-    return protectMoments(toColumnSummary(column), parts, minimum) ?? EMPTY_COLUMN
+    return protectMoments(toColumnSummary(column), parts, minimum)
   })
 }
 

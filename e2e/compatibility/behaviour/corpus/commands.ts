@@ -13,6 +13,21 @@ const FLATTENING = encodeModel({
 
 const SAMPLES = `a,b,c,d,label\n${Array.from({ length: 20 }, (_, n) => `${n % 3},${n % 5},${n % 2},1,${n % 2}\n`).join('')}`
 
+/** Column `b` has a value in 8 training rows, which the windows repeat often enough for the survey. */
+const SPARSE = {
+  samples: `a,b,label\n${Array.from({ length: 150 }, (_, n) => `${n % 7},${n % 15 === 7 ? n : ''},${n % 2}\n`).join('')}`,
+  inputs: `  inputs:
+    - columns: [{ name: a }, { name: b, scale: { type: Standard }, missing: { type: Mean } }]
+      window: { rows: 4, order: RowsFirst }
+`,
+  model: encodeModel({
+    inputs: [value('x', ['N', 4, 2])],
+    outputs: [value('y', ['N', 2])],
+    nodes: [node('flat = Flatten x'), node('y = MatMul flat w')],
+    initializers: [weight('w', 8, 2)],
+  }),
+}
+
 /** Keyed by path, relative to the command's working directory. */
 export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefined>> = {
   'model.onnx': MODELS['dense']?.onnx,
@@ -37,6 +52,11 @@ export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefi
   'arrays/manifests/all.yaml': readCorpusFile('campaign.yaml').toString().replace('.csv', '.npz'),
   'arrays/model.onnx': FLATTENING,
   'arrays/data/device-1/samples.npz': readCorpusFile('channels-last.npz'),
+  'sparse/manifests/all.yaml': readCorpusFile('campaign.yaml')
+    .toString()
+    .replace('  serving:', `${SPARSE.inputs}  serving:`),
+  'sparse/model.onnx': SPARSE.model,
+  'sparse/data/device-1/samples.csv': SPARSE.samples,
   'untidy/manifests/all.yaml': readCorpusFile('campaign.yaml'),
   'untidy/model.onnx': MODELS['dense']?.onnx,
   'untidy/data/device-1/samples.csv': SAMPLES,
@@ -71,6 +91,7 @@ const CASES: readonly CommandCase[] = [
   { line: `${TOOL} simulate campaign --csv rounds.csv --plot rounds.svg` },
   { line: `${TOOL} simulate untidy` },
   { line: `${TOOL} simulate arrays` },
+  { line: `${TOOL} simulate sparse` },
   { line: `${TOOL} run campaign --out out` },
   { line: `${EDGE} --help`, prints: 'help' },
   { line: `${EDGE} agent --help`, prints: 'help' },
