@@ -76,10 +76,11 @@ describe('the survey of a few cells that windows repeat often enough', () => {
     [[0], 1],
     [[1013, 1013, 1013], 1000],
     [[36.1, 36.2, 36.3, 36.4, 36.5, 36.6, 36.7, 36.8, 36.9], 100],
-  ])('reports only the order of magnitude of %j', async (cells, deviation) => {
+  ])('reports only the order of magnitude of %j', async (cells, magnitude) => {
     const summary = await survey(LAYOUTS[2]!, (row) => cells[row - 100] ?? null)
     const count = 24 * cells.length
-    expect(summary).toMatchObject({ coarse: true, count, mean: 0, squares: count * deviation ** 2 })
+    const sparse = { count, missing: 24 * (ROWS - 23) - count, magnitude }
+    expect(summary).toEqual({ count: 0, mean: 0, squares: 0, missing: 0, sparse })
   })
 })
 

@@ -2,7 +2,7 @@
 import type { ColumnStatistics } from '#training/data/learned-scales.ts'
 
 import { toFixedPoint, ratio, SCALE_BITS } from './fixed-point.ts'
-import type { ColumnSummary, Summary } from './summary.ts'
+import type { ColumnSummary, SparseColumn, Summary } from './summary.ts'
 
 export interface Statistics {
   /** Number of nodes that reported any samples. */
@@ -23,11 +23,17 @@ interface Sums {
   coarseNodes: number
 }
 
+interface ColumnSums {
+  readonly measured: Sums
+  /** Gives the scale only if no node has measured the column, because its mean of 0 would distort theirs. */
+  readonly sparse: Sums
+}
+
 const MAX_FLOAT32 = 3.5e38
 
 export class SurveyAggregator {
-  readonly #columns: Sums[]
-  readonly #labels: Sums[]
+  readonly #columns: ColumnSums[]
+  readonly #labels: ColumnSums[]
   #classes: readonly number[]
   #nodes = 0
   #samples = 0
@@ -73,38 +79,51 @@ export class SurveyAggregator {
   }
 }
 
-function createSums(length: number): Sums[] {
-  return Array.from({ length }, () => ({ count: 0n, values: 0n, squares: 0n, missing: 0, coarseNodes: 0 }))
+function createSums(length: number): ColumnSums[] {
+  const empty = { count: 0n, values: 0n, squares: 0n, missing: 0, coarseNodes: 0 }
+  return Array.from({ length }, () => ({ measured: { ...empty }, sparse: { ...empty } }))
 }
 
-function isValid({ count, mean, squares, missing }: ColumnSummary): boolean {
+function fromSparse({ count, missing, magnitude }: SparseColumn): ColumnSummary {
+  return { count, missing, mean: 0, squares: count * magnitude ** 2, coarse: true }
+}
+
+function isValid({ count, mean, squares, missing, sparse }: ColumnSummary): boolean {
   return (
     count >= 0 &&
     missing >= 0 &&
     Math.abs(mean) <= MAX_FLOAT32 &&
     squares >= 0 &&
-    squares <= MAX_FLOAT32 ** 2 * count
+    squares <= MAX_FLOAT32 ** 2 * count &&
+    (!sparse || isValid(fromSparse(sparse)))
   )
 }
 
-function addColumns(totals: readonly Sums[], columns: readonly ColumnSummary[]): void {
-  for (const [index, { count, mean, squares, missing, coarse }] of columns.entries()) {
+function addColumns(totals: readonly ColumnSums[], columns: readonly ColumnSummary[]): void {
+  for (const [index, column] of columns.entries()) {
     const sums = totals[index]
     if (!sums) continue
-    const [number, fixedMean] = [BigInt(count), toFixedPoint(mean)]
-    sums.count += number
-    sums.missing += missing
-    if (coarse) sums.coarseNodes += 1
-    sums.values += number * fixedMean
-    sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * fixedMean * fixedMean
+    if (column.sparse) addColumn(sums.sparse, fromSparse(column.sparse))
+    else addColumn(sums.measured, column)
   }
 }
 
-function toStatistics({ count, values, squares, missing, coarseNodes }: Sums): ColumnStatistics {
+function addColumn(sums: Sums, { count, mean, squares, missing, coarse }: ColumnSummary): void {
+  const [number, fixedMean] = [BigInt(count), toFixedPoint(mean)]
+  sums.count += number
+  sums.missing += missing
+  if (coarse) sums.coarseNodes += 1
+  sums.values += number * fixedMean
+  sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * fixedMean * fixedMean
+}
+
+function toStatistics({ measured, sparse }: ColumnSums): ColumnStatistics {
+  const { count, values, squares, coarseNodes } = measured.count > 0n ? measured : sparse
+  const missing = measured.missing + sparse.missing
   if (count === 0n) return { count: 0, mean: 0, deviation: 0, missing }
   const variance = ratio(squares * count - values * values, (count * count) << (2n * SCALE_BITS))
   return {
-    count: Number(count),
+    count: Number(measured.count + sparse.count),
     missing,
     mean: ratio(values, count << SCALE_BITS),
     deviation: Math.sqrt(variance),

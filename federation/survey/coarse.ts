@@ -22,14 +22,14 @@ interface Moments {
 const MAX_EXPONENT = 38
 
 /**
- * Returns `exact` if it passes the rule, and rounded moments otherwise.
+ * Returns `exact` if it passes the rule, and undefined if it comes from too few rows.
  * @param parts one entry, or one for each step of a forecast's label
  */
 export function protectMoments<Column extends Moments>(
   exact: Column,
   parts: readonly Cells[],
   minimum: number,
-): Column & { readonly coarse?: true } {
+): (Column & { readonly coarse?: true }) | undefined {
   const floor = Math.min(minimum, DEFAULT_MIN_CELL_COUNT)
   let [rows, center] = [0, undefined as number | undefined]
   for (const cells of parts) {
@@ -38,18 +38,9 @@ export function protectMoments<Column extends Moments>(
     rows = Math.max(rows, squares.length)
     if (isConcentrated(squares, floor)) center ??= median
   }
-  const variance = exact.squares / exact.count
-  // Windows can repeat a few rows often enough to be reported. Their median and spread would reveal them.
-  if (rows < floor) return coarsen(exact, 0, variance + exact.mean ** 2 || 1)
-  return center === undefined || variance === 0 ? exact : coarsen(exact, center, variance)
-}
-
-function coarsen<Column extends Moments>(
-  exact: Column,
-  center: number,
-  variance: number,
-): Column & { readonly coarse: true } {
-  const deviation = 10 ** Math.min(Math.round(Math.log10(variance) / 2), MAX_EXPONENT)
+  if (rows < floor) return undefined
+  if (center === undefined || exact.squares === 0) return exact
+  const deviation = roundRoot(exact.squares / exact.count)
   // The median does not follow an outlier, but it is a cell itself.
   const step = deviation / 10
   return {
@@ -58,6 +49,16 @@ function coarsen<Column extends Moments>(
     squares: exact.count * deviation ** 2,
     coarse: true,
   }
+}
+
+/** Returns all that may be reported about the values of too few rows: their order of magnitude, or 1 for zeros. */
+export function getMagnitude({ count, mean, squares }: Moments): number {
+  return roundRoot(squares / count + mean ** 2 || 1)
+}
+
+/** Returns the power of ten that is nearest to the square root. */
+function roundRoot(square: number): number {
+  return 10 ** Math.min(Math.round(Math.log10(square) / 2), MAX_EXPONENT)
 }
 
 /** Takes one element from each row of an array, at a changing position, so that the array is not copied. */

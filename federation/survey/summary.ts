@@ -1,6 +1,6 @@
 // Summarizes a node's training samples: count, mean and spread per column, and the count per class. The survey's
 // minimum sample count and the rule in coarse.ts keep the summary from revealing an individual sample's values.
-import { type Cells, protectMoments } from './coarse.ts'
+import { type Cells, getMagnitude, protectMoments } from './coarse.ts'
 
 export interface ColumnSummary {
   /** Number of non-missing values. */
@@ -11,6 +11,14 @@ export interface ColumnSummary {
   readonly missing: number
   /** Set if `mean` and `squares` are rounded, because the exact ones would reveal a cell. */
   readonly coarse?: boolean | undefined
+  /** Set if the column is withheld only because windows or delayed labels copy its values from too few rows. */
+  readonly sparse?: SparseColumn | undefined
+}
+
+export interface SparseColumn {
+  readonly count: number
+  readonly missing: number
+  readonly magnitude: number
 }
 
 export interface Summary {
@@ -111,8 +119,14 @@ function summarizeColumns(
       Math.floor((place * steps) / source.width),
     )
     const parts = [...byStep.values()].map((own) => ({ ...source, places: own }))
-    return protectMoments(toColumnSummary(column), parts, minimum)
+    const exact = toColumnSummary(column)
+    return protectMoments(exact, parts, minimum) ?? toSparseSummary(exact)
   })
+}
+
+function toSparseSummary(exact: ColumnSummary): ColumnSummary {
+  const { count, missing } = exact
+  return { ...EMPTY_COLUMN, sparse: { count, missing, magnitude: getMagnitude(exact) } }
 }
 
 function toColumnSummary({ all, count, sum, squares }: Sums): ColumnSummary {

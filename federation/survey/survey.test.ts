@@ -98,6 +98,20 @@ describe('data survey', () => {
     ])
   })
 
+  it('uses the magnitude of a sparse column only if no node has measured the column', () => {
+    const withheld = { count: 0, mean: 0, squares: 0, missing: 0 }
+    const sparse = { ...withheld, sparse: { count: 32, missing: 8, magnitude: 1000 } }
+    const summaries = [
+      [sparse, sparse],
+      [{ count: 40, mean: 1013, squares: 40 * 81, missing: 0 }, withheld],
+    ].map((columns) => ({ samples: 40, columns, classes: [20, 20] }))
+    for (const ordered of [summaries, summaries.toReversed()])
+      expect(aggregate(ordered).columns).toEqual([
+        { count: 72, mean: 1013, deviation: 9, missing: 8 },
+        { count: 32, mean: 0, deviation: 1000, missing: 8, coarseNodes: 1 },
+      ])
+  })
+
   it('rejects impossible summaries', () => {
     const total = new SurveyAggregator(1, 0)
     const summaryWith = (column: Partial<Summary['columns'][number]>): Summary => ({
@@ -107,7 +121,8 @@ describe('data survey', () => {
     })
     expect(total.validate(summaryWith({}))).toBeUndefined()
     expect(total.validate({ samples: 0, columns: [], classes: [] })).toBeUndefined()
-    for (const column of [{ mean: NaN }, { mean: 1e39 }, { squares: -1 }, { squares: Infinity }])
+    const sparse = { count: 5, missing: 0, magnitude: NaN }
+    for (const column of [{ mean: NaN }, { mean: 1e39 }, { squares: -1 }, { squares: Infinity }, { sparse }])
       expect(total.validate(summaryWith(column))).toBe('it reports invalid statistics for column 1')
     expect(total.validate({ ...summaryWith({}), columns: [] })).toContain('0 columns')
     expect(total.validate({ ...summaryWith({}), classes: [5] })).toContain('1 classes')

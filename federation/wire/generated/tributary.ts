@@ -404,7 +404,19 @@ export interface ColumnSummary {
   squares: number;
   missing: number;
   /** mean and squares are rounded, because the exact ones would reveal a cell */
-  coarse?: boolean | undefined;
+  coarse?:
+    | boolean
+    | undefined;
+  /** only with count 0; it gives the scale only if every node has count 0 */
+  sparse?: SparseColumn | undefined;
+}
+
+/** A column with enough values, which windows or delayed labels copy from too few rows. */
+export interface SparseColumn {
+  count: number;
+  missing: number;
+  /** the power of ten nearest to the values' root mean square */
+  magnitude: number;
 }
 
 export interface ParticipantFailure {
@@ -5299,7 +5311,7 @@ export const LabelSummary: MessageFns<LabelSummary> = {
 };
 
 function createBaseColumnSummary(): ColumnSummary {
-  return { count: 0, mean: 0, squares: 0, missing: 0, coarse: undefined };
+  return { count: 0, mean: 0, squares: 0, missing: 0, coarse: undefined, sparse: undefined };
 }
 
 export const ColumnSummary: MessageFns<ColumnSummary> = {
@@ -5318,6 +5330,9 @@ export const ColumnSummary: MessageFns<ColumnSummary> = {
     }
     if (message.coarse !== undefined) {
       writer.uint32(40).bool(message.coarse);
+    }
+    if (message.sparse !== undefined) {
+      SparseColumn.encode(message.sparse, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -5375,6 +5390,14 @@ export const ColumnSummary: MessageFns<ColumnSummary> = {
             message.coarse = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.sparse = SparseColumn.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5397,6 +5420,88 @@ export const ColumnSummary: MessageFns<ColumnSummary> = {
     message.squares = object.squares ?? 0;
     message.missing = object.missing ?? 0;
     message.coarse = object.coarse ?? undefined;
+    message.sparse = (object.sparse !== undefined && object.sparse !== null)
+      ? SparseColumn.fromPartial(object.sparse)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseSparseColumn(): SparseColumn {
+  return { count: 0, missing: 0, magnitude: 0 };
+}
+
+export const SparseColumn: MessageFns<SparseColumn> = {
+  encode(message: SparseColumn, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.count !== 0) {
+      writer.uint32(8).uint64(message.count);
+    }
+    if (message.missing !== 0) {
+      writer.uint32(16).uint64(message.missing);
+    }
+    if (message.magnitude !== 0) {
+      writer.uint32(25).double(message.magnitude);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SparseColumn {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSparseColumn();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.count = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.missing = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.magnitude = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SparseColumn>): SparseColumn {
+    return SparseColumn.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SparseColumn>): SparseColumn {
+    const message = createBaseSparseColumn();
+    message.count = object.count ?? 0;
+    message.missing = object.missing ?? 0;
+    message.magnitude = object.magnitude ?? 0;
     return message;
   },
 };
