@@ -23,6 +23,15 @@ const RANDOMNESS = {
   selector: "CallExpression[callee.object.name='Math'][callee.property.name='random']",
   message: 'Do not use Math.random(); pass a random number generator as a parameter.',
 }
+const SPREAD_OBJECT = {
+  selector: 'SpreadElement > ObjectExpression',
+  message: 'Write the properties directly instead of spreading a literal.',
+}
+// Outside the product, spread arrays keep each flag of a command line beside its value.
+const SPREAD_ARRAY = {
+  selector: 'SpreadElement > ArrayExpression',
+  message: 'Write the elements directly instead of spreading a literal.',
+}
 const MOCKED_MODULE = {
   selector: "CallExpression[callee.object.name='vi'][callee.property.name=/^(mock|doMock)$/]",
   message: 'Module mocks leak into other test files; inject the dependency as a parameter.',
@@ -69,11 +78,11 @@ const PRODUCT = [
 const TESTS = ['**/*.test.ts', '**/testing/**/*.ts', '**/*.case.ts', '**/contract.ts']
 const ENTRIES = ['**/main.{ts,tsx}']
 
-/** Replaces the restrictions of all earlier overrides. */
+/** Replaces the restrictions of all earlier overrides. Spread object literals are rejected everywhere. */
 const restrict = (...restrictions: Restriction[]): DummyRuleMap => ({
-  'tributary/no-restricted-syntax': ['error', ...restrictions],
+  'tributary/no-restricted-syntax': ['error', SPREAD_OBJECT, ...restrictions],
 })
-const UNRESTRICTED: DummyRuleMap = { 'tributary/no-restricted-syntax': 'off' }
+const IN_PRODUCT = [ENVIRONMENT, ...CLOCK, RANDOMNESS, SPREAD_ARRAY]
 
 export default defineConfig({
   ignorePatterns: [
@@ -115,16 +124,16 @@ export default defineConfig({
         'tributary/branches': ['error', 10],
         'max-depth': ['error', 3],
         'max-params': ['error', 4],
-        'max-lines': ['error', { max: 300 }],
-        'max-lines-per-function': ['error', { max: 60 }],
+        'max-lines': ['error', { max: 350 }],
+        'max-lines-per-function': ['error', { max: 80 }],
         ...restrict(ENVIRONMENT),
       },
     },
-    { files: PRODUCT, rules: restrict(ENVIRONMENT, ...CLOCK, RANDOMNESS) },
+    { files: PRODUCT, rules: restrict(...IN_PRODUCT) },
     {
       files: ['**/decide.ts'],
       rules: {
-        ...restrict(ENVIRONMENT, ...CLOCK, RANDOMNESS, ...PURE),
+        ...restrict(...IN_PRODUCT, ...PURE),
         'no-restricted-globals': ['error', ...PURE_GLOBALS],
       },
     },
@@ -139,16 +148,16 @@ export default defineConfig({
       rules: {
         'react/rules-of-hooks': 'error',
         'react/exhaustive-deps': 'error',
-        ...restrict(ENVIRONMENT, ...CLOCK, RANDOMNESS, RAW_HTML),
+        ...restrict(...IN_PRODUCT, RAW_HTML),
       },
     },
-    { files: ENTRIES, rules: UNRESTRICTED },
-    { files: ['build/**/*.ts', 'e2e/**/*.ts', 'examples/**/*.ts', 'bench/**/*.ts'], rules: UNRESTRICTED },
+    { files: ENTRIES, rules: restrict() },
+    { files: ['build/**/*.ts', 'e2e/**/*.ts', 'examples/**/*.ts', 'bench/**/*.ts'], rules: restrict() },
     { files: ['examples/city/app/web/*.ts'], rules: restrict(RAW_HTML) },
     {
       files: TESTS,
       rules: {
-        'max-lines': ['error', { max: 600 }],
+        'max-lines': ['error', { max: 650 }],
         'max-lines-per-function': 'off',
         ...restrict(MOCKED_MODULE),
         'typescript/no-non-null-assertion': 'off',

@@ -280,13 +280,18 @@ describe('an installed chart', () => {
 async function createBoundClaim(): Promise<void> {
   const storageClassName = 'growing'
   await kubectl(['apply', '--filename=-'], {
-    ...{ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: storageClassName } },
-    ...{ provisioner: 'example.com/none', allowVolumeExpansion: true },
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: storageClassName },
+    provisioner: 'example.com/none',
+    allowVolumeExpansion: true,
   })
   const name = 'data-tributary-hub-0'
   const requests = { storage: '10Gi' }
   await kubectl(['apply', '--filename=-'], {
-    ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name, namespace: NAMESPACE } },
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name, namespace: NAMESPACE },
     spec: { accessModes: ['ReadWriteOnce'], storageClassName, volumeName: 'one', resources: { requests } },
   })
   const status = JSON.stringify({ status: { phase: 'Bound', capacity: requests } })

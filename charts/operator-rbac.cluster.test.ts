@@ -123,7 +123,8 @@ describe("operator with the chart's RBAC rules", () => {
     const apply = (manifest: Manifest) => kubectl(['apply', '--filename=-'], manifest)
     // The operator rewrites a restored account before it writes the status.
     const budget = {
-      ...{ ...minimalModel(), kind: 'PrivacyBudget' },
+      ...minimalModel(),
+      kind: 'PrivacyBudget',
       spec: { dataset: 'other', protects: 'Rows', epsilon: 1, delta: 0.000001 },
       account: { formatVersion: 1, revision: 1, entries: [] },
     }

@@ -58,8 +58,11 @@ const read = 'get list watch'
 const write = 'create delete deletecollection get list patch update watch'
 
 const viewer = {
-  ...{ federatedrounds: read, edgemodels: read, campaignrecords: read },
-  ...{ deviceprofiles: read, privacybudgets: read },
+  federatedrounds: read,
+  edgemodels: read,
+  campaignrecords: read,
+  deviceprofiles: read,
+  privacybudgets: read,
 }
 const author = { ...viewer, federatedrounds: write, edgemodels: write }
 

@@ -209,13 +209,14 @@ describe('the CRDs on an API server', () => {
     it('shows the controller and state of each of fifty zones', async () => {
       await applyManifest(minimalRound({ hierarchy: { type: 'Zones' } }, 'fifty'))
       const tiers = Array.from({ length: 50 }, (_, k) => ({
-        ...{
-          zone: `zone-${k}`,
-          state: k === 7 ? 'Lost' : 'Connected',
-          node: `edge-${k}`,
-          pod: `fifty-${k}-1`,
-        },
-        ...{ podUid: `uid-${k}`, epoch: 1, received: 2, wanted: 3 },
+        zone: `zone-${k}`,
+        state: k === 7 ? 'Lost' : 'Connected',
+        node: `edge-${k}`,
+        pod: `fifty-${k}-1`,
+        podUid: `uid-${k}`,
+        epoch: 1,
+        received: 2,
+        wanted: 3,
         ...(k === 7 ? { message: 'node edge-7 was deleted' } : {}),
       }))
       await status('fr', 'fifty', { zonesProgress: '49/50', tiers })
@@ -226,14 +227,15 @@ describe('the CRDs on an API server', () => {
         described.findIndex((line) => line.endsWith('node edge-7 was deleted')) - 1,
       )
       expect(zone.slice(0, 9).map((line) => line.replace(/: +/, ': '))).toEqual([
-        ...[
-          'Epoch: 1',
-          'Message: node edge-7 was deleted',
-          'Node: edge-7',
-          'Pod: fifty-7-1',
-          'Pod UID: uid-7',
-        ],
-        ...['Received: 2', 'State: Lost', 'Wanted: 3', 'Zone: zone-7'],
+        'Epoch: 1',
+        'Message: node edge-7 was deleted',
+        'Node: edge-7',
+        'Pod: fifty-7-1',
+        'Pod UID: uid-7',
+        'Received: 2',
+        'State: Lost',
+        'Wanted: 3',
+        'Zone: zone-7',
       ])
       // Each zone takes eight lines, or nine if it has a message.
       expect(described.slice(from).findIndex((line) => line.startsWith('Zones Progress:'))).toBe(402)
@@ -277,7 +279,9 @@ describe('the CRDs on an API server', () => {
 
     it('shows a new PrivacyBudget in one line', async () => {
       await kubectl(['create', '--filename=-'], {
-        ...{ apiVersion: `${GROUP}/v1alpha1`, kind: 'PrivacyBudget', metadata: { name: 'shown' } },
+        apiVersion: `${GROUP}/v1alpha1`,
+        kind: 'PrivacyBudget',
+        metadata: { name: 'shown' },
         spec: { dataset: 'scans', protects: 'Nodes', epsilon: 8, delta: 0.000001 },
       })
       expect(await kubectl(['get', 'pb'])).toMatch(

@@ -171,7 +171,9 @@ describe('toSamples', () => {
       given: table({ features: Float32Array.of(0.5, 9, 0.5, 10) }),
       model: manifest({
         input: {
-          ...{ name: 'x', shape: [8, 2], type: 'float32' },
+          name: 'x',
+          shape: [8, 2],
+          type: 'float32',
           integers: [{ first: 1, count: 1, minimum: 0, maximum: 9 }],
         },
       }),

@@ -91,8 +91,12 @@ describe('a forecast', () => {
       const table = await read(
         { ...columns, g: columns.y.map((value) => Number(value >= 100)) },
         {
-          ...{ featureColumns: ['y'], time: { column: 't', format: 'Seconds' }, groupBy: ['g'] },
-          ...{ window: { ...window, rows }, ahead, steps },
+          featureColumns: ['y'],
+          time: { column: 't', format: 'Seconds' },
+          groupBy: ['g'],
+          window: { ...window, rows },
+          ahead,
+          steps,
         },
       )
       const samples = toSamples(table, aManifest({ input: [rows], label: [steps] }))
@@ -181,8 +185,11 @@ describe('data without labels', () => {
   it('forms windows from long form', async () => {
     const long = { t: [0, 0, 1, 1], tag: ['a', 'b', 'a', 'b'], value: [1, 2, 3, 4] }
     const table = await read(long, {
-      ...{ ...unlabeled, featureColumns: ['a', 'b'], window: { rows: 2, order: 'ColumnsFirst' } },
-      ...{ time: { column: 't', format: 'Seconds' }, longForm: { tagColumn: 'tag', valueColumn: 'value' } },
+      ...unlabeled,
+      featureColumns: ['a', 'b'],
+      window: { rows: 2, order: 'ColumnsFirst' },
+      time: { column: 't', format: 'Seconds' },
+      longForm: { tagColumn: 'tag', valueColumn: 'value' },
     })
     expect([...gatherInputs(table)]).toEqual([1, 3, 2, 4])
   })

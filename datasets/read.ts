@@ -101,7 +101,9 @@ async function readSamples(
     onRows?.(rows)
     const forSamples = { ...settings, groupIds, mayLackValues: isPivoted || model.collected }
     return {
-      ...{ path, classes: countClasses(model), rowsRead: rows.rows },
+      path,
+      classes: countClasses(model),
+      rowsRead: rows.rows,
       ...describeLabels(expandArrays(labelColumns, rows.arrays), model),
       ...measureFeatures(rows, model),
       ...(model.splitsGroups && { splitsGroups: true }),

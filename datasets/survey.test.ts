@@ -97,7 +97,10 @@ describe.each([undefined, '0'])('the survey of delayed labels with otherwise: %s
     await writeFile(join(dir.path, 'x.csv'), `t,x\n${readings.join('')}`)
     await writeFile(join(dir.path, 'y.csv'), `t,y\n${labels.join('')}`)
     const table = await readTable(join(dir.path, 'x.csv'), ['y'], {
-      ...{ maximumBytes: 2 ** 26, maximumRows: 1000, featureColumns: ['x'], ignoredLabels: [-1] },
+      maximumBytes: 2 ** 26,
+      maximumRows: 1000,
+      featureColumns: ['x'],
+      ignoredLabels: [-1],
       time: { column: 't', format: 'Auto', timeZone: 'UTC' },
       labelsFrom: { file: 'y.csv', withinSeconds: 900, otherwise },
     })

@@ -17,8 +17,10 @@ export function summarizeTable(table: Table, samples: Uint32Array, request: Surv
     ownerOf(getColumnIndex(value, owners?.length ?? request.columns, window))
   const width = table.featureColumns.length
   const source = {
-    ...{ values: table.features, width: width / (window?.rows ?? 1) },
-    ...{ rows: listRows(table, samples), columnOf: ownerOf },
+    values: table.features,
+    width: width / (window?.rows ?? 1),
+    rows: listRows(table, samples),
+    columnOf: ownerOf,
   }
   const read = createInputReader(table)
   const x = { width, source, read: (sample: number) => read(samples[sample] ?? 0) }

@@ -234,8 +234,10 @@ it('aggregate listens only on the address given by --host, and ends its epoch if
   const hub = await TestHub.start()
   try {
     const environment = {
-      ...{ TRIBUTARY_CAMPAIGN: CAMPAIGN, TRIBUTARY_TIER: 'north' },
-      ...{ TRIBUTARY_NODE_ADDRESS: '127.0.0.1', TRIBUTARY_PORT: '0' },
+      TRIBUTARY_CAMPAIGN: CAMPAIGN,
+      TRIBUTARY_TIER: 'north',
+      TRIBUTARY_NODE_ADDRESS: '127.0.0.1',
+      TRIBUTARY_PORT: '0',
     }
     const flags = ['aggregate', '--state-folder', join(folder, 'zone'), '--host', '127.0.0.1']
     const controller = await startEdgeProcess(folder, flags, { hub: hub.endpoint, environment })

@@ -257,8 +257,15 @@ async function collect(flags: CollectFlags, context: Context): Promise<never> {
     node: settings.TRIBUTARY_NODE_NAME,
     hub: createHubEndpoint(settings, tokenFile, context),
     agent: `http://${formatHubAddress({ host: settings.TRIBUTARY_NODE_ADDRESS, port: settings.TRIBUTARY_AGENT_PORT })}`,
-    ...{ readingsFolder, secretsFolder, certificatesFolder, threadEntry: entry, softwareVersion },
-    ...{ log, now, random, signal },
+    readingsFolder,
+    secretsFolder,
+    certificatesFolder,
+    threadEntry: entry,
+    softwareVersion,
+    log,
+    now,
+    random,
+    signal,
   }
   await mkdir(readingsFolder, { recursive: true })
   return await withExclusiveDir(readingsFolder, { log, signal, now }, async () => await runCollector(options))

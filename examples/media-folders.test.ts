@@ -32,9 +32,13 @@ it('gives the nodes the sites in turn, and the test set all sites', () => {
     ([path, text]) => `${path}: ${text.replace(/ \d+/, '')}`,
   )
   expect(files.sort()).toEqual([
-    ...['a/on/0001.txt: north on', 'b/off/0001.txt: south off', 'c/on/0001.txt: north on'],
-    ...['test/off/0002.txt: north off', 'test/off/0004.txt: south off'],
-    ...['test/on/0001.txt: north on', 'test/on/0003.txt: south on'],
+    'a/on/0001.txt: north on',
+    'b/off/0001.txt: south off',
+    'c/on/0001.txt: north on',
+    'test/off/0002.txt: north off',
+    'test/off/0004.txt: south off',
+    'test/on/0001.txt: north on',
+    'test/on/0003.txt: south on',
   ])
 })
 

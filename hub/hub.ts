@@ -95,7 +95,9 @@ class Hub {
     hub.#roundExport = table && (await RoundExport.start({ ...options, ...sources, table }))
     hub.#sweep()
     hub.#stopRetention = startRetention(options, {
-      ...{ models: hub.#models, campaigns: hub.#campaigns, blobs: hub.#blobs },
+      models: hub.#models,
+      campaigns: hub.#campaigns,
+      blobs: hub.#blobs,
       sweep: () => hub.#sweep(),
       onChange: (model) => hub.#notifyModelChange(model),
     })
@@ -205,7 +207,9 @@ class Hub {
     const [collectors, twins, changes] = [this.#collectors, this.twins, this.#changes]
     const control = { ...shared, models, campaigns, collectors, twins, changes, operatorUsername, instance }
     const collection = {
-      ...{ ...shared, collectors, twins },
+      ...shared,
+      collectors,
+      twins,
       onChange: (profile: ProfileKey): void => changes.notify(toProfileChange(profile), ''),
     }
     const distribution = {

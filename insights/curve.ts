@@ -71,7 +71,14 @@ function toPoint(recorded: RecordedRound, startMs: number): CurvePoint {
   const { round, metrics, trainingLoss, updates, wanted, completedAt, partialTotals } = recorded
   const samples = getKnownSamples(recorded)
   return {
-    ...{ round, metrics, trainingLoss, updates, wanted, samples, completedAt, partialTotals },
+    round,
+    metrics,
+    trainingLoss,
+    updates,
+    wanted,
+    samples,
+    completedAt,
+    partialTotals,
     evaluations: recorded.evaluations,
     ...(recorded.metricError !== undefined && { metricError: recorded.metricError }),
     ...(recorded.clipping && { clipping: recorded.clipping }),

@@ -4,8 +4,12 @@ import { at, campaign } from './testing/objects.ts'
 
 const round = { round: 1, updates: 3, wanted: 3, samples: 0, evaluations: 3, metrics: {}, completedAt: at(0) }
 const guarantee = {
-  ...{ type: 'Nodes', spentEpsilon: 1.6, spentRounds: 1 },
-  ...{ epsilon: 8, delta: 0.000001, noiseMultiplier: 3.109375 },
+  type: 'Nodes',
+  spentEpsilon: 1.6,
+  spentRounds: 1,
+  epsilon: 8,
+  delta: 0.000001,
+  noiseMultiplier: 3.109375,
 }
 const summed = { state: 'Summed', members: 5, counted: 5, clampedValues: 4 }
 

@@ -85,7 +85,14 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   )
   const subresources = createSubresourceClient({ endpoint }, () => clock.now())
   const operatorOptions: OperatorOptions = {
-    ...{ client, hub: control, instance: 'local', clock, random, log, metrics, registry },
+    client,
+    hub: control,
+    instance: 'local',
+    clock,
+    random,
+    log,
+    metrics,
+    registry,
     allowedTrainers: options.allowedTrainers,
     // Each pod gets the port of its own agent when it is created.
     collectors: options.twinsApi && { collector: CollectorSettings.parse({}), agentPort: 0 },

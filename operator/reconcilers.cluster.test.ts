@@ -41,12 +41,16 @@ const ENFORCE = 'pod-security.kubernetes.io/enforce'
 
 const POLICIES: Policy[] = [
   {
-    ...{ name: 'Pod Security', quote: 'hostPath', admitted: 0 },
+    name: 'Pod Security',
+    quote: 'hostPath',
+    admitted: 0,
     impose: (kubectl, namespace) => kubectl(['label', 'namespace', namespace, `${ENFORCE}=baseline`]),
     lift: (namespace) => ['label', 'namespace', namespace, `${ENFORCE}-`],
   },
   {
-    ...{ name: 'a ResourceQuota', quote: 'exceeded quota: small', admitted: 1 },
+    name: 'a ResourceQuota',
+    quote: 'exceeded quota: small',
+    admitted: 1,
     impose: async (kubectl) => {
       await kubectl(['create', 'quota', 'small', '--hard=pods=1'])
       // Admission reads the quota's status. No controller manager runs here, so the test writes that status.
@@ -56,10 +60,14 @@ const POLICIES: Policy[] = [
     lift: () => ['delete', 'quota', 'small'],
   },
   {
-    ...{ name: 'a LimitRange', quote: 'maximum memory usage per Container is 64Mi', admitted: 0 },
+    name: 'a LimitRange',
+    quote: 'maximum memory usage per Container is 64Mi',
+    admitted: 0,
     impose: (kubectl) =>
       kubectl(['create', '--filename=-'], {
-        ...{ apiVersion: 'v1', kind: 'LimitRange', metadata: { name: 'small' } },
+        apiVersion: 'v1',
+        kind: 'LimitRange',
+        metadata: { name: 'small' },
         spec: { limits: [{ type: 'Container', max: { memory: '64Mi' } }] },
       }),
     lift: () => ['patch', 'limitrange', 'small', '--type=merge', '--patch={"spec":{"limits":[]}}'],
@@ -200,7 +208,9 @@ function createWorld(server: ApiServer, kubectl: Kubectl): TestCluster {
       await kubectl(
         ['create', '--filename=-', `--raw=/api/v1/namespaces/${namespace}/pods/${name}/binding`],
         {
-          ...{ apiVersion: 'v1', kind: 'Binding', metadata: { name } },
+          apiVersion: 'v1',
+          kind: 'Binding',
+          metadata: { name },
           target: { apiVersion: 'v1', kind: 'Node', name: node },
         },
       )

@@ -50,7 +50,8 @@ describe('collector settings', () => {
 
   it('passes valid collector values through unchanged', () => {
     expect(read('{"hostNetwork":false,"tolerations":[]}')).toMatchObject({
-      ...{ hostNetwork: false, tolerations: [] },
+      hostNetwork: false,
+      tolerations: [],
     })
   })
 

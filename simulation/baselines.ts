@@ -159,7 +159,10 @@ function toGraphs(compiled: CompiledModel): CompiledTraining {
   const { manifest, trainingStep, evaluation, initialParameters } = compiled
   const base = joinFrozenFile(compiled)
   return {
-    ...{ trainingStep, evaluation, ...(base && { base }), parameters: initialParameters },
+    trainingStep,
+    evaluation,
+    ...(base && { base }),
+    parameters: initialParameters,
     manifest: Buffer.from(JSON.stringify(manifest)),
     trainableCount: manifest.trainableCount,
     tensors: manifest.parameters,
@@ -175,7 +178,10 @@ function buildObjects(
   const profile = toManifest('DeviceProfile', DeviceProfileSpec.parse({ nodeSelector: {}, datasets }))
   const source = { storageUri: 'configmap://simulated/model.onnx' }
   const spec = FederatedRoundSpec.parse({
-    ...{ modelRef: { name: NAME }, dataset: NAME, participants: { profiles: [NAME] }, rounds },
+    modelRef: { name: NAME },
+    dataset: NAME,
+    participants: { profiles: [NAME] },
+    rounds,
     // The compiled model has the class weights, and the data has the augmentation.
     training: { ...training, classWeights: undefined, augmentation: undefined, memoryLimit: undefined },
     ...(until?.patience !== undefined && { until }),

@@ -14,8 +14,11 @@ it('compiles a campaign with balanced class weights without running the survey',
   }
   const participants = { profiles: ['gateway'] }
   const spec = FederatedRoundSpec.parse({
-    ...{ modelRef: { name: 'model' }, dataset: 'data', rounds: 1 },
-    ...{ participants, training },
+    modelRef: { name: 'model' },
+    dataset: 'data',
+    rounds: 1,
+    participants,
+    training,
   })
   const { manifest } = await compileCampaign(spec, MODEL)
   expect(manifest.classWeights).toBeUndefined()

@@ -30,7 +30,8 @@ async function loadFleets(): Promise<{ data: Map<string, DeviceData>; devices: D
 
 it('splits by a device column and excludes that column from the features', async () => {
   writeTestFolder(folder, {
-    ...{ rounds: { a: {} }, data: 6 },
+    rounds: { a: {} },
+    data: 6,
     fleet: 'data: { file: named.csv, split: { type: Column, column: who } }',
   })
   const [header, ...rows] = readFileSync(join(folder, 'samples.csv'), 'utf8').trim().split('\n')
@@ -54,7 +55,9 @@ it('splits by a device column and excludes that column from the features', async
 it("caps a device's bandwidth at the profile's limit and the campaign's limit", async () => {
   const limited: TestFolder['rounds'] = { all: {}, half: { transfer: { linkFraction: 0.5 } } }
   writeTestFolder(folder, {
-    ...{ rounds: limited, data: 9, profile: { link: { bandwidth: '100k' } } },
+    rounds: limited,
+    data: 9,
+    profile: { link: { bandwidth: '100k' } },
     fleet: 'devices: 2\ndata: { file: samples.csv, split: { type: Even } }\nbytesPerSecond: { median: 70k }',
   })
   const rates = (await loadFleets()).map(({ devices }) => devices.map(({ link }) => link.downBytesPerSecond))

@@ -35,7 +35,9 @@ async function run(parts: Omit<TestFolder, 'data'>, link?: object): Promise<RunR
   await writeFile(join(dir.path, 'remote.json'), JSON.stringify(remote))
   return await simulate(await prepareSimulation(dir.path), {
     pool: { entry: THREAD_ENTRY, threads: 1 },
-    ...{ startCompiler, log: pino({ level: 'silent' }), onRound: () => undefined },
+    startCompiler,
+    log: pino({ level: 'silent' }),
+    onRound: () => undefined,
     signal: new AbortController().signal,
   })
 }

@@ -35,7 +35,9 @@ async function run(rounds: TestFolder['rounds'], fleet = '', threads = 1) {
   const input = addComparisons(await prepareSimulation(folder))
   const runs = await simulate(input, {
     pool: { entry: THREAD_ENTRY, threads },
-    ...{ startCompiler, log: pino({ level: 'silent' }), onRound: () => undefined },
+    startCompiler,
+    log: pino({ level: 'silent' }),
+    onRound: () => undefined,
     signal: new AbortController().signal,
   })
   expect(runs.map(({ round }) => round.status?.phase)).toEqual(runs.map(() => 'Completed'))

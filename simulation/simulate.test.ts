@@ -34,7 +34,8 @@ describe('simulate', () => {
         average: {},
         buffered: { aggregation: { strategy: { type: 'FedBuff', fedBuff: { bufferSize: 2 } } } },
       },
-      ...{ data: 200, test: 30 },
+      data: 200,
+      test: 30,
       fleet:
         'devices: 12\ndata: { file: samples.csv, split: { type: Dirichlet, alpha: 1 } }\n' +
         'secondsPerStep: { median: 1, spread: 8 }\noffline: { share: 0.2, seconds: 9 }',

@@ -100,7 +100,9 @@ function toMarkedFolders(dataset: NodeDataset): NodeDataset {
 
 function toAllFiles({ image, audio, frames, files = '*', cacheBytes }: NodeDataset): NodeDataset {
   return {
-    ...{ hostPath: '/', files: `**/${frames ? '*' : basename(files)}`, labelColumns: [] },
+    hostPath: '/',
+    files: `**/${frames ? '*' : basename(files)}`,
+    labelColumns: [],
     ...(audio ? { audio } : { image }),
     ...(cacheBytes !== undefined && { cacheBytes }),
   }

@@ -40,11 +40,15 @@ export async function latencyRows({ python, folder, rounds }: MergingOptions): P
     const name = 'upload of 40 MB at 50 ms round trip'
     return [
       row({
-        ...{ name: `${name} against Python gRPC`, value: theirs / ours, goal: 1.1 },
+        name: `${name} against Python gRPC`,
+        value: theirs / ours,
+        goal: 1.1,
         note: `${rate(BYTES, ours)} against ${rate(BYTES, theirs)}, both with TLS; Tributary waits for the disk write`,
       }),
       row({
-        ...{ name: `${name} against stock grpc-js`, value: BYTES / ours / (STOCK_BYTES / stock), goal: 100 },
+        name: `${name} against stock grpc-js`,
+        value: BYTES / ours / (STOCK_BYTES / stock),
+        goal: 100,
         note: `${rate(BYTES, ours)} against ${rate(STOCK_BYTES, stock)} (of 4 MB, without TLS)`,
       }),
     ]

@@ -72,11 +72,9 @@ async function measureStrategies(program: string, folder: string): Promise<Row[]
     const [few, many] = await measureMedianPeaks(program, folder, job)
     rows.push(
       row({
-        ...{
-          name: `peak memory of ${type}, 200 updates ÷ 25 updates`,
-          value: many / few,
-          goal: 1.02,
-        },
+        name: `peak memory of ${type}, 200 updates ÷ 25 updates`,
+        value: many / few,
+        goal: 1.02,
         direction: 'atMost',
         note: `${(many / 1e6).toFixed(1)} MB against ${(few / 1e6).toFixed(1)} MB, whole process, after small merges`,
       }),

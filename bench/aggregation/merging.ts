@@ -87,15 +87,24 @@ const COMPARISONS: readonly Comparison[] = [
   { name: 'trimmed mean', ours: trimmedMean, peer: 'flowerTrimmedMean', peerName: 'Flower', goal: 6 },
   { name: 'trimmed mean', ours: trimmedMean, peer: 'byzflTrimmedMean', peerName: 'ByzFL', goal: 6 },
   {
-    ...{ name: 'Krum', peer: 'flowerKrum', peerName: 'Flower', goal: 30 },
+    name: 'Krum',
+    peer: 'flowerKrum',
+    peerName: 'Flower',
+    goal: 30,
     ours: JSON.stringify({ type: 'Krum', byzantine: BYZANTINE }),
   },
   {
-    ...{ name: 'Multi-Krum', peer: 'flowerMultiKrum', peerName: 'Flower', goal: 30 },
+    name: 'Multi-Krum',
+    peer: 'flowerMultiKrum',
+    peerName: 'Flower',
+    goal: 30,
     ours: JSON.stringify({ type: 'MultiKrum', byzantine: BYZANTINE, selected: ROBUST.updates - BYZANTINE }),
   },
   {
-    ...{ name: 'geometric median', peer: 'byzflGeometricMedian', peerName: 'ByzFL (32 steps)', goal: 5 },
+    name: 'geometric median',
+    peer: 'byzflGeometricMedian',
+    peerName: 'ByzFL (32 steps)',
+    goal: 5,
     ours: '{"type":"GeometricMedian","maxIterations":32}',
   },
 ]

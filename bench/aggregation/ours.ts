@@ -26,8 +26,12 @@ async function merge(configuration: string, readers: readonly OpenReader[], leng
   await mergeUpdates({
     strategy,
     updates: readers.map((reader, k) => ({
-      ...{ participant: `node-${String(k).padStart(4, '0')}`, samples: 100 + k, open: reader },
-      ...{ steps: 10, initialLoss: 1, staleness: 0 },
+      participant: `node-${String(k).padStart(4, '0')}`,
+      samples: 100 + k,
+      open: reader,
+      steps: 10,
+      initialLoss: 1,
+      staleness: 0,
     })),
     base: zeros(parameterCount),
     parameterCount,

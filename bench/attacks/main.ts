@@ -115,7 +115,10 @@ for (const distribution of ['IID', 'non-IID'] as const) {
     const [clipped, plain] = [await run(data, attack, protection), attack ? await run(data, attack) : clean]
     const measured = row({
       name: `accuracy lost, ${distribution}, ${describe(attack)}`,
-      ...{ value: clean - clipped, goal: 5, unit: 'points', direction: 'atMost' },
+      value: clean - clipped,
+      goal: 5,
+      unit: 'points',
+      direction: 'atMost',
       note: `${clipped.toFixed(1)} % against ${plain.toFixed(1)} % with plain FedAvg`,
     })
     process.stderr.write(`${formatRow(measured)}\n`)

@@ -63,7 +63,9 @@ async function measureRun(): Promise<Row[]> {
     row({
       name: 'processes of run',
       value: processes.today,
-      ...{ unit: 'processes', direction: 'atMost', goal: processes['0.3.0'] },
+      unit: 'processes',
+      direction: 'atMost',
+      goal: processes['0.3.0'],
       note: `0.3.0 starts ${processes['0.3.0']}, and 0.2.0 starts ${processes['0.2.0']}`,
     }),
   ]

@@ -46,8 +46,10 @@ export async function writeSimulation(folder: string, rounds: number): Promise<v
 const KINDS = ['device-profile', 'edge-model', 'federated-round']
 const EXAMPLES = [
   ...['counts', 'digits', 'traffic'].flatMap((name) => KINDS.map((kind) => `${name}/manifests/${kind}`)),
-  ...['coap/manifests/device-profile', 'zones/manifests/federated-round'],
-  ...['traffic/sensors/device-profile', 'traffic/sensors/edge-model'],
+  'coap/manifests/device-profile',
+  'zones/manifests/federated-round',
+  'traffic/sensors/device-profile',
+  'traffic/sensors/edge-model',
 ]
 
 /** Writes 14 manifests: those of the examples of `release`, and the simulated FederatedRound. Returns their paths. */
@@ -74,13 +76,17 @@ function buildManifests(settings: Omit<typeof SIMULATION, 'layers'>) {
       serving: { nodeSelector },
     }),
     'federated-round.yaml': build('FederatedRound', {
-      ...{ modelRef: { name: 'bench' }, dataset: 'samples', rounds },
+      modelRef: { name: 'bench' },
+      dataset: 'samples',
+      rounds,
       participants: { profiles: ['bench'] },
       completion: { minUpdates: nodes, deadlineSeconds: 300 },
       training: {
         loss: { type: 'SoftmaxCrossEntropy' },
         optimizer: { type: 'SGD', learningRate },
-        ...{ epochs: 1, batchSize, seed: 1 },
+        epochs: 1,
+        batchSize,
+        seed: 1,
       },
       evaluation: { holdoutFraction, split: 'Random' },
     }),

@@ -37,7 +37,10 @@ report({
   rows: [
     row({
       name: `reading on MQTT to forecast on the page, slowest of ${seconds.length}`,
-      ...{ value: seconds.at(-1) ?? null, unit: 's', goal: 2, direction: 'atMost' },
+      value: seconds.at(-1) ?? null,
+      unit: 's',
+      goal: 2,
+      direction: 'atMost',
       note: `median ${(seconds[seconds.length >> 1] ?? NaN).toFixed(2)} s`,
     }),
   ],

@@ -50,12 +50,18 @@ function buildAlarmRows(days: Days): Row[] {
   const [found, falseAlarms] = [alarms.map((day) => day.delays.length), alarms.map((day) => day.falseAlarms)]
   return [
     row({
-      ...{ name: 'blocked lanes found', value: (100 * delays.length) / incidents, unit: '%', goal: 80 },
+      name: 'blocked lanes found',
+      value: (100 * delays.length) / incidents,
+      unit: '%',
+      goal: 80,
       note: `${delays.length} of ${incidents}, after a median of ${median} minutes; by day: ${found.join(', ')}`,
     }),
     row({
-      ...{ name: 'false alarms on 80 roads', value: sum(falseAlarms) / days.length, unit: 'a day' },
-      ...{ goal: 60, direction: 'atMost' },
+      name: 'false alarms on 80 roads',
+      value: sum(falseAlarms) / days.length,
+      unit: 'a day',
+      goal: 60,
+      direction: 'atMost',
       note: `${Math.min(...falseAlarms)} to ${Math.max(...falseAlarms)} in 12 hours; by day: ${falseAlarms.join(', ')}`,
     }),
   ]

@@ -25,7 +25,11 @@ function buildSummary(round: number, nodes: number) {
   const loss = Number((1 / Math.sqrt(round)).toPrecision(6))
   const accuracy = Number((1 - loss / 2).toPrecision(6))
   return {
-    ...{ round, updates: nodes - PROBLEM_NODES, wanted: nodes, samples: 500 * nodes, evaluations: nodes },
+    round,
+    updates: nodes - PROBLEM_NODES,
+    wanted: nodes,
+    samples: 500 * nodes,
+    evaluations: nodes,
     metrics: { accuracy, loss, macroF1: accuracy },
     trainingLoss: loss,
     completedAt: new Date(START_MS + round * ROUND_MS).toISOString(),
@@ -36,7 +40,10 @@ function buildRound(round: number, nodes: number): RecordedRound {
   const bytes = 24_000 * nodes
   return {
     ...buildSummary(round, nodes),
-    ...{ bytesUp: bytes, bytesDown: bytes, totalBytesUp: round * bytes, totalBytesDown: round * bytes },
+    bytesUp: bytes,
+    bytesDown: bytes,
+    totalBytesUp: round * bytes,
+    totalBytesDown: round * bytes,
     spread: [{ metric: 'accuracy', worst: 0.412345, median: 0.812345, best: 0.987654 }],
     startedAt: new Date(START_MS + (round - 1) * ROUND_MS).toISOString(),
   }
@@ -50,13 +57,11 @@ export function reportRounds(
   nodes: number,
 ): Promise<FederatedRoundResource> {
   const status: FederatedRoundStatus = {
-    ...{
-      observedGeneration: 1,
-      phase: 'Training',
-      round: finished + 1,
-      metricName: 'accuracy',
-      metric: '0.972',
-    },
+    observedGeneration: 1,
+    phase: 'Training',
+    round: finished + 1,
+    metricName: 'accuracy',
+    metric: '0.972',
     updates: { received: nodes / 2, wanted: nodes },
     history: Array.from({ length: 10 }, (_, age) => buildSummary(finished - age, nodes)),
     participants: Array.from({ length: PROBLEM_NODES }, (_, index) => ({

@@ -96,7 +96,9 @@ async function startPrograms(address: string): Promise<void> {
   const actuator = {
     name: 'signals',
     mqtt: { address, topic: 'roads/{device}/plan' },
-    ...{ model: 'city.traffic', sensor: sensor.name, input: { columns: COLUMNS, rows: ROWS } },
+    model: 'city.traffic',
+    sensor: sensor.name,
+    input: { columns: COLUMNS, rows: ROWS },
   }
   const settings = { hub, sensors: [sensor], actuators: [actuator], agentPort, program }
   processes.push(await startCollector(folder, settings))

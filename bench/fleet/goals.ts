@@ -48,7 +48,9 @@ const RECONNECT: readonly Goal[] = [
 ]
 const PODS: Goal = { name: 'hub crashes with 10,000 agents and 2,000 training pods', goal: 0, unit: 'times' }
 const FAILURE: Goal = {
-  ...{ name: 'largest message between operator and hub when all 10,000 agents fail', goal: 512, unit: 'KiB' },
+  name: 'largest message between operator and hub when all 10,000 agents fail',
+  goal: 512,
+  unit: 'KiB',
 }
 const LOW_MEMORY: Goal = { name: 'hub crashes with a quarter of its memory limit', goal: 0, unit: 'times' }
 

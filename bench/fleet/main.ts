@@ -30,7 +30,11 @@ else {
   const nodes = Number(values.nodes)
   const selected = Number(values.selected ?? nodes)
   await explore({
-    ...{ nodes, selected, asked: Number(values.asked ?? selected), rounds: Number(values.rounds) },
-    ...{ agents: Number(values.agents), profilesIn: values.profile },
+    nodes,
+    selected,
+    asked: Number(values.asked ?? selected),
+    rounds: Number(values.rounds),
+    agents: Number(values.agents),
+    profilesIn: values.profile,
   })
 }

@@ -16,7 +16,9 @@ export function modelObjects(): object[] {
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: CITY } },
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace: CITY } },
     {
-      ...{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: MODEL, namespace: CITY } },
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: MODEL, namespace: CITY },
       binaryData: { 'model.onnx': model.toString('base64') },
     },
     buildResource('EdgeModel', MODEL, {
@@ -53,7 +55,10 @@ export interface CampaignOptions {
 
 export function campaignObject({ name, profile, asked, rounds }: CampaignOptions): object {
   return buildResource('FederatedRound', name, {
-    ...{ modelRef: { name: MODEL }, dataset: 'digits', rounds, publish: 'Never' },
+    modelRef: { name: MODEL },
+    dataset: 'digits',
+    rounds,
+    publish: 'Never',
     participants: { profiles: [profile], perRound: asked },
     completion: { minUpdates: Math.ceil(asked * 0.9), deadlineSeconds: 240 },
     training: { loss: { type: 'SoftmaxCrossEntropy' } },

@@ -32,12 +32,10 @@ function buildFacts(node: string, index: number) {
 function buildObservation(count: number): Observation {
   const nodes = nameNodes(count)
   const participants = {
-    ...{
-      perRound: Math.ceil(count / 10),
-      overProvision: 1.3,
-      selection: { type: 'Utility' },
-      minCharge: '40%',
-    },
+    perRound: Math.ceil(count / 10),
+    overProvision: 1.3,
+    selection: { type: 'Utility' },
+    minCharge: '40%',
     windows: [{ schedule: '0 8 * * *', durationSeconds: 28_800, timeZone: 'Asia/Seoul' }],
   }
   const fleet = aFleet({ nodes, facts: nodes.map(buildFacts), participants, done: 50 })
@@ -62,7 +60,9 @@ export function measurePlanning(nodes: number): Row {
   const [first = 0] = times
   return row({
     name: `operator CPU time to plan a round of ${nodes.toLocaleString('en-US')} nodes with Utility`,
-    ...{ goal: 200, unit: 'ms', direction: 'atMost' },
+    goal: 200,
+    unit: 'ms',
+    direction: 'atMost',
     value: times.toSorted((a, b) => a - b)[(REPEATS - 1) / 2] ?? null,
     note: `median of ${REPEATS}; the first, before the JIT compiler has warmed up, took ${first.toFixed(0)} ms`,
   })

@@ -23,7 +23,12 @@ beforeAll(async () => {
     if (request.campaign === 'unknown') callback({ code: status.NOT_FOUND, details: 'there is none' })
   }
   hub = await startMuxServer({
-    ...{ key, certificate, host: '127.0.0.1', port: 0, keepaliveMs: 10_000, idleMs: 10_000 },
+    key,
+    certificate,
+    host: '127.0.0.1',
+    port: 0,
+    keepaliveMs: 10_000,
+    idleMs: 10_000,
     services: [{ definition: ControlService, implementation: { publishVersion } }],
     onRequest: () => undefined,
     onConnectionError: () => undefined,
@@ -37,7 +42,9 @@ beforeAll(async () => {
     createControlClient(
       {
         endpoint: { ...endpoint, readToken: () => Promise.resolve('token') },
-        ...{ random: Math.random, onStreamError: () => undefined, timeoutMs },
+        random: Math.random,
+        onStreamError: () => undefined,
+        timeoutMs,
       },
       Date.now,
     )

@@ -72,7 +72,8 @@ export class Recorder {
   #proxySession(session: ServerHttp2Session): void {
     const { host, port, authority } = this.#install.hub
     const hub = connect(`https://${host}:${String(port)}`, {
-      ...{ ca: authority, servername: HUB_SERVER_NAME },
+      ca: authority,
+      servername: HUB_SERVER_NAME,
       settings: { initialWindowSize: WINDOW_BYTES },
     })
     this.#sessions.add(session)

@@ -68,7 +68,8 @@ export async function startTestbed(options: TestbedOptions): Promise<Testbed> {
     })
     cleanups.push(() => server.stop())
     const client = createKubeClient(loadKubeConfig(server.kubeconfig), {
-      ...{ metrics: createHarness().metrics, timeoutMs: 60_000 },
+      metrics: createHarness().metrics,
+      timeoutMs: 60_000,
     })
     cleanups.push(() => client.close())
     await makeNodes(client, options.nodes, options.selected)

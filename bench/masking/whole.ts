@@ -30,7 +30,11 @@ export async function measureWhole(updates: Updates, values: number, rounds: num
   const stop = new AbortController()
   const pods = [...updates].map(async ([node, update]) =>
     runSyntheticPod({
-      ...{ node, folder, operatorKey, protection: PROTECTION, signal: stop.signal },
+      node,
+      folder,
+      operatorKey,
+      protection: PROTECTION,
+      signal: stop.signal,
       hub: { ...endpoint, readToken: async () => Promise.resolve(podToken(node)) },
       train: () => ({ values: update, samples: SAMPLES }),
     }),

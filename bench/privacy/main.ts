@@ -48,7 +48,10 @@ for (const { goal, hasCnn, ...fleet } of CASES) {
   rows.push(
     row({
       name: `accuracy that softmax regression loses to ${fleet.type} at epsilon ${fleet.epsilon}, ${fleet.nodes} nodes`,
-      ...{ value: plain - guaranteed, unit: 'points', goal, direction: 'atMost' },
+      value: plain - guaranteed,
+      unit: 'points',
+      goal,
+      direction: 'atMost',
       note: `${describe({ guaranteed, plain })}${cnn}${seeds.length > 1 ? `; softmax is the mean of ${seeds.length} seeds` : ''}`,
     }),
   )
@@ -66,7 +69,9 @@ async function measure(scenario: Scenario): Promise<Accuracies> {
   const runs = await simulate(addComparisons(await prepareSimulation(folder.path)), {
     pool: { entry: THREAD, threads: 1 },
     startCompiler: (compilerDir) => startModelCompiler({ folder: compilerDir }),
-    ...{ log: pino({ level: 'silent' }), onRound: () => undefined, signal: new AbortController().signal },
+    log: pino({ level: 'silent' }),
+    onRound: () => undefined,
+    signal: new AbortController().signal,
   })
   const [guaranteed = NaN, plain = NaN] = runs.map(({ name, round, final }) => {
     const accuracy = final?.test?.['accuracy']

@@ -44,7 +44,9 @@ function buildManifests(scenario: Scenario, rowsPerNode: number): object[] {
     },
     EdgeModel: { source: { storageUri: 'configmap://digits/model.onnx' } },
     FederatedRound: {
-      ...{ modelRef: { name: 'digits' }, dataset: 'digits', rounds: countRounds(scenario) },
+      modelRef: { name: 'digits' },
+      dataset: 'digits',
+      rounds: countRounds(scenario),
       participants: { profiles: ['digits'] },
       completion: { minUpdates: scenario.nodes, deadlineSeconds: 300 },
       training: { loss: { type: 'SoftmaxCrossEntropy' }, ...getTraining(scenario), seed: scenario.seed },

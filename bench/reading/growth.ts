@@ -51,7 +51,10 @@ function compare(format: string, along: keyof Size, size: Size, measure: (size: 
     const [before, after] = [median(small.map(of)), median(large.map(of))]
     return row({
       name: `${name} at ten times the ${along}, ${format}`,
-      ...{ value: after / before, unit: 'times', goal: GOAL, direction: 'atMost' },
+      value: after / before,
+      unit: 'times',
+      goal: GOAL,
+      direction: 'atMost',
       note: `${before.toFixed(0)} ${unit} for ${size.rows} × ${size.columns}, then ${after.toFixed(0)} ${unit}`,
     })
   })

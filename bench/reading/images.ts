@@ -26,7 +26,10 @@ export function measureImages(dir: string, python: string): Row[] {
     const theirs = median(runs.map(({ numpy }) => numpy.seconds))
     return row({
       name: `CPU time for eight images of 224 × 224 × 3 from .npz, ${kind}`,
-      ...{ value: median(runs.map(({ ours }) => ours.seconds)), unit: 's', goal: 0.2, direction: 'atMost' },
+      value: median(runs.map(({ ours }) => ours.seconds)),
+      unit: 's',
+      goal: 0.2,
+      direction: 'atMost',
       note: `numpy.load ${theirs.toFixed(3)} s; Tributary also builds and hashes 150,528 column names`,
     })
   })

@@ -59,11 +59,15 @@ function toRows(subject: string, { ours, theirs }: Comparison, goal: number): Ro
   const wall = [median(theirs.wall), median(ours.wall)] as const
   return [
     row({
-      ...{ name: `elapsed time per round ${subject}`, value: wall[0] / wall[1], goal },
+      name: `elapsed time per round ${subject}`,
+      value: wall[0] / wall[1],
+      goal,
       note: `${wall[1].toFixed(3)} s against ${wall[0].toFixed(2)} s, medians of ${ours.wall.length} and ${theirs.wall.length} rounds`,
     }),
     row({
-      ...{ name: `CPU time per round ${subject}`, value: theirs.cpu / ours.cpu, goal },
+      name: `CPU time per round ${subject}`,
+      value: theirs.cpu / ours.cpu,
+      goal,
       note: `${ours.cpu.toFixed(3)} s against ${theirs.cpu.toFixed(2)} s, all processes`,
     }),
   ]

@@ -164,8 +164,12 @@ export class Tributary {
   async #apply(round?: number): Promise<void> {
     const { control } = this.#getClients()
     const shared = {
-      ...{ attempt: 1, participants: NODES, minimumUpdates: 2, deadlineSeconds: 600 },
-      ...{ rounds: 1000, population: 2 },
+      attempt: 1,
+      participants: NODES,
+      minimumUpdates: 2,
+      deadlineSeconds: 600,
+      rounds: 1000,
+      population: 2,
     }
     const plan = campaignPlan({
       ...this.#workload.plan,

@@ -93,7 +93,8 @@ function compare(other: Variant, description: string, goal: number) {
   return row({
     name: `virtual time to ${100 * TARGET} %, Utility with over-provisioning as a share of ${description}`,
     value: getSeconds('utility') / getSeconds(other),
-    ...{ goal, direction: 'atMost' },
+    goal,
+    direction: 'atMost',
     note:
       `${getSeconds('utility').toFixed(0)} against ${getSeconds(other).toFixed(0)} s; ` +
       `${getRounds('utility')} against ${getRounds(other)} rounds, medians of ${seeds.length} seeds`,
@@ -105,7 +106,9 @@ function countDevices() {
     getMedian(variant, ({ devices }) => devices?.[kind] ?? 0)
   return row({
     name: `nodes of ${DEVICES} that Utility has asked by then`,
-    ...{ value: count('utility', 'asked'), unit: 'nodes', goal: 0.9 * DEVICES },
+    value: count('utility', 'asked'),
+    unit: 'nodes',
+    goal: 0.9 * DEVICES,
     note:
       `${count('utility', 'merged')} had an update merged, against ${count('random-over-provisioned', 'merged')} in ` +
       `random selection with over-provisioning and ${count('random', 'merged')} without`,

@@ -37,7 +37,8 @@ export async function writeScenario(folder: string, seed: number, declaresLinks:
     data: { file: 'samples.csv', split: { type: 'Dirichlet', alpha: 0.5 } },
     secondsPerStep: { min: 0.01, max: 0.1 },
     groups: CLASSES.map(({ profile, actual }) => ({
-      ...{ profile, devices: DEVICES / CLASSES.length },
+      profile,
+      devices: DEVICES / CLASSES.length,
       bytesPerSecond: actual,
     })),
     seed,
@@ -70,14 +71,18 @@ function buildManifests(seed: number, declaresLinks: boolean): object[] {
   )
   const rounds = Object.entries(VARIANTS).map(([name, settings]) =>
     build('FederatedRound', name, {
-      ...{ modelRef: { name: 'digits' }, dataset: 'digits', rounds: MAX_ROUNDS },
+      modelRef: { name: 'digits' },
+      dataset: 'digits',
+      rounds: MAX_ROUNDS,
       participants: { profiles: CLASSES.map(({ profile }) => profile), perRound: 10, ...settings },
       // Every device can make this deadline, so none is left out as too slow.
       completion: { minUpdates: 5, deadlineSeconds: 300 },
       training: {
         loss: { type: 'SoftmaxCrossEntropy' },
         optimizer: { type: 'SGD', learningRate: 0.1 },
-        ...{ epochs: 2, batchSize: 10, seed },
+        epochs: 2,
+        batchSize: 10,
+        seed,
       },
       evaluation: { holdoutFraction: 0.1, split: 'Random' },
     }),

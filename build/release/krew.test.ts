@@ -40,7 +40,8 @@ it('writes a manifest with the fields that krew requires', async () => {
   const manifest = await writeManifest('https://downloads.example/v1')
   const [sha256] = (await run('sha256sum', [inDir('x64.tar.gz')])).split(' ')
   expect(manifest).toMatchObject({
-    ...{ apiVersion: 'krew.googlecontainertools.github.com/v1alpha2', kind: 'Plugin' },
+    apiVersion: 'krew.googlecontainertools.github.com/v1alpha2',
+    kind: 'Plugin',
     metadata: { name: 'tributary' },
     spec: {
       version: expect.stringMatching(/^v\d+\.\d+\.\d+$/) as string,

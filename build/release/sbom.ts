@@ -48,8 +48,11 @@ export async function generateSbom(commit: Commit): Promise<string> {
 function deriveUuid(text: string): string {
   const hex = createHash('sha256').update(text).digest('hex')
   return [
-    ...[hex.slice(0, 8), hex.slice(8, 12)],
-    ...[`8${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)],
+    hex.slice(0, 8),
+    hex.slice(8, 12),
+    `8${hex.slice(13, 16)}`,
+    `8${hex.slice(17, 20)}`,
+    hex.slice(20, 32),
   ].join('-')
 }
 

@@ -49,7 +49,10 @@ export function mergeResults(
   const mainMachine = known && others.length > 0 ? known.machine : machine
   const elsewhere = machine === mainMachine ? {} : { machine }
   const fresh = measured.map(({ name, result: { rows, plots } }) => ({
-    ...{ name, date, rows, plots },
+    name,
+    date,
+    rows,
+    plots,
     ...elsewhere,
   }))
   const parts = [...others, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1))

@@ -94,7 +94,10 @@ describe('results file', () => {
 describe('Markdown page', () => {
   const recorded = mergeResults(undefined, [{ name: 'one', result }], environment)
   const page: Page = {
-    ...{ title: 'Speed', command: 'make speed', folder: 'speed', intro: 'Measured.' },
+    title: 'Speed',
+    command: 'make speed',
+    folder: 'speed',
+    intro: 'Measured.',
     parts: { one: { text: 'About one.' } },
   }
 

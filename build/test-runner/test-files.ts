@@ -36,7 +36,9 @@ export async function runTestFiles(files: readonly string[]): Promise<{ parts: P
   const isUnexplained =
     (result.code !== 0 || missing.length > 0) && parts.every(({ tally }) => tally.failed === 0)
   const vitest: Part = {
-    ...{ stage: 'vitest', name: 'vitest', seconds: (performance.now() - startMs) / 1000 },
+    stage: 'vitest',
+    name: 'vitest',
+    seconds: (performance.now() - startMs) / 1000,
     processorSeconds: result.processorSeconds - sumSeconds(parts),
     tally: isUnexplained ? ONE_FAILURE : EMPTY_TALLY,
     failures: [...((readJson(FAILURES) as Failure[] | undefined) ?? [crash]), ...describeMissing(missing)],

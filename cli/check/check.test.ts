@@ -28,7 +28,9 @@ it("warns if a campaign's local model needs more memory than its pods have", asy
   await copyFile(join(import.meta.dirname, '../../examples/digits/model.onnx'), join(folder, 'model.onnx'))
   const withLimit = (memory: string) => ({ template: { resources: { limits: { memory } } } })
   const objects = [
-    ...[minimalModel(), minimalRound(withLimit('128Mi'), 'tight'), minimalRound({}, 'roomy')],
+    minimalModel(),
+    minimalRound(withLimit('128Mi'), 'tight'),
+    minimalRound({}, 'roomy'),
     minimalModel({ source: { storageUri: 'configmap://other/absent.onnx' } }, 'absent'),
     minimalRound({ ...withLimit('128Mi'), modelRef: { name: 'absent' } }, 'unknown'),
   ]

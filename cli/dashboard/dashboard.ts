@@ -44,7 +44,12 @@ export async function serveDashboard(
   const transport = createTransport(config, USER_AGENT)
   const title = config.getCurrentContext()
   await using source = new ClusterSource({
-    ...{ title, namespace, client, clock, random, onUnauthorized: reload },
+    title,
+    namespace,
+    client,
+    clock,
+    random,
+    onUnauthorized: reload,
     details: createDetailReader(transport),
     readInstallation: () => readInstallation(client, transport, now),
   })

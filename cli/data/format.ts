@@ -87,7 +87,9 @@ function formatColumns(columns: readonly Column[]): string[] {
     ['NAME', 'ROLE', 'MINIMUM', 'MAXIMUM', 'MISSING'],
     ...shown.map(({ name, shape, role, minimum, maximum, missingShare }) => [
       (escapeControlChars(name) || '""') + (shape ? ` [${shape.join(', ')}]` : ''),
-      ...[role, String(minimum ?? '-'), String(maximum ?? '-')],
+      role,
+      String(minimum ?? '-'),
+      String(maximum ?? '-'),
       formatShare(missingShare),
     ]),
   ]

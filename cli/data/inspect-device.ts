@@ -54,18 +54,22 @@ export interface Inspection {
 }
 
 const EMPTY_INSPECTION = {
-  ...{ files: [], timeFormat: null, rows: 0, columns: [], samples: 0, heldOut: null, classes: null },
-  ...{
-    label: [],
-    timeZone: null,
-    timeRange: null,
-    skipped: {},
-    skippedAt: [],
-    notes: [],
-    error: null,
-    errorAt: [],
-    examples: [],
-  },
+  files: [],
+  timeFormat: null,
+  rows: 0,
+  columns: [],
+  samples: 0,
+  heldOut: null,
+  classes: null,
+  label: [],
+  timeZone: null,
+  timeRange: null,
+  skipped: {},
+  skippedAt: [],
+  notes: [],
+  error: null,
+  errorAt: [],
+  examples: [],
 } as const
 
 /** Includes up to `examples` samples. If the data is rejected, the result still contains everything read so far. */

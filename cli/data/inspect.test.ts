@@ -80,7 +80,12 @@ describe('data inspect without a model file or FederatedRound', () => {
       notes: [expect.stringContaining('there is no FederatedRound')],
       devices: [
         {
-          ...{ name: 'a', rows: 2, samples: 2, skipped: { invalidTime: 1 }, notes: [], error: null },
+          name: 'a',
+          rows: 2,
+          samples: 2,
+          skipped: { invalidTime: 1 },
+          notes: [],
+          error: null,
           files: [{ format: 'CSV', delimiter: ';', decimal: ',', headerLine: 1 }],
           timeFormat: 'ISO 8601',
           columns: [
@@ -120,7 +125,10 @@ describe('data inspect without a model file or FederatedRound', () => {
     writeFolder({ a: 'x,other\n1,2\n', b: 'x,y\n1,2\n', c: 'x,y\n' }, { labelColumns: ['y'] })
     const { status, devices } = await inspectAsJson()
     expect([status, ...devices.map(({ samples, error }) => [samples, error?.split(':')[0]])]).toEqual([
-      ...[1, [0, 'DatasetMismatch'], [1, undefined], [0, 'DatasetMismatch']],
+      1,
+      [0, 'DatasetMismatch'],
+      [1, undefined],
+      [0, 'DatasetMismatch'],
     ])
     expect(await inspectAsJson({ device: 'b' })).toMatchObject({ status: 0, devices: [{ name: 'b' }] })
   })

@@ -115,12 +115,10 @@ function describeMatrix(values: Float32Array, names: readonly string[], role: Co
   }
   const rows = Math.max(1, values.length / width)
   return names.map((name, column) => ({
-    ...{
-      name,
-      role,
-      minimum: toShortestDecimal(minima[column] as number),
-      maximum: toShortestDecimal(maxima[column] as number),
-    },
+    name,
+    role,
+    minimum: toShortestDecimal(minima[column] as number),
+    maximum: toShortestDecimal(maxima[column] as number),
     missingShare: (missing[column] as number) / rows,
   }))
 }

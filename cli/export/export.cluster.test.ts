@@ -97,7 +97,9 @@ describe('the command', () => {
       { status: 'RUNNING' },
       { status: 'FAILED', tags: { 'tributary.reason': 'DeadlineExceeded' } },
       {
-        ...{ status: 'FINISHED', start_time: FIRST_ROUND_MS, end_time: Date.parse('2026-01-02T00:00:00Z') },
+        status: 'FINISHED',
+        start_time: FIRST_ROUND_MS,
+        end_time: Date.parse('2026-01-02T00:00:00Z'),
         params: {
           rounds: '5',
           'training.loss.type': 'SoftmaxCrossEntropy',
@@ -186,7 +188,11 @@ describe('exportRecords', () => {
     }
     const note = (line: string): void => void lines.push(line)
     const { results } = await exportRecords([{ metadata: { name: 'record', namespace: 'city' }, spec }], {
-      ...{ call, experiment, note, random: () => 0, sleep: async () => Promise.resolve() },
+      call,
+      experiment,
+      note,
+      random: () => 0,
+      sleep: async () => Promise.resolve(),
       print: async (line) => Promise.resolve(void lines.push(line)),
     })
     return { result: results[0], text: lines.join('\n'), writes, points }

@@ -20,7 +20,10 @@ export function formatClasses({ classes = [], confusion = [] }: Classes, title: 
   const table = alignColumns([
     [title, 'labels', 'precision', 'recall', ...matrix.map(({ label }) => `as ${label}`)],
     ...listed.map(({ name, support, precision, recall }) => [
-      ...[name, String(support), formatNumber(precision), formatNumber(recall)],
+      name,
+      String(support),
+      formatNumber(precision),
+      formatNumber(recall),
       ...(matrix.find(({ label }) => label === name)?.predicted.map(String) ?? []),
     ]),
   ])

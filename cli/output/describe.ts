@@ -12,7 +12,10 @@ type ObjectWithConditions = KubeObject & {
 export function describeObject(object: ObjectWithConditions, events: readonly Event[], now: number): string {
   const { name, namespace, uid } = object.metadata
   const conditions = (object.status?.conditions ?? []).map(({ type, status, reason, message }) => [
-    ...[type, status, reason, message],
+    type,
+    status,
+    reason,
+    message,
   ])
   const objectEvents = events.filter(({ regarding }) => regarding?.uid === uid)
   return [

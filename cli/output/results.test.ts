@@ -31,7 +31,11 @@ describe('formatResults', () => {
     const condition = { status: 'False', lastTransitionTime: '' } as const
     const lines = format({
       evaluation: {
-        ...{ round: 3, evaluations: 3, nodes: 2, samples: 100, withheld: { TooFewSamples: 1 } },
+        round: 3,
+        evaluations: 3,
+        nodes: 2,
+        samples: 100,
+        withheld: { TooFewSamples: 1 },
         metrics: { accuracy: 0.99, loss: 0.05 },
         baseline: { type: 'MostFrequentClass', metrics: { accuracy: 0.99 } },
         spread: [{ metric: 'loss', worst: at('a', 0.09), median: at('c', 0.05), best: at('b', 0.01) }],

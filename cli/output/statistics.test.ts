@@ -3,8 +3,16 @@ import { formatStatistics } from './statistics.ts'
 
 it('prints a table and a histogram per column, with zones and what was suppressed', () => {
   const age = {
-    ...{ name: 'age', count: 90, missing: 5, mean: 41.1234567, deviation: 12, withheldFromMean: 20 },
-    ...{ histogram: [60, 10], below: 0, above: 10, suppressed: 10 },
+    name: 'age',
+    count: 90,
+    missing: 5,
+    mean: 41.1234567,
+    deviation: 12,
+    withheldFromMean: 20,
+    histogram: [60, 10],
+    below: 0,
+    above: 10,
+    suppressed: 10,
     quantiles: [{ quantile: 0.5, value: 38 }, { quantile: 0.99 }],
   }
   const part = { nodes: 3, rows: 100, suppressedRows: 5, suppressedShare: 0.25, columns: [age] }

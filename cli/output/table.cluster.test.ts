@@ -11,7 +11,11 @@ import { CLI_PROGRAM } from '../testing/entry.ts'
 const NOW = '2026-01-02T03:04:05Z'
 const STATUS = {
   FederatedRound: {
-    ...{ phase: 'Training', round: 2, roundProgress: '2/3', updatesProgress: '1/4', metric: '0.731' },
+    phase: 'Training',
+    round: 2,
+    roundProgress: '2/3',
+    updatesProgress: '1/4',
+    metric: '0.731',
     conditions: [
       { type: 'Complete', status: 'False', reason: 'Running', message: '', lastTransitionTime: NOW },
     ],

@@ -97,7 +97,10 @@ function planCodec(input: RoundInput, deadlineSeconds: number): Omit<CodecPlan, 
   const [first, next] = [estimateRound(input, 'First'), estimateRound(input, 0)]
   const toPlan = ({ seconds, bytes, downBytes, upBytes, evaluationBytes }: RoundEstimate): RoundPlan => ({
     ...(hasLink && { seconds: Number(seconds.toFixed(3)) }),
-    ...{ bytes, downBytes, upBytes, evaluationBytes },
+    bytes,
+    downBytes,
+    upBytes,
+    evaluationBytes,
   })
   return {
     ...(upload && {

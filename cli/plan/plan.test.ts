@@ -48,7 +48,8 @@ it("follows each campaign's adapters, task, link share and zone deadline", async
       statistics: STATISTICS,
       zones: {
         ...training(),
-        ...{ hierarchy: { type: 'Zones' }, completion: { deadlineSeconds: 100 } },
+        hierarchy: { type: 'Zones' },
+        completion: { deadlineSeconds: 100 },
         transfer: { linkFraction: 0.5, upload: { codec: { type: 'Int4' } } },
       },
     },

@@ -14,8 +14,13 @@ const keys = generateKeyPairSync('ed25519')
 const FILE = Buffer.from('0123456789')
 const WANTED = { namespace: 'plant', name: 'pump', version: 3 }
 const MANIFEST: ModelVersionManifest = {
-  ...{ ...WANTED, uid: 'u', model: { digest: computeDigest(FILE), size: FILE.length } },
-  ...{ created: '2026-01-01T00:00:00Z', metrics: {}, participants: 0, samples: 0 },
+  ...WANTED,
+  uid: 'u',
+  model: { digest: computeDigest(FILE), size: FILE.length },
+  created: '2026-01-01T00:00:00Z',
+  metrics: {},
+  participants: 0,
+  samples: 0,
 }
 
 function verify(changes: Partial<ModelVersionManifest>): ModelVersionManifest {

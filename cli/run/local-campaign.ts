@@ -119,7 +119,13 @@ export async function startLocalCampaign(
     stopDaemonSets = live && runDaemonSets({ ...live.collectors, client, caches, agentPorts, log })
     await applyManifests(folder, client, live)
     return {
-      ...{ client, caches, details, twinsUrl, missing, power, stop },
+      client,
+      caches,
+      details,
+      twinsUrl,
+      missing,
+      power,
+      stop,
       signingPublicKey: plane.agents.signingPublicKey,
       listTrainers: () => trainers?.records ?? [],
       get agents() {

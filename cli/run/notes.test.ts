@@ -10,7 +10,10 @@ it.each([
 
 it('quotes a folder with spaces in the commands for a cluster', () => {
   const text = formatClusterCommands({
-    ...{ path: 'my job', manifests: 'my job/manifests', downloads: new Map(), profiles: [] },
+    path: 'my job',
+    manifests: 'my job/manifests',
+    downloads: new Map(),
+    profiles: [],
     models: [
       { metadata: { namespace: 'default' }, spec: { source: { storageUri: 'configmap://m/m.onnx' } } },
     ],

@@ -27,8 +27,13 @@ const KEY_FILE = 'signing-key.pem'
 const MANIFEST_SUFFIX = '.manifest.json'
 const RECORD_WAIT_MS = 10_000
 const TYPES: readonly ResourceType<KubeObject>[] = [
-  ...[federatedRounds, edgeModels, deviceProfiles, campaignRecords],
-  ...[nodes, pods, events],
+  federatedRounds,
+  edgeModels,
+  deviceProfiles,
+  campaignRecords,
+  nodes,
+  pods,
+  events,
 ]
 
 export interface SaveOptions {

@@ -40,13 +40,11 @@ describe('tributary run', () => {
     expect(run?.output).toMatch(/\nforecast\s+v2\s+Ready\s+2\/2 /)
     for (const device of ['a', 'b']) expect(run?.output).toMatch(`  ${device}: version 2, `)
     expect(readdirSync(join(folder, 'kept')).sort()).toEqual([
-      ...[
-        'forecast.manifest.json',
-        'forecast.onnx',
-        'forecast.status.json',
-        'objects.yaml',
-        'signing-key.pem',
-      ],
+      'forecast.manifest.json',
+      'forecast.onnx',
+      'forecast.status.json',
+      'objects.yaml',
+      'signing-key.pem',
     ])
     expect(run?.output).toContain(
       '\nSaved to kept: objects.yaml, signing-key.pem, forecast.onnx, forecast.manifest.json, forecast.status.json\n',

@@ -64,8 +64,12 @@ export async function runFolder(options: RunOptions): Promise<boolean> {
   // With programs, the missing consent is the error to show.
   const serve = options.serve ?? (programs.length > 0 && !options.collect)
   const folder = await downloadModels(await readCampaignFolder(path, { serve }), {
-    ...{ dir: options.root, signal: options.signal, print },
-    ...{ fetch: machine.fetch, environment: machine.userEnvironment, now: () => machine.clock.now() },
+    dir: options.root,
+    signal: options.signal,
+    print,
+    fetch: machine.fetch,
+    environment: machine.userEnvironment,
+    now: () => machine.clock.now(),
   })
   await validateRun(folder, programs, options)
   if (out !== undefined) await validateOutDir(out)

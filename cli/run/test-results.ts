@@ -106,7 +106,10 @@ async function prepareAgentTest(
     return limitMasks(all, manifest)
   }, getErrorMessage)
   return {
-    ...{ model: qualifiedName(metadata), spec: round.spec, manifest, samples },
+    model: qualifiedName(metadata),
+    spec: round.spec,
+    manifest,
+    samples,
     title: 'folders' in table ? describeFiles(samples) : `${table.rows} test rows`,
     // Only a published version has the threshold.
     anomalyThreshold: modelVersion === undefined ? undefined : evaluation?.anomalyThreshold,

@@ -69,7 +69,9 @@ describe('tributary run with a container trainer', () => {
     expect(done.output).toContain('note: with a container trainer, no test set is scored')
     expect(readTrainers()).toMatchObject(
       ['a', 'b'].map((device) => ({
-        ...{ cwd: join(folder, 'job'), own: 'inherited', mode: '700' },
+        cwd: join(folder, 'job'),
+        own: 'inherited',
+        mode: '700',
         data: join(folder, 'job/data', device, 'number.own'),
       })),
     )

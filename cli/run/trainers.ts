@@ -67,7 +67,9 @@ export async function prepareTrainers(
   print(`  one process per device in ${folder.path}${limit}; logs in ${logDir}`)
   print('  not applied locally: image, resources, supplementalGroups and the read-only mount of the data')
   return {
-    ...{ folder: folder.path, logDir, tempDir: tmpdir() },
+    folder: folder.path,
+    logDir,
+    tempDir: tmpdir(),
     environment: withTrainerDefaults(environment, threads),
   }
 }

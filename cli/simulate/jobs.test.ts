@@ -76,7 +76,9 @@ describe('simulated jobs', () => {
     const personalization = { type: 'LocalParameters', localParameters: { names: ['layer.bias'] } }
     const row = (index: number) => ({ p: noise(index), q: noise(index, 1), label: index < 1000 ? 3 : -3 })
     const { runs, output } = await simulateJob({
-      ...{ ...REGRESSION, row, files: { 'test.csv': toCsv(generateRows(row, 985, 30)) } },
+      ...REGRESSION,
+      row,
+      files: { 'test.csv': toCsv(generateRows(row, 985, 30)) },
       rounds: { personal: { ...train('MeanSquaredError', 0.1), personalization } },
     })
     expect(output).toMatch(
@@ -222,7 +224,9 @@ describe('simulated jobs', () => {
       label: index % 2 === 0 ? -100 : Number(noise(index) > 0),
     })
     const { runs } = await simulateJob({
-      ...{ model: linearModel(2, 2), modelSpec: { outputs: [{ ignore: [-100] }] }, row },
+      model: linearModel(2, 2),
+      modelSpec: { outputs: [{ ignore: [-100] }] },
+      row,
       rounds: { partial: train('SoftmaxCrossEntropy', 0.3) },
       files: { 'test.csv': toCsv(generateRows(row, 2000, 30)) },
     })

@@ -32,7 +32,10 @@ async function trainWithProcesses(signal: AbortSignal): Promise<Record<string, s
   const clock = createClock({ now: () => Date.now(), monotonic: () => performance.now() })
   const { PATH = '', NODE_COMPILE_CACHE = '' } = process.env
   const campaign = await startLocalCampaign(await readCampaignFolder(folder), root, {
-    ...{ clock, random: Math.random, log: pino({ level: 'silent' }), entry: CLI_ENTRY },
+    clock,
+    random: Math.random,
+    log: pino({ level: 'silent' }),
+    entry: CLI_ENTRY,
     fetch: () => Promise.reject(new Error('unexpected fetch')),
     program: [process.execPath, fileURLToPath(CLI_ENTRY), 'edge'],
     environment: { PATH, NODE_COMPILE_CACHE },

@@ -13,7 +13,9 @@ const FAILURES = Object.entries<{ conditions: readonly string[]; meaning?: strin
 function times<T extends object>(count: number, kind: string, build: (index: number) => T) {
   return Array.from({ length: count }, (_, index) => ({
     ...build(index),
-    ...{ apiVersion: API_VERSION, kind, metadata: metadata(`${kind.toLowerCase()}-${index}`) },
+    apiVersion: API_VERSION,
+    kind,
+    metadata: metadata(`${kind.toLowerCase()}-${index}`),
   }))
 }
 

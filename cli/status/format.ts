@@ -103,7 +103,9 @@ function formatObjects(title: string, rows: readonly ObjectRow[], view: View, li
   const cells = rows
     .slice(0, limit)
     .map(({ namespace, name, columns, finding }) => [
-      ...[...scope(namespace), name, ...Object.values(columns)],
+      ...scope(namespace),
+      name,
+      ...Object.values(columns),
       finding && finding.severity !== 'Info' ? finding.reason : '',
     ])
   const omitted = rows.length > limit ? ` (${limit} of ${rows.length} shown; -o wide shows all)` : ''

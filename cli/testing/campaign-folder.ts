@@ -24,12 +24,10 @@ export function writeCampaign(folder: string, spec: object = {}): void {
   const columns = ['a', 'b', 'c', 'd'].map((name) => ({ name, ...(name === 'c' && { scale, missing }) }))
   manifest('EdgeModel', 'forecast', { source, inputs: [{ columns }], serving: { nodeSelector: EDGE } })
   manifest('FederatedRound', 'forecast', {
-    ...{
-      modelRef: { name: 'forecast' },
-      dataset: 'rows',
-      rounds: 2,
-      participants: { profiles: ['gateways'] },
-    },
+    modelRef: { name: 'forecast' },
+    dataset: 'rows',
+    rounds: 2,
+    participants: { profiles: ['gateways'] },
     completion: { minUpdates: 2, deadlineSeconds: 60 },
     training: {
       loss: { type: 'MeanSquaredError' },

@@ -111,6 +111,7 @@ export const ANOMALIES = {
 const NO_TRAINING = { rounds: undefined, training: undefined }
 export const EVALUATION = { ...NO_TRAINING, task: { type: 'Evaluation' } }
 export const STATISTICS = {
-  ...{ ...NO_TRAINING, modelRef: undefined },
+  ...NO_TRAINING,
+  modelRef: undefined,
   task: { type: 'Statistics', statistics: { columns: [{ name: 'p', binEdges: [-1, 0, 1] }] } },
 }

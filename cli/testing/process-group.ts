@@ -13,7 +13,9 @@ export class ProcessGroup {
   constructor(args: readonly string[], folder: string, environment: Record<string, string> = {}) {
     // `detached` makes the program the leader of a new process group, which its children inherit.
     this.#leader = spawn(process.execPath, args, {
-      ...{ cwd: folder, detached: true, stdio: ['ignore', 'pipe', 'pipe'] },
+      cwd: folder,
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...environment, ORT_DISABLE_TELEMETRY: '1' },
     })
     this.#leader.stdout?.setEncoding('utf8').on('data', (text: string) => (this.output += text))

@@ -23,7 +23,10 @@ export function writeTrainerCampaign(folder: string, overrides: TrainerOverrides
   manifest('EdgeModel', { source: { storageUri: 'configmap://mean/model.safetensors' }, ...model })
   const metrics = [{ name: 'loss' }, { name: 'distance', better: 'Lower' }]
   manifest('FederatedRound', {
-    ...{ modelRef: { name: 'mean' }, dataset: 'numbers', rounds: 2, participants: { profiles: ['mean'] } },
+    modelRef: { name: 'mean' },
+    dataset: 'numbers',
+    rounds: 2,
+    participants: { profiles: ['mean'] },
     trainer: {
       type: 'Container',
       container: { image: 'registry.example/mean:1', command: MEAN_TRAINER, metrics, ...container },

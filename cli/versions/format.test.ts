@@ -5,13 +5,11 @@ import { formatVersions } from './format.ts'
 const digest = `sha256:${'a'.repeat(64)}`
 const common = { digest, created: '2026-01-02T03:04:05.678Z', states: [], nodes: { count: 0, names: [] } }
 const TRAINED: VersionSummary = {
-  ...{
-    ...common,
-    version: 3,
-    states: ['Stable'],
-    nodes: { count: 12, names: ['a', 'b'] },
-    formats: ['onnx'],
-  },
+  ...common,
+  version: 3,
+  states: ['Stable'],
+  nodes: { count: 12, names: ['a', 'b'] },
+  formats: ['onnx'],
   origin: { type: 'Training', campaign: 'weekly', round: 8 },
   parent: { digest, version: 1 },
   metrics: { accuracy: 0.912345, loss: 0.3, f1: 1, auc: 1 },

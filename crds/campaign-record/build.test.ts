@@ -35,14 +35,12 @@ const historyOf = (first: number, last: number) =>
 
 const onNode = (value: number) => ({ node: 'edge-secret', value })
 const evaluationOf = (round: number): EvaluationStatus => ({
-  ...{
-    round,
-    evaluations: 3,
-    nodes: 3,
-    samples: 9,
-    metrics: { loss: 0.1 },
-    notes: ['edge-secret sent none'],
-  },
+  round,
+  evaluations: 3,
+  nodes: 3,
+  samples: 9,
+  metrics: { loss: 0.1 },
+  notes: ['edge-secret sent none'],
   spread: [{ metric: 'loss', worst: onNode(3), median: onNode(2), best: onNode(1) }],
   confusion: [
     { label: 'cat', predicted: [4, 1] },
@@ -109,7 +107,9 @@ describe('rounds', () => {
       best,
     })
     expect(buildRecord(recordedCampaign(), { nowMs, rounds: [] }, full)).toMatchObject({
-      ...{ rounds: full.rounds, roundCounts: full.roundCounts, modelVersion: 'v2' },
+      rounds: full.rounds,
+      roundCounts: full.roundCounts,
+      modelVersion: 'v2',
       best: { round: 333, confusion: full.best?.confusion },
     })
   })
@@ -185,7 +185,9 @@ describe('privacy', () => {
     const record = buildRecord(recordedCampaign(status, manifest), { nowMs, rounds: logOf(1, 1) })
     expect(JSON.stringify(record)).not.toContain('edge-secret')
     expect(record).toMatchObject({
-      ...{ outcome: 'Failed', reason: 'QuorumNotReached', endedAt: '2026-01-02T00:00:00Z' },
+      outcome: 'Failed',
+      reason: 'QuorumNotReached',
+      endedAt: '2026-01-02T00:00:00Z',
       best: { spread: [{ metric: 'loss', worst: 3, median: 2, best: 1 }] },
       campaign: {
         spec: { rounds: 3, participants: { profiles: ['gateway'] } },
@@ -230,7 +232,9 @@ describe('size', () => {
   })
 
   const column = (index: number, bins: number) => ({
-    ...{ name: `c${index}`, count: 9, missing: 0 },
+    name: `c${index}`,
+    count: 9,
+    missing: 0,
     histogram: range(1, bins).fill(2 ** 40),
   })
   const recordStatistics = (columns: number, bins: number, groups: number): CampaignRecordSpec => {
@@ -242,7 +246,9 @@ describe('size', () => {
       columns: range(1, columns).map((index) => column(index, bins)),
     }
     const statistics: StatisticsStatus = {
-      ...{ ...part, zones: [{ ...part, zone: 'edge-secret' }], omittedZones: 2 },
+      ...part,
+      zones: [{ ...part, zone: 'edge-secret' }],
+      omittedZones: 2,
       groups: range(1, groups).map(() => ({ rows: 1, columns: part.columns })),
     }
     return buildRecord(recordedCampaign({ statistics }, statisticsRound()), { nowMs, rounds: logOf(1, 1) })

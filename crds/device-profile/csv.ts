@@ -3,9 +3,28 @@ import * as z from 'zod'
 
 /** Labels from the WHATWG Encoding Standard, as supported by Node.js. */
 const ENCODINGS = [
-  ...['UTF-8', 'UTF-16LE', 'UTF-16BE', 'Windows-1250', 'Windows-1251', 'Windows-1252', 'Windows-1253'],
-  ...['Windows-1254', 'Windows-1255', 'Windows-1256', 'Windows-1257', 'Windows-1258', 'ISO-8859-1'],
-  ...['ISO-8859-2', 'ISO-8859-15', 'KOI8-R', 'Macintosh', 'Shift_JIS', 'EUC-JP', 'EUC-KR', 'GB18030', 'Big5'],
+  'UTF-8',
+  'UTF-16LE',
+  'UTF-16BE',
+  'Windows-1250',
+  'Windows-1251',
+  'Windows-1252',
+  'Windows-1253',
+  'Windows-1254',
+  'Windows-1255',
+  'Windows-1256',
+  'Windows-1257',
+  'Windows-1258',
+  'ISO-8859-1',
+  'ISO-8859-2',
+  'ISO-8859-15',
+  'KOI8-R',
+  'Macintosh',
+  'Shift_JIS',
+  'EUC-JP',
+  'EUC-KR',
+  'GB18030',
+  'Big5',
 ] as const
 
 export const CsvSettings = z

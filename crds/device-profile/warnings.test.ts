@@ -12,7 +12,8 @@ const topic = (text: string) => ({ mqtt: { address, topic: text } })
 const stepped = (property: object) => ({ stepSeconds: 5, properties: [{ name: 'value', ...property }] })
 const states = (count: number) => Array.from({ length: count }, (_, value) => ({ text: `s${value}`, value }))
 const switched = (on: string, off = 'OFF') => ({
-  ...{ switchOn: { atLeast: 1, payload: on }, switchOff: { below: 1, payload: off } },
+  switchOn: { atLeast: 1, payload: on },
+  switchOff: { below: 1, payload: off },
   ...failSafe(9),
 })
 
@@ -151,7 +152,9 @@ it.each([
       sensors: [{ name: 's', ...topic('a/{device}'), properties: [{ name: 'value' }] }],
       datasets: [{ name: 'd', sensor: 's' }],
       actuators: [switched('ON'), other].map((fields, place) => ({
-        ...{ name: `x${place}`, model: 'm', dataset: 'd' },
+        name: `x${place}`,
+        model: 'm',
+        dataset: 'd',
         ...topic('b/{device}'),
         ...fields,
       })),

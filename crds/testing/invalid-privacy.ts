@@ -174,7 +174,8 @@ export const INVALID_PRIVACY_CHANGES = [
 ].map(({ change, says }) => ({
   name: `a guarantee by ${JSON.stringify(change)}`,
   stored: minimalRound({ ...bounded, training: { loss: { type: 'MeanSquaredError' } } }, 'guaranteed'),
-  ...{ change, says },
+  change,
+  says,
 }))
 
 export const VALID_PRIVACY_CHANGES = [

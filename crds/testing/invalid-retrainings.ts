@@ -37,9 +37,7 @@ export const retrainings: InvalidManifest[] = [
   },
   {
     name: 'a retraining time zone without a schedule',
-    manifest: retraining({
-      ...{ schedule: undefined, drift: { nodesPercent: 20 }, timeZone: 'Europe/Vienna' },
-    }),
+    manifest: retraining({ schedule: undefined, drift: { nodesPercent: 20 }, timeZone: 'Europe/Vienna' }),
     says: ['spec.retraining.timeZone', '"Europe/Vienna"', 'requires schedule'],
   },
 ]

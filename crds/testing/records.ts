@@ -11,11 +11,18 @@ export const FIRST_ROUND_MS = Date.parse('2026-01-01T00:00:00Z')
 /** Each round takes 10 s and moves 100 bytes up and 200 down. Its loss is 1 / round unless changed. */
 export function loggedRound(round: number, changes: Partial<LoggedRound> = {}): LoggedRound {
   return {
-    ...{ round, updates: 3, wanted: 3, samples: 300, evaluations: 3 },
+    round,
+    updates: 3,
+    wanted: 3,
+    samples: 300,
+    evaluations: 3,
     metrics: { accuracy: 0.9, loss: Number((1 / round).toPrecision(6)) },
     startedAt: new Date(FIRST_ROUND_MS + (round - 1) * 10_000).toISOString(),
     completedAt: new Date(FIRST_ROUND_MS + round * 10_000).toISOString(),
-    ...{ bytesUp: 100, bytesDown: 200, totalBytesUp: 100 * round, totalBytesDown: 200 * round },
+    bytesUp: 100,
+    bytesDown: 200,
+    totalBytesUp: 100 * round,
+    totalBytesDown: 200 * round,
     totalSeconds: 10 * round,
     ...changes,
   }
@@ -59,7 +66,12 @@ export function largestRecord(): CampaignRecordSpec {
   const value = { node: 'edge-1', value: LONGEST_NUMBER }
   const baseline = { type: 'MostFrequentClass', metrics }
   const evaluation: EvaluationStatus = {
-    ...{ round: 333, evaluations: 1, nodes: 1, samples: 1, metrics, baseline },
+    round: 333,
+    evaluations: 1,
+    nodes: 1,
+    samples: 1,
+    metrics,
+    baseline,
     spread: names.slice(0, 32).map((metric) => ({ metric, worst: value, median: value, best: value })),
     confusion: range(1, 32).map((row) => ({
       label: longName(row, 256),

@@ -176,21 +176,32 @@ it.each(['self.a.missing()', 'self.b > 1', 'self.a ==='])(
 
 it('the validator supports every schema keyword that the CRDs use', () => {
   const known = [
-    ...[
-      'type',
-      'description',
-      'default',
-      'enum',
-      'minimum',
-      'maximum',
-      'exclusiveMinimum',
-      'exclusiveMaximum',
-    ],
-    ...['minLength', 'maxLength', 'pattern', 'minItems', 'maxItems', 'items', 'maxProperties', 'properties'],
-    ...['additionalProperties', 'required', 'x-kubernetes-int-or-string', 'x-kubernetes-validations'],
-    ...['x-kubernetes-list-type', 'x-kubernetes-list-map-keys', 'x-kubernetes-preserve-unknown-fields'],
+    'type',
+    'description',
+    'default',
+    'enum',
+    'minimum',
+    'maximum',
+    'exclusiveMinimum',
+    'exclusiveMaximum',
+    'minLength',
+    'maxLength',
+    'pattern',
+    'minItems',
+    'maxItems',
+    'items',
+    'maxProperties',
+    'properties',
+    'additionalProperties',
+    'required',
+    'x-kubernetes-int-or-string',
+    'x-kubernetes-validations',
+    'x-kubernetes-list-type',
+    'x-kubernetes-list-map-keys',
+    'x-kubernetes-preserve-unknown-fields',
     // The map type affects only server-side apply.
-    ...['format', 'x-kubernetes-map-type'],
+    'format',
+    'x-kubernetes-map-type',
   ]
   const specs = KINDS.map(
     (kind) =>

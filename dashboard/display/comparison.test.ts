@@ -11,15 +11,13 @@ function createCampaign(label: string, baseline?: number): ComparedCampaign {
     { ...point, round: 4, seconds: 90, metrics: { accuracy: 0.8 } },
   ]
   return {
-    ...{
-      label,
-      name: label,
-      namespace: 'default',
-      uid: label,
-      deleted: false,
-      task: 'Training',
-      phase: 'Completed',
-    },
+    label,
+    name: label,
+    namespace: 'default',
+    uid: label,
+    deleted: false,
+    task: 'Training',
+    phase: 'Completed',
     plannedRounds: 4,
     curve: { points, rounds: 4, omitted: 2, pending: 0, initial: { accuracy: 0.1 } },
     baseline: baseline === undefined ? undefined : { type: 'Mean', metrics: { accuracy: baseline } },

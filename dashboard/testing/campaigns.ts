@@ -33,19 +33,21 @@ function createRounds(count: number, speed = 1, planned = count): LoggedRound[] 
     const accuracy = 0.88 + 0.02 * Math.min(speed, 2) - 0.55 * rest
     const updates = 9950 - (round % 7 === 3 ? 1400 : 180 * (round % 3))
     return {
-      ...{ round, updates, wanted: 10_000, samples: 420 * updates, evaluations: updates },
+      round,
+      updates,
+      wanted: 10_000,
+      samples: 420 * updates,
+      evaluations: updates,
       metrics: { accuracy, loss: 0.29 + 1.1 * rest, macroF1: accuracy - 0.07 },
       trainingLoss: 0.22 + 1.2 * rest,
       spread: [
         { metric: 'accuracy', worst: accuracy - 0.11 - 0.04 * rest, median: accuracy, best: accuracy + 0.05 },
       ],
       completedAt: ago((planned - round) * ROUND_SECONDS),
-      ...{
-        bytesUp: 46_000 * updates,
-        bytesDown: 4.8e8,
-        totalBytesUp: 4.5e8 * round * speed,
-        totalBytesDown: 4.8e8 * round,
-      },
+      bytesUp: 46_000 * updates,
+      bytesDown: 4.8e8,
+      totalBytesUp: 4.5e8 * round * speed,
+      totalBytesDown: 4.8e8 * round,
       baseline: BASELINE,
     }
   })
@@ -60,7 +62,13 @@ function evaluate({ round, metrics }: LoggedRound, classes = CLASSES): Evaluatio
   const cell = (row: number, column: number): number =>
     Math.round(90_000 / (row + 1) / 14 ** Math.abs(row - column))
   return {
-    ...{ round, metrics, spread, evaluations: 9950, nodes: 9948, samples: 812_000, baseline: BASELINE },
+    round,
+    metrics,
+    spread,
+    evaluations: 9950,
+    nodes: 9948,
+    samples: 812_000,
+    baseline: BASELINE,
     withheld: { TooFewSamples: 2 },
     classes: classes.map((name, row) => ({ name, support: cell(row, row), precision: 0.91, recall: 0.88 })),
     confusion: classes.map((label, row) => ({
@@ -86,14 +94,14 @@ function summarize(rounds: LoggedRound[], metricName = 'accuracy'): FederatedRou
       completedAt,
     }))
   return {
-    ...{
-      observedGeneration: 1,
-      phase: 'Completed',
-      round: rounds.length,
-      rounds: rounds.length,
-      baseVersion: 3,
-    },
-    ...{ history, metricName, metric: last?.metrics[metricName]?.toFixed(3) },
+    observedGeneration: 1,
+    phase: 'Completed',
+    round: rounds.length,
+    rounds: rounds.length,
+    baseVersion: 3,
+    history,
+    metricName,
+    metric: last?.metrics[metricName]?.toFixed(3),
     updates: { received: last?.updates ?? 0, wanted: last?.wanted ?? 0 },
     conditions: [condition('Complete', true, 'RoundsDone')],
   }
@@ -123,26 +131,23 @@ export function createLiveCampaign(finished: number): SampleCampaign {
   const zone = { state: 'Connected', pod: 'controller', epoch: 1, received: 180, wanted: 250 }
   const spec = { ...withRate(0.05), rounds: PLANNED_ROUNDS, hierarchy: { type: 'Zones' } }
   return train('traffic-june', createRounds(finished, 1.3, 26), spec, {
-    ...{
-      phase: 'Training',
-      round: finished + 1,
-      rounds: PLANNED_ROUNDS,
-      updates: { received: 7214, wanted: 10_000 },
-    },
+    phase: 'Training',
+    round: finished + 1,
+    rounds: PLANNED_ROUNDS,
+    updates: { received: 7214, wanted: 10_000 },
     conditions: [condition('Progressing', true, 'RoundRunning')],
     participants: [
       { node: nodeName(40), reason: 'NodeUnreachable', message: 'Kubernetes cannot reach the node' },
     ],
-    ...{ excluded: { TooSlow: 120, LowCharge: 3 }, nextStart: '2099-01-01T22:00:00Z' },
+    excluded: { TooSlow: 120, LowCharge: 3 },
+    nextStart: '2099-01-01T22:00:00Z',
     outliers: [{ node: nodeName(17), round: finished, message: 'its loss is 4.2 times the median' }],
     tiers: [0, 1].map((index) => ({ ...zone, zone: `zone-0${index}`, node: nodeName(index) })),
     data: {
-      ...{
-        nodes: 9950,
-        rows: 5_310_000,
-        samples: 5_224_000,
-        skipped: { invalidTime: 1840, missingValue: 612 },
-      },
+      nodes: 9950,
+      rows: 5_310_000,
+      samples: 5_224_000,
+      skipped: { invalidTime: 1840, missingValue: 612 },
       notes: [{ message: 'read the column time as UTC', count: 9950, node: nodeName(0) }],
     },
   })
@@ -159,7 +164,10 @@ function createStatistics(): SampleCampaign {
   const speed = { name: 'speed', binEdges: [0, 15, 30, 45, 60, 75, 90, 105, 120] }
   const weather = { name: 'weather', categories: ['clear', 'rain', 'fog', 'snow'] }
   const part = (scale: number) => ({
-    ...{ nodes: 25 * scale, rows: 1300 * scale, suppressedRows: 0, suppressedShare: 0.004 },
+    nodes: 25 * scale,
+    rows: 1300 * scale,
+    suppressedRows: 0,
+    suppressedShare: 0.004,
     columns: [
       {
         name: 'speed',
@@ -243,7 +251,10 @@ export function createCampaigns(total: number): SampleCampaign[] {
     [],
     { modelRef: { name: 'comfort' }, rounds: 20 },
     {
-      ...{ phase: 'Failed', round: 1, rounds: 20, updates: { received: 0, wanted: 2 } },
+      phase: 'Failed',
+      round: 1,
+      rounds: 20,
+      updates: { received: 0, wanted: 2 },
       participants: [3, 8].map((index) => ({ node: nodeName(index), ...unreadable })),
       conditions: [
         condition('Failed', true, 'QuorumNotReached', 'round 1 had 0 of 2 updates after 3 attempts'),

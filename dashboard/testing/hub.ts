@@ -47,7 +47,9 @@ function listCampaignNodes(request: DetailRequest): object {
     CAMPAIGN_STATES,
     (index) => (index % 7 < 2 ? 'Training' : 'Uploaded'),
     (index) => ({
-      ...{ selected: true, uploaded: index % 7 >= 2, progress: { steps: index % 60, totalSteps: 60 } },
+      selected: true,
+      uploaded: index % 7 >= 2,
+      progress: { steps: index % 60, totalSteps: 60 },
       update: { round: 24, samples: 420, loss: 0.24 },
       evaluation: { round: 24, samples: 105, metrics: { accuracy: 0.86 + (index % 9) / 100 } },
       data: { rows: 534, samples: 525, skipped: index % 5 === 1 ? { invalidTime: 2 } : {}, notes: [] },
@@ -67,7 +69,8 @@ function listModelNodes(request: DetailRequest): object {
     MODEL_STATES,
     () => 'Serving',
     (index) => ({
-      ...{ version: getVersion(index), desiredVersion: getVersion(index) },
+      version: getVersion(index),
+      desiredVersion: getVersion(index),
       drift:
         index % 1000 === 2 ? { index: 0.31, drifted: true } : { index: (index % 9) / 100, drifted: false },
     }),
@@ -112,7 +115,10 @@ const PRIVACY = {
 
 function listVersions({ name }: DetailRequest): object {
   const items = (name === 'traffic' ? [4, 3, 2, 1] : [1]).map((version) => ({
-    ...{ version, digest: toDigest(version), created: ago(86_400 * 30 * (4 - version) + 3600), size: 48_200 },
+    version,
+    digest: toDigest(version),
+    created: ago(86_400 * 30 * (4 - version) + 3600),
+    size: 48_200,
     states: [[], ['Pruned'], [], ['Stable'], ['RollingOut']][version],
     nodes: { count: [0, 0, 0, 9000, 1000][version], names: [] },
     ...(version === 1
@@ -120,7 +126,8 @@ function listVersions({ name }: DetailRequest): object {
       : {
           origin: { type: 'Training', round: 40, ...(version === 4 && { campaign: 'traffic-may' }) },
           parent: { digest: toDigest(version - 1), version: version - 1 },
-          ...{ participants: 9950, metrics: { accuracy: 0.81 + version / 50, loss: 0.5 - version / 20 } },
+          participants: 9950,
+          metrics: { accuracy: 0.81 + version / 50, loss: 0.5 - version / 20 },
           ...(version === 4 && { privacy: PRIVACY }),
         }),
   }))

@@ -14,7 +14,10 @@ const versions = [4, 3, 2, 1].map((version) => ({
   ...(version === 1
     ? { origin: { type: 'Source', uri: 'oci://registry.example/traffic:1', digest: toDigest(1) } }
     : {
-        ...{ parentDigest: toDigest(version - 1), federatedRound: 'uid', round: 40, participants: 9950 },
+        parentDigest: toDigest(version - 1),
+        federatedRound: 'uid',
+        round: 40,
+        participants: 9950,
         metrics: { accuracy: 0.81 + version / 50, loss: 0.5 - version / 20 },
       }),
 }))
@@ -33,18 +36,22 @@ const ROLLOUT = {
 }
 
 const ROLLING_OUT: EdgeModelStatus = {
-  ...{
-    observedGeneration: 1,
-    phase: 'RollingOut',
-    latestVersion: 'v4',
-    updated: '1000/10000',
-    metric: '0.890',
-  },
-  ...{ versions, parameterCount: 11_524 },
+  observedGeneration: 1,
+  phase: 'RollingOut',
+  latestVersion: 'v4',
+  updated: '1000/10000',
+  metric: '0.890',
+  versions,
+  parameterCount: 11_524,
   agents: [{ node: nodeName(40), version: 3, reason: 'NodeUnreachable', message: 'the node is unreachable' }],
   rollout: {
-    ...{ stableVersion: 3, previousVersion: 2, candidateVersion: 4, heldNodes: 0 },
-    ...{ step: '2/3', stepStartedAt: ago(1500), stepNodeCount: 1000 },
+    stableVersion: 3,
+    previousVersion: 2,
+    candidateVersion: 4,
+    heldNodes: 0,
+    step: '2/3',
+    stepStartedAt: ago(1500),
+    stepNodeCount: 1000,
     gates: [
       { metric: 'errorRate', verdict: 'Passed', low: 0.0011, high: 0.0016, value: 0.0013, count: 482_000 },
       {
@@ -87,14 +94,15 @@ export const MODELS = [
 ]
 
 const COLLECTING: DeviceProfileStatus = {
-  ...{
-    observedGeneration: 1,
-    matchedNodes: 10_000,
-    readyNodes: 9997,
-    expectedCollectors: 9997,
-    collectors: 9997,
-  },
-  ...{ failingCollectors: 0, devices: 61_240, failSafeDevices: 6, droppedReadings: 2304 },
+  observedGeneration: 1,
+  matchedNodes: 10_000,
+  readyNodes: 9997,
+  expectedCollectors: 9997,
+  collectors: 9997,
+  failingCollectors: 0,
+  devices: 61_240,
+  failSafeDevices: 6,
+  droppedReadings: 2304,
   twins: { total: 61_240, stale: 18, predicted: 61_000, silentNodes: 3 },
   skipped: { invalidJson: 2048, tooLate: 256 },
   guessed: { carriedForward: 8192 },

@@ -119,7 +119,10 @@ function limitRows(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
   const part = (values: Float32Array): Float32Array => values.subarray(0, (values.length / table.rows) * rows)
   return {
     ...table,
-    ...{ rows, lastRow: rows, features: part(features), labels: part(labels) },
+    rows,
+    lastRow: rows,
+    features: part(features),
+    labels: part(labels),
     ...(times && { times: times.subarray(0, rows) }),
     ...(groups && { groups: groups.subarray(0, rows) }),
   }

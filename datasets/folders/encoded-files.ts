@@ -47,7 +47,12 @@ export function selectFiles(files: EncodedFiles, indices: Uint32Array): EncodedF
   const { path, count, labelColumns, labels, labelRows, hasMasks = false, times } = files
   const locate = (index: number): number => indices[index] as number
   return {
-    ...{ path, labelColumns, hasMasks, count: indices.length, skipped: {}, notes: [] },
+    path,
+    labelColumns,
+    hasMasks,
+    count: indices.length,
+    skipped: {},
+    notes: [],
     labels: pickRows(labels, count, indices),
     labelRows: labelRows && pickRows(labelRows, count, indices),
     times: times && Float64Array.from(indices, (index) => times[index] as number),

@@ -385,7 +385,9 @@ describe('names of files and directories', () => {
   const MARKER = 'zebra4711'
   const names = [...NAMES.map((name) => name.replace('/', `/${MARKER}/${MARKER}`)), `${MARKER}/a.png`]
   const contents = {
-    ...{ ...toImages(names), [`red/${MARKER}.jpg`]: MARKER, [`red/${MARKER}.gif`]: `GIF89a${MARKER}` },
+    ...toImages(names),
+    [`red/${MARKER}.jpg`]: MARKER,
+    [`red/${MARKER}.gif`]: `GIF89a${MARKER}`,
     'good.csv': `file,label,${MARKER}\n${MARKER}0,red,1\n${MARKER}1,green,1\n${MARKER}2,${MARKER},1\n${MARKER}x,red,1\n`,
     'headless.csv': `${MARKER}0,red\n${MARKER}1,green\n`,
     'broken.csv': `file,label\n${MARKER}0,${MARKER}\n"${MARKER},1,2\n`,

@@ -108,8 +108,14 @@ export class FileSet implements SampleSet {
     if (manifest) checkLabelShape(files, media, manifest)
     const codec = new SampleCodec(media, augmentation, describeMasks(files, configuration, manifest))
     const scan = await scanFiles(files, {
-      ...{ ...this.#options, store: this.#store, source: this.extent.source, grows: this.grows },
-      ...{ codec, cacheBytes, round, signal },
+      ...this.#options,
+      store: this.#store,
+      source: this.extent.source,
+      grows: this.grows,
+      codec,
+      cacheBytes,
+      round,
+      signal,
     })
     this.#prepared = this.#selectSamples(scan, manifest)
   }

@@ -98,8 +98,15 @@ describe('labels from a table', () => {
     await list(createFolder({ ...toImages(names), 'labels.csv': table }), { labels, ...changes })
 
   it.each([
-    ...['images/é 1.JPG', './images/é 1.jpg', 'images\\é 1.JPG', 'é 1.JPG', 'é 1', 'e\u0301 1', 'images/é 1'],
-    ...['/home/me/set/images/é 1.JPG', 'C:\\Photos\\é 1.JPG'],
+    'images/é 1.JPG',
+    './images/é 1.jpg',
+    'images\\é 1.JPG',
+    'é 1.JPG',
+    'é 1',
+    'e\u0301 1',
+    'images/é 1',
+    '/home/me/set/images/é 1.JPG',
+    'C:\\Photos\\é 1.JPG',
   ])('finds the file %s', async (cell) => {
     const found = await listTable(['images/é 1.JPG'], `File Name,Label\n${cell},green\n`)
     expect([found.labels, found.skipped]).toEqual([{ 'images/é 1.JPG': '1' }, {}])
@@ -141,8 +148,12 @@ describe('labels from a table', () => {
     const found = await listTable(names, `file,label\n${rows}`, { ignoredLabels: [-1] })
     expect(found.labels).toEqual({ 'a.png': '0', 'f.png': '1' })
     expect(found.skipped).toEqual({
-      ...{ noLabel: 4, conflictingLabel: 1, unknownLabel: 1, ignoredLabel: 1 },
-      ...{ repeatedFile: 2, unknownFile: 2 },
+      noLabel: 4,
+      conflictingLabel: 1,
+      unknownLabel: 1,
+      ignoredLabel: 1,
+      repeatedFile: 2,
+      unknownFile: 2,
     })
   })
 

@@ -91,8 +91,13 @@ function toEncodedFiles({ files, configuration, log }: Folder, labeled: LabeledF
   const { indices, labelColumns, labels, masks } = labeled
   const locate = (sample: number): number => indices[sample] as number
   return {
-    ...{ path: configuration.path, count: indices.length, labelColumns, labels },
-    ...{ hasMasks: masks !== undefined, skipped: log.skipped, notes: log.notes },
+    path: configuration.path,
+    count: indices.length,
+    labelColumns,
+    labels,
+    hasMasks: masks !== undefined,
+    skipped: log.skipped,
+    notes: log.notes,
     getName: (sample) => files.getName(locate(sample)),
     getStamp(sample) {
       const stamp = files.getStamp(locate(sample))

@@ -12,7 +12,9 @@ import { type TableOptions, readTable } from '../read.ts'
 import { type Columns, FORMATS } from './testing/files.ts'
 
 const OPTIONS: TableOptions = {
-  ...{ maximumBytes: 2 ** 20, maximumRows: 1000, missing: [-999] },
+  maximumBytes: 2 ** 20,
+  maximumRows: 1000,
+  missing: [-999],
   time: { column: 'at', format: 'Auto', timeZone: 'UTC' },
   groupBy: ['id'],
 }
@@ -39,7 +41,10 @@ afterAll(async () => {
 
 function createColumns(faults: readonly Fault[]): Columns {
   const rows = faults.map((fault, row) => ({
-    ...{ x: row, at: new Date(START + row * 1000).toISOString(), id: `d${row % 3}`, y: row % 2 },
+    x: row,
+    at: new Date(START + row * 1000).toISOString(),
+    id: `d${row % 3}`,
+    y: row % 2,
     ...fault?.cells,
   }))
   const names = ['x', 'at', 'id', 'y'] as const

@@ -102,7 +102,9 @@ function interleave(
 function skipAllRows({ clockChanges: _changes, ...table }: Rows, reason: SkipReason): Rows {
   return {
     ...table,
-    ...{ rows: 0, features: new Float32Array(), labels: new Float32Array() },
+    rows: 0,
+    features: new Float32Array(),
+    labels: new Float32Array(),
     ...(table.times && { times: new Float64Array() }),
     ...(table.groups && { groups: new Uint32Array() }),
     skipped: sumSkipped([table.skipped, { [reason]: table.rows }]),

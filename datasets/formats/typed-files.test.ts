@@ -78,8 +78,15 @@ describe('NumPy', () => {
   it('flattens each row into columns and skips arrays with a different row count', async () => {
     const { features, labels, featureColumns } = await read(ARRAYS, 'y')
     expect(featureColumns).toEqual([
-      ...['x.0.0', 'x.0.1', 'x.1.0', 'x.1.1', 'x.2.0', 'x.2.1'],
-      ...['codes.0', 'codes.1', 'codes.2'],
+      'x.0.0',
+      'x.0.1',
+      'x.1.0',
+      'x.1.1',
+      'x.2.0',
+      'x.2.1',
+      'codes.0',
+      'codes.1',
+      'codes.2',
     ])
     expect(features).toEqual([0, 1, 2, 3, 4, 5, 0, 1, 2, 6, 7, 8, 9, 10, 11, 3, 4, 5])
     expect(labels).toEqual([1, 0])

@@ -61,7 +61,10 @@ async function labelByReadings(
     )
   const { skipped, notes = [] } = delayed.report
   return {
-    ...{ column: labelColumns[0] ?? 'label', labels, labelRows, lastRow: delayed.lastRow },
+    column: labelColumns[0] ?? 'label',
+    labels,
+    labelRows,
+    lastRow: delayed.lastRow,
     skipped: { ...skipped, noLabel },
     notes: hasOtherDevices ? [...notes, hint] : notes,
   }

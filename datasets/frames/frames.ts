@@ -54,7 +54,9 @@ async function listLabeledFrames(
   const at = (index: number) => frames[index] as StoredFrame
   const limitNote = `only the newest ${maxFrames} frames are used, not ${omitted} older ones: set frames.storeEverySeconds`
   return {
-    ...{ ...selection, path, count: frames.length },
+    ...selection,
+    path,
+    count: frames.length,
     notes: omitted > 0 ? [limitNote, ...notes] : notes,
     times: Float64Array.from(frames, ({ time }) => time / 1000),
     ends: { rows: lastRow, labels: labeled?.lastRow },

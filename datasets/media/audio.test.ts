@@ -87,11 +87,11 @@ describe('a WAV file', () => {
     [
       'RF64 sizes',
       Buffer.concat([
-        ...[
-          Buffer.from('RF64\xff\xff\xff\xffWAVE', 'latin1'),
-          chunk('ds64', toBytes(BigUint64Array.of(0n, 6n, 3n))),
-        ],
-        ...[format(), chunk('data', toBytes(PCM16), 0xffffffff), chunk('LIST', Buffer.alloc(4))],
+        Buffer.from('RF64\xff\xff\xff\xffWAVE', 'latin1'),
+        chunk('ds64', toBytes(BigUint64Array.of(0n, 6n, 3n))),
+        format(),
+        chunk('data', toBytes(PCM16), 0xffffffff),
+        chunk('LIST', Buffer.alloc(4)),
       ]),
     ],
   ])('is read with %s', async (_, file) => {
@@ -138,7 +138,8 @@ describe('a WAV file', () => {
     ['floats on an integer scale', wav({ tag: 3, bits: 32 }, Float32Array.of(9000)), 'NaN or far outside'],
   ])('is rejected by name: %s', async (_, file, message) => {
     await expect(load(file, 3)).rejects.toMatchObject({
-      ...{ name: 'MediaError', message: expect.stringContaining(message) as string },
+      name: 'MediaError',
+      message: expect.stringContaining(message) as string,
     })
   })
 

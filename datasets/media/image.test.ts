@@ -203,7 +203,9 @@ describe('an image', () => {
     ['a TIFF of two pages', read('pages.tiff'), 'MultipleFrames', 'TIFF with several frames'],
   ])('is rejected by name: %s', async (_, bytes, reason, message) => {
     await expect(createPreprocessor({ image: anImage() }).decode(bytes)).rejects.toMatchObject({
-      ...{ name: 'MediaError', reason, message: expect.stringContaining(message) as string },
+      name: 'MediaError',
+      reason,
+      message: expect.stringContaining(message) as string,
     })
   })
 

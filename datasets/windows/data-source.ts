@@ -80,7 +80,9 @@ export class DataSource {
     }
     // Keep the time column, so that a title line is not mistaken for the header.
     const probe = {
-      ...{ ...settings, ...NO_COLUMNS, groupNumbers: undefined },
+      ...settings,
+      ...NO_COLUMNS,
+      groupNumbers: undefined,
       extraKeys: names.map((name) => new KeyColumn(name, stop, stop)),
       rename: { ...aliases, ...settings.rename },
     }

@@ -21,7 +21,9 @@ export function dropRows(table: Rows, dropped: Uint8Array, reason: SkipReason): 
   const { features, labels, times, groups } = table
   return {
     ...withReport(table, { skipped: { [reason]: count } }),
-    ...{ rows, features: compact(features), labels: compact(labels) },
+    rows,
+    features: compact(features),
+    labels: compact(labels),
     ...(times && { times: compact(times) }),
     ...(groups && { groups: compact(groups) }),
   }

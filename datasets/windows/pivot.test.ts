@@ -24,7 +24,10 @@ afterEach(async () => {
 
 async function read(name: string, settings: object = {}, again?: Extent) {
   const configuration = DatasetConfiguration.parse({
-    ...{ path: join(folder, name), featureColumns: ['a', 'b'], labelColumns: ['y'], longForm: LONG },
+    path: join(folder, name),
+    featureColumns: ['a', 'b'],
+    labelColumns: ['y'],
+    longForm: LONG,
     time: { column: 'time', format: 'Seconds' },
     ...settings,
   })

@@ -50,7 +50,11 @@ export function pivot(long: Rows, settings: PivotSettings): Rows {
       : spread(long, placement, { settings, columns: labelColumns, part: LABEL })
   const wide = {
     ...long,
-    ...{ rows, featureColumns, features, labels, times: placement.times },
+    rows,
+    featureColumns,
+    features,
+    labels,
+    times: placement.times,
     ...(long.groups && { groups: placement.groups }),
   }
   const { replaced, conflicts } = countReplaced(long, placement, width)

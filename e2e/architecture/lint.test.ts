@@ -11,7 +11,7 @@ interface Case {
 const lines = (count: number, line: (index: number) => string): string =>
   Array.from({ length: count }, (_, index) => line(index)).join('\n')
 
-const longFunction = `export function long(): void {\n${lines(60, (n) => `  use(${n})`)}\n}\n`
+const longFunction = `export function long(): void {\n${lines(80, (n) => `  use(${n})`)}\n}\n`
 const branches = lines(11, (n) => `  if (x === ${n}) return ${n + 1}`)
 
 const DEBUGGER = 'debugger\n'
@@ -107,13 +107,13 @@ const REJECTED: readonly (Case & { rule: string })[] = [
   {
     name: 'a file that is too long',
     file: 'operator/file.ts',
-    source: lines(301, (n) => `export const a${n} = ${n}`),
+    source: lines(351, (n) => `export const a${n} = ${n}`),
     rule: 'max-lines',
   },
   {
     name: 'a test file that is too long',
     file: 'operator/file.test.ts',
-    source: lines(601, (n) => `export const a${n} = ${n}`),
+    source: lines(651, (n) => `export const a${n} = ${n}`),
     rule: 'max-lines',
   },
   {
@@ -220,6 +220,18 @@ const REJECTED: readonly (Case & { rule: string })[] = [
     rule: 'tributary/no-restricted-syntax',
   },
   {
+    name: 'a spread object literal, even in a test',
+    file: 'operator/spread-object.test.ts',
+    source: 'export const a = { ...{ b: 1, c: 2 }, d: 3 }\n',
+    rule: 'tributary/no-restricted-syntax',
+  },
+  {
+    name: 'a spread array literal',
+    file: 'operator/spread-array.ts',
+    source: 'export const a = [...[1, 2], 3]\n',
+    rule: 'tributary/no-restricted-syntax',
+  },
+  {
     name: 'a decide function that reads the clock',
     file: 'operator/federated-round/decide.ts',
     source: 'export const decide = (): number => Date.now()\n',
@@ -271,6 +283,11 @@ const ALLOWED: readonly Case[] = [
     name: 'many uses of ?. and ?? in one function',
     file: 'operator/absent.ts',
     source: `export const a = (x?: { y?: { z?: string } }): string => ${Array.from({ length: 12 }, (_, n) => `(x?.y?.z ?? '${n}')`).join(' + ')}\n`,
+  },
+  {
+    name: 'conditional spreads',
+    file: 'operator/conditional-spread.ts',
+    source: 'export const a = (b: boolean): object => ({ ...(b && { b }), c: [...(b ? [1] : [])] })\n',
   },
   {
     name: 'a switch with many cases',

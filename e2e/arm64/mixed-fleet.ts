@@ -47,7 +47,9 @@ export async function runMixedFleet(options: FleetOptions): Promise<FleetOutcome
   const { PATH = '' } = process.env
   const campaign = await startLocalCampaign(await writeFolder(options), dir, {
     clock: createClock({ now: () => Date.now(), monotonic: () => performance.now() }),
-    ...{ random: Math.random, log: pino({ level: 'fatal' }), entry: CLI_ENTRY },
+    random: Math.random,
+    log: pino({ level: 'fatal' }),
+    entry: CLI_ENTRY,
     fetch: () => Promise.reject(new Error('fetch is disabled in this test')),
     program: [await writeDispatcher(options)],
     environment: { PATH, ...COMPILE_CACHE_ENV },

@@ -47,7 +47,10 @@ function report(): void {
   for (const { name: device, district } of map.segments) {
     const plan = jammed.includes(device) ? 'relief' : 'normal'
     const twin: Omit<Twin, 'dataset' | 'model'> = {
-      ...{ namespace: 'city', profile: 'city', device, node: district === 'southeast' ? MARKUP : 'edge' },
+      namespace: 'city',
+      profile: 'city',
+      device,
+      node: district === 'southeast' ? MARKUP : 'edge',
       actuators: [{ name: 'signals', desired: plan, delivered: plan, failSafe: false }],
       ...(district === lost && { staleSinceMs: timeMs }),
     }
@@ -65,8 +68,12 @@ async function startApi(): Promise<void> {
 
 function startApp(environment: Record<string, string> = {}): ProcessGroup {
   return new ProcessGroup(['main.ts'], join(checkoutFolder, 'examples/city/app'), {
-    ...{ TWINS_URL: `https://127.0.0.1:${ports.api}`, TWINS_NAMESPACE: 'city', PORT: String(ports.app) },
-    ...{ TWINS_CA_FILE: join(folder, 'ca'), TWINS_TOKEN_FILE: join(folder, 'token'), ...environment },
+    TWINS_URL: `https://127.0.0.1:${ports.api}`,
+    TWINS_NAMESPACE: 'city',
+    PORT: String(ports.app),
+    TWINS_CA_FILE: join(folder, 'ca'),
+    TWINS_TOKEN_FILE: join(folder, 'token'),
+    ...environment,
   })
 }
 

@@ -50,7 +50,8 @@ export async function startSmallCity(nodeCount: number): Promise<SmallCity> {
   const readings = findExtremes()
   const resources = stack.move()
   return {
-    ...{ url, client },
+    url,
+    client,
     publishRoad: async (state) => {
       const firstMs = Date.now() - HISTORY_MINUTES
       const rows = Array.from({ length: HISTORY_MINUTES }, (_, row) => ({

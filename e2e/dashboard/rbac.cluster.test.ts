@@ -92,7 +92,11 @@ async function serve({ namespace }: Ref, config: ReturnType<typeof loadKubeConfi
   const transport = stack.adopt(createTransport(config, 'test'), (each) => each.close())
   const source = stack.use(
     new ClusterSource({
-      ...{ title: 'test', namespace, client: kube, random, watchSeconds: 1 },
+      title: 'test',
+      namespace,
+      client: kube,
+      random,
+      watchSeconds: 1,
       clock: { ...clock, now: () => clock.now() + time.sleptMs },
       details: createDetailReader(transport),
       readInstallation: () => Promise.resolve({ system: { pods: [] } }),

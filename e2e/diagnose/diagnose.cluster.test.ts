@@ -51,8 +51,8 @@ async function create(
   const { name } = (object as KubeObject).metadata
   const ref = { apiVersion, kind, metadata: { name, ...(namespace && { namespace }) } }
   const created = await reader.client.create(type, { ...object, ...ref })
-  if (status)
-    await reader.client.applyStatus(type, { ...ref, ...{ status: { observedGeneration: 1, ...status } } })
+  const observed = { ...ref, status: { observedGeneration: 1, ...status } }
+  if (status) await reader.client.applyStatus(type, observed)
   return created.metadata.uid ?? ''
 }
 
@@ -91,18 +91,14 @@ beforeAll(async () => {
   await create(federatedRounds, 'plant', minimalRound(), waiting)
   await create(federatedRounds, 'plant', minimalRound({}, 'second'), waiting)
   await create(events, 'plant', {
-    ...{
-      metadata: { name: 'warning' },
-      type: 'Warning',
-      reason: 'ActionFailed',
-      note: 'the write failed',
-      action: 'Write',
-    },
-    ...{
-      reportingController: 'tributary.dev/test',
-      reportingInstance: 'test',
-      eventTime: '2026-01-01T00:00:00.000000Z',
-    },
+    metadata: { name: 'warning' },
+    type: 'Warning',
+    reason: 'ActionFailed',
+    note: 'the write failed',
+    action: 'Write',
+    reportingController: 'tributary.dev/test',
+    reportingInstance: 'test',
+    eventTime: '2026-01-01T00:00:00.000000Z',
     regarding: { kind: 'EdgeModel', namespace: 'plant', name: 'digits', uid: modelUid },
   })
   await createRecord('plant', 'gone', 'cccccccc-3', {

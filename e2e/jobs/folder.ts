@@ -71,7 +71,9 @@ function buildManifests(recipe: Recipe, format: string, hasModel: boolean): stri
     ...(hasModel && { EdgeModel: { source, inputs, outputs } }),
     FederatedRound: {
       ...(hasModel && { modelRef: { name: 'job' } }),
-      ...{ dataset: 'job', participants: { profiles: ['job'] }, completion: { minUpdates: SITES.length } },
+      dataset: 'job',
+      participants: { profiles: ['job'] },
+      completion: { minUpdates: SITES.length },
       ...campaign,
     },
   }

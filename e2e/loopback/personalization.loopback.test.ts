@@ -73,7 +73,9 @@ async function run(variant: Variant, disturbed: boolean): Promise<Outcome> {
     sent[node] = await readFile(join(campaign.workFolder(node), 'outbox', `${ROUNDS}.update`))
   }
   return {
-    ...{ rounds, kept, sent },
+    rounds,
+    kept,
+    sent,
     initial: new Float32Array(initialParameters.slice().buffer),
     merged: await campaign.parameters(rounds.at(-1)?.parametersDigest ?? ''),
   }
@@ -92,9 +94,12 @@ async function readStoredVectors(workFolder: string): Promise<Record<string, Buf
 
 const toComparable = ({ rounds, kept, sent }: Outcome) => ({
   rounds: rounds.map(({ parametersDigest, metrics, evaluations }) => ({
-    ...{ parametersDigest, metrics, evaluations },
+    parametersDigest,
+    metrics,
+    evaluations,
   })),
-  ...{ kept, sent },
+  kept,
+  sent,
 })
 
 describe('a personalized campaign', () => {

@@ -58,7 +58,9 @@ beforeEach(async () => {
   const { PATH = '' } = process.env
   campaign = await startLocalCampaign(both, join(root, 'state'), {
     clock: createClock({ now: () => Date.now(), monotonic: () => performance.now() }),
-    ...{ random: Math.random, log: pino({ level: 'silent' }), entry: CLI_ENTRY },
+    random: Math.random,
+    log: pino({ level: 'silent' }),
+    entry: CLI_ENTRY,
     fetch: () => Promise.reject(new Error('unexpected fetch')),
     program: [process.execPath, fileURLToPath(CLI_ENTRY), 'edge'],
     environment: { PATH, ...COMPILE_CACHE_ENV },

@@ -51,11 +51,19 @@ async function startController(): Promise<Parent> {
   const stop = new AbortController()
   const running = runAggregation({
     hub: { ...scenario.endpoint, host: '127.0.0.1', readToken: async () => await issuer.token(ZONE) },
-    ...{ campaign: CAMPAIGN, zone: ZONE.name, stateFolder: join(folder, 'controller') },
-    ...{ nodeAddress: '127.0.0.1', host: '127.0.0.1', port: 0, softwareVersion: 'test' },
-    ...{ kernels: loadKernels().kernels, log: pino({ level: 'silent' }), random: () => 0.5 },
+    campaign: CAMPAIGN,
+    zone: ZONE.name,
+    stateFolder: join(folder, 'controller'),
+    nodeAddress: '127.0.0.1',
+    host: '127.0.0.1',
+    port: 0,
+    softwareVersion: 'test',
+    kernels: loadKernels().kernels,
+    log: pino({ level: 'silent' }),
+    random: () => 0.5,
     // The controller's clock is ten minutes behind, which must not change the trainers' deadlines.
-    ...{ clock: { now: () => Date.now() - 600_000 }, signal: stop.signal },
+    clock: { now: () => Date.now() - 600_000 },
+    signal: stop.signal,
   }).catch(() => undefined)
   stopController = async () => {
     stop.abort()

@@ -52,7 +52,9 @@ async function probeUpload(node: string): Promise<{ status: number; retryAfter: 
   const http = new HubHttp(await east.endpointFor(node))
   try {
     const response = await http.send({
-      ...{ method: 'PATCH', path: updatePath(CAMPAIGN, 1, node), signal: zones.campaign.stop.signal },
+      method: 'PATCH',
+      path: updatePath(CAMPAIGN, 1, node),
+      signal: zones.campaign.stop.signal,
       headers: {
         [UPLOAD_HEADERS.offset]: '0',
         [UPLOAD_HEADERS.length]: String(base.size),
@@ -88,7 +90,8 @@ describe('an edge controller whose disk is full', () => {
     await zones.startPods(B)
     await expect.poll(problem).toBe('DiskFull')
     expect(await tier()).toMatchObject({
-      ...{ connected: true, received: 1 },
+      connected: true,
+      received: 1,
       problemMessage: expect.stringMatching(
         /^the disk has 4\.0 MiB free; an update of 0\.0 MiB must leave 8\.0 MiB for records and merging$/,
       ) as string,

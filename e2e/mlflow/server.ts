@@ -41,7 +41,8 @@ export async function startMlflowServer(): Promise<TestMlflowServer> {
   // The first request creates the database.
   await server.launch(async () => call('experiments/get?experiment_id=0').then(() => true))
   return {
-    ...{ url, call },
+    url,
+    call,
     remove: async () => {
       await server.kill()
       await rm(dir, { recursive: true })

@@ -19,7 +19,8 @@ const PLANT = { namespace: 'plant', name: NAME }
 const PLURALS = ['federatedrounds', 'edgemodels', 'deviceprofiles'] as const
 
 const aNode = (name: string, site: string, ready: string) => ({
-  ...{ apiVersion: 'v1', kind: 'Node' },
+  apiVersion: 'v1',
+  kind: 'Node',
   metadata: { name, labels: { site, 'topology.kubernetes.io/zone': `${site}-1` } },
   status: { conditions: [{ type: 'Ready', status: ready, lastTransitionTime: '2020-01-01T00:00:00Z' }] },
 })
@@ -107,7 +108,8 @@ export function describeNodes(
       await expect
         .poll(async () => JSON.parse(await kubectl(get)) as DeviceProfileStatus, POLL)
         .toMatchObject({
-          ...{ droppedReadings: 4, actuators: [{ name: 'signals', failSafeNodes: 1, failSafeDevices: 2 }] },
+          droppedReadings: 4,
+          actuators: [{ name: 'signals', failSafeNodes: 1, failSafeDevices: 2 }],
           problemNodes: [
             { node: 'press', reason: 'FailSafe' },
             { node: 'saw', reason: 'NodeUnreachable' },

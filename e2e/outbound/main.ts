@@ -209,8 +209,13 @@ async function runCampaign(control: Control, token: string): Promise<void> {
     participants: [{ node: NODE, pod: `pod-${NODE}` }],
     tiers: [tierNode(TIER, [NODE])],
     round: {
-      ...{ round: 1, attempt: 1, participants: [NODE], minimumUpdates: 1 },
-      ...{ deadlineSeconds: 300, rounds: 1, population: 1 },
+      round: 1,
+      attempt: 1,
+      participants: [NODE],
+      minimumUpdates: 1,
+      deadlineSeconds: 300,
+      rounds: 1,
+      population: 1,
     },
   })
   const apply = async (changes: Partial<CampaignPlan>): Promise<CampaignState> =>

@@ -90,7 +90,9 @@ async function runScenario(
   const last = [...(await gatherEvidence(cluster, namespace)), ...(await readLogs(cluster, NAMESPACE))]
   const evidence = [...photos.evidence, ...frames.evidence, ...last]
   return {
-    ...{ frames: frames.round, photos: photos.round, commands },
+    frames: frames.round,
+    photos: photos.round,
+    commands,
     searched: [...new Set(evidence.filter(([, { length }]) => length > 0).map(([place]) => place))],
     leaks: evidence.flatMap(([place, content]) => findMarker(content).map((form) => `${place}: ${form}`)),
   }
@@ -105,7 +107,8 @@ async function train(
   const spec = { rounds: 10_000, completion: { minUpdates: NODES, deadlineSeconds: 60 } }
   for (const manifest of buildCampaign(ref.name, nodeSelector, spec)) await apply(cluster, ref, manifest)
   await waitForRound(cluster, ref, {
-    ...{ what: 'two finished rounds', timeoutMs: TIMEOUT_MS },
+    what: 'two finished rounds',
+    timeoutMs: TIMEOUT_MS,
     when: ({ history = [] }) => history.length >= 2,
   })
   const evidence = await gatherEvidence(cluster, ref.namespace)

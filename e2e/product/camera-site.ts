@@ -140,7 +140,10 @@ async function film(
 }
 
 const manifest = (kind: string, name: string, spec: Manifest['spec']): Manifest => ({
-  ...{ apiVersion: API_VERSION, kind, metadata: { name }, spec },
+  apiVersion: API_VERSION,
+  kind,
+  metadata: { name },
+  spec,
 })
 
 export interface LampSettings {
@@ -158,7 +161,10 @@ export function buildProfile({ nodeSelector, camera, broker, failSafeSeconds }: 
     { text: 'green', value: 1 },
   ]
   const gate = {
-    ...{ name: 'gate', mqtt: { address: broker, topic: 'gate/{node}' }, model: 'frames', dataset: 'frames' },
+    name: 'gate',
+    mqtt: { address: broker, topic: 'gate/{node}' },
+    model: 'frames',
+    dataset: 'frames',
     switchOn: { class: 'green', payload: 'open' },
     switchOff: { class: 'red', payload: 'close' },
     failSafe: { afterSeconds: failSafeSeconds, payload: 'blink' },
@@ -199,11 +205,15 @@ export function buildCampaign(name: 'frames' | 'photos', nodeSelector: object, s
       ...(name === 'frames' && { serving: { nodeSelector } }),
     }),
     manifest('FederatedRound', name, {
-      ...{ modelRef: { name }, dataset: name, participants: { profiles: ['lamps'] } },
+      modelRef: { name },
+      dataset: name,
+      participants: { profiles: ['lamps'] },
       training: {
         loss: { type: 'SoftmaxCrossEntropy' },
         optimizer: { type: 'SGD', learningRate: 0.5 },
-        ...{ batchSize: 8, epochs: 5, seed: 1 },
+        batchSize: 8,
+        epochs: 5,
+        seed: 1,
       },
       evaluation: { holdoutFraction: 0.25 },
       ...spec,

@@ -21,8 +21,14 @@ const DAY = 1
 const ROADS = 80
 
 const roadReadings = (speed: number, density: number) => ({
-  ...{ speed, density, upstream_speed: speed, upstream_density: density },
-  ...{ downstream_speed: speed, downstream_density: density, limit: 1, service: speed },
+  speed,
+  density,
+  upstream_speed: speed,
+  upstream_density: density,
+  downstream_speed: speed,
+  downstream_density: density,
+  limit: 1,
+  service: speed,
 })
 const JAMMED = { ...roadReadings(0.05, 2), entered: 0.1, left: 0.1 }
 const FREE = { ...roadReadings(1, 0.1), entered: 0.5, left: 0.5 }
@@ -82,7 +88,8 @@ function withSignals(profile: Manifest, address: string): Manifest {
   const signals = {
     name: 'signals',
     mqtt: { address, topic: 'signals/{node}/{device}/plan' },
-    ...{ model: 'traffic', dataset: 'traffic' },
+    model: 'traffic',
+    dataset: 'traffic',
     switchOn: { atLeast: 2, payload: 'relief' },
     switchOff: { below: 2, payload: 'normal' },
     failSafe: { afterSeconds: 86_400, payload: 'timer' },

@@ -83,7 +83,11 @@ describe.concurrent('side by side', () => {
         expect(photos.status?.data?.skipped).toMatchObject({ undeclaredClass: 20, brokenFile: 2 })
         expect(commands).toEqual(['open', 'close', 'open'])
         expect(searched.toSorted()).toEqual([
-          ...['collector logs', 'hub volume', 'objects', 'system logs', 'training logs'],
+          'collector logs',
+          'hub volume',
+          'objects',
+          'system logs',
+          'training logs',
         ])
         expect(leaks).toEqual([])
       }))

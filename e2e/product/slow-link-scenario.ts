@@ -19,8 +19,10 @@ const MODEL = {
     node('Gemm', ['active', 'output.weight', 'output.bias'], 'y'),
   ],
   initializers: {
-    ...{ 'hidden.weight': weight(784, 48), 'hidden.bias': weight(48) },
-    ...{ 'output.weight': weight(48, 10), 'output.bias': weight(10) },
+    'hidden.weight': weight(784, 48),
+    'hidden.bias': weight(48),
+    'output.weight': weight(48, 10),
+    'output.bias': weight(10),
   },
   inputs: [x('batch', 784)],
 }
@@ -83,7 +85,8 @@ async function deploy(
 ): Promise<void> {
   const example = await readManifest(EXAMPLE, 'device-profile')
   const profile = (name: string, hostname: string, link: object) => ({
-    ...{ ...example, metadata: { name, namespace } },
+    ...example,
+    metadata: { name, namespace },
     spec: { ...example.spec, nodeSelector: { matchLabels: { 'kubernetes.io/hostname': hostname } }, link },
   })
   const metadata = { name: EXAMPLE, namespace }

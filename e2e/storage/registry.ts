@@ -67,7 +67,12 @@ export async function startRegistry(options: RegistryOptions = {}): Promise<Test
     ...(tls ? ['--ca-file', files.caFile] : ['--plain-http']),
   ]
   return {
-    ...{ host, origin, caFile: files.caFile, dockerConfig, dockerConfigDir: dir, launch },
+    host,
+    origin,
+    caFile: files.caFile,
+    dockerConfig,
+    dockerConfigDir: dir,
+    launch,
     oras: async (arguments_, cwd) =>
       run(await ensureCondaProgram('oras'), [...arguments_, ...orasFlags], { cwd }),
     collectGarbage: async () => {

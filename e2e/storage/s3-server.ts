@@ -63,7 +63,11 @@ export async function startS3Server(options: S3ServerOptions = {}): Promise<Test
   await launch()
   const variables = { AWS_ACCESS_KEY_ID: USER.accessKey, AWS_SECRET_ACCESS_KEY: USER.secretKey }
   return {
-    ...{ endpoint, caFile: files.caFile, request, put, launch },
+    endpoint,
+    caFile: files.caFile,
+    request,
+    put,
+    launch,
     variables: { ...variables, AWS_ENDPOINT_URL: endpoint },
     kill: async () => server.kill(),
     remove: async () => {
@@ -80,11 +84,19 @@ async function buildFlags(
   tls: CertificateFiles | undefined,
 ): Promise<string[]> {
   const flags: Record<string, string | number | boolean> = {
-    ...{ dir, ip: '127.0.0.1', 'ip.bind': '127.0.0.1', 'master.telemetry': false },
-    ...{ 'master.volumeSizeLimitMB': 1024, 'volume.max': 100, 'volume.minFreeSpace': '100MiB' },
+    dir,
+    ip: '127.0.0.1',
+    'ip.bind': '127.0.0.1',
+    'master.telemetry': false,
+    'master.volumeSizeLimitMB': 1024,
+    'volume.max': 100,
+    'volume.minFreeSpace': '100MiB',
     'master.electionTimeout': '100ms',
     'master.heartbeatInterval': '20ms',
-    ...{ s3: true, 's3.ip.bind': address, 's3.port': port, 's3.port.iceberg': 0 },
+    s3: true,
+    's3.ip.bind': address,
+    's3.port': port,
+    's3.port.iceberg': 0,
     's3.config': path.join(dir, 'identities.json'),
     's3.localSocket': path.join(dir, 's3.sock'),
     'filer.localSocket': path.join(dir, 'filer.sock'),

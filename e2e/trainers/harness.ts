@@ -126,8 +126,11 @@ export class TrainerHarness implements AsyncDisposable {
     options: { cwd?: string; env?: Record<string, string> } = {},
   ): () => Promise<void> {
     const env = {
-      ...{ TRIBUTARY_TRAINER: this.folder, TRIBUTARY_DATA: this.data, HOME: this.#root },
-      ...{ PYTHONPATH: join(checkoutFolder, 'python/src'), PYTHONDONTWRITEBYTECODE: '1' },
+      TRIBUTARY_TRAINER: this.folder,
+      TRIBUTARY_DATA: this.data,
+      HOME: this.#root,
+      PYTHONPATH: join(checkoutFolder, 'python/src'),
+      PYTHONDONTWRITEBYTECODE: '1',
       ...options.env,
     }
     const child = spawn(program, args, {
@@ -161,16 +164,17 @@ export class TrainerHarness implements AsyncDisposable {
   ): Promise<TrainJobResult> {
     const job: TrainJob<ModelFiles> = {
       ...(await this.#getCommonFields()),
-      ...{
-        kind: 'train',
-        round: this.round,
-        epochs: 1,
-        seed: 0,
-        measureInitialLoss: false,
-        serverControl: undefined,
-      },
-      ...{ encoding: { transfer: '{}', seed: 0 }, stateFolder: this.#state.folder },
-      ...{ outputFolder: this.#root, outputName: 'update', ...changes },
+      kind: 'train',
+      round: this.round,
+      epochs: 1,
+      seed: 0,
+      measureInitialLoss: false,
+      serverControl: undefined,
+      encoding: { transfer: '{}', seed: 0 },
+      stateFolder: this.#state.folder,
+      outputFolder: this.#root,
+      outputName: 'update',
+      ...changes,
     }
     return await this.#run(signal, async (trainer, stop) =>
       trainer.train(job, (each) => this.progress.push(each), stop),
@@ -227,7 +231,10 @@ export class TrainerHarness implements AsyncDisposable {
         seed: 2 ** 40 + 7,
         deadlineSeconds: 600,
       },
-      ...{ learningRate: 0.1, holdoutFraction: 0.2, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0 },
+      learningRate: 0.1,
+      holdoutFraction: 0.2,
+      holdoutSplit: HoldoutSplit.TAIL,
+      campaignSeed: 0,
     }
   }
 

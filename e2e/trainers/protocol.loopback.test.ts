@@ -108,7 +108,10 @@ describe('a task', () => {
     expect(new Set(tensors)).toEqual(new Set(expected))
     expect(await finish(task)).toEqual({ status: 200, body: '{"notes":[]}' })
     expect(await trained).toMatchObject({
-      ...{ samples: 8, steps: 2, loss: 0.5, size: 9 * 4 },
+      samples: 8,
+      steps: 2,
+      loss: 0.5,
+      size: 9 * 4,
       tensors: {
         'l.2.weight': [2, 2, 3, 5],
         'l.10.weight': [1, 0.25],

@@ -39,12 +39,10 @@ async function createToken(account: string, flags = ['--audience=tributary-twins
 function listUserObjects(): object[] {
   const rbac = { apiVersion: 'rbac.authorization.k8s.io/v1' }
   const bind = (name: string, kind: string, role: string): object => ({
-    ...{
-      ...rbac,
-      kind: 'RoleBinding',
-      metadata: { name, namespace: 'city' },
-      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: role },
-    },
+    ...rbac,
+    kind: 'RoleBinding',
+    metadata: { name, namespace: 'city' },
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: role },
     subjects: [{ kind: 'ServiceAccount', name, namespace: 'apps' }],
   })
   const rule = { apiGroups: ['tributary.dev'], resources: ['deviceprofiles/twins'], verbs: ['get'] }
@@ -99,7 +97,9 @@ beforeAll(async () => {
   await bootstrap()
   const environment = parseHubEnvironment({
     ...getEnvironment(getPodSpec(chart, 'hub'), { POD_NAMESPACE: NAMESPACE }),
-    ...{ TRIBUTARY_LISTEN_PORT: '0', TRIBUTARY_HEALTH_PORT: '0', TRIBUTARY_TWINS_LISTEN_PORT: '0' },
+    TRIBUTARY_LISTEN_PORT: '0',
+    TRIBUTARY_HEALTH_PORT: '0',
+    TRIBUTARY_TWINS_LISTEN_PORT: '0',
     TRIBUTARY_TLS_FOLDER: await mountSecret('tributary-hub-tls'),
     TRIBUTARY_SIGNING_FOLDER: await mountSecret('tributary-signing-key'),
     TRIBUTARY_TWINS_TLS_FOLDER: await mountSecret('tributary-twins-tls'),
@@ -108,8 +108,13 @@ beforeAll(async () => {
   })
   const refuse = (): never => expect.unreachable('the hub has nothing to download or export')
   hub = await startHub(environment, {
-    ...{ clock, random: Math.random, registry: new Registry(), log: pino({ enabled: false }) },
-    ...{ compilerEntry: COMPILER_ENTRY, fetch: refuse, send: refuse },
+    clock,
+    random: Math.random,
+    registry: new Registry(),
+    log: pino({ enabled: false }),
+    compilerEntry: COMPILER_ENTRY,
+    fetch: refuse,
+    send: refuse,
   })
   // An account of another namespace, without any role for it, fetches the CA.
   const ca = await kubectl([

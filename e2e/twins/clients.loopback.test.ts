@@ -57,7 +57,9 @@ it('passes all checks of schemathesis', async () => {
     return Promise.reject(new Error('the review failed'))
   }
   const api = await startTestApi(store, {
-    ...{ tls, access: { ...CITY_READERS, authorize }, limits: { requestsPerSecond: 10_000 } },
+    tls,
+    access: { ...CITY_READERS, authorize },
+    limits: { requestsPerSecond: 10_000 },
     clock: { now: () => Date.now() + skippedMs, after },
   })
   onTestFinished(() => api.close())
@@ -87,8 +89,10 @@ it("keeps the copy of the guide's Python program current, also across a restart"
   let api = await startTestApi(store, { tls })
   onTestFinished(() => api.close())
   const { lines } = start(python, ['-c', /```python\n(.*?)```/s.exec(guide)?.[1] ?? ''], {
-    ...{ TWINS_URL: `https://127.0.0.1:${api.port}`, TWINS_NAMESPACE: 'city' },
-    ...{ TWINS_CA_FILE: caFile, TWINS_TOKEN_FILE: tokenFile },
+    TWINS_URL: `https://127.0.0.1:${api.port}`,
+    TWINS_NAMESPACE: 'city',
+    TWINS_CA_FILE: caFile,
+    TWINS_TOKEN_FILE: tokenFile,
   })
   await expect.poll(() => lines).toContain('3 twins after synced')
   store.remove(makeTwin(0))

@@ -20,8 +20,14 @@ function plan(offered: typeof deltas): TierPlan {
     failed: [],
   }
   return {
-    ...{ epoch: 1, plan: undefined, start: undefined, merged: undefined, settledRound: 0 },
-    ...{ tokenKeys: undefined, agentUsername: '', basis: { ...basis, deltas: offered } },
+    epoch: 1,
+    plan: undefined,
+    start: undefined,
+    merged: undefined,
+    settledRound: 0,
+    tokenKeys: undefined,
+    agentUsername: '',
+    basis: { ...basis, deltas: offered },
   }
 }
 

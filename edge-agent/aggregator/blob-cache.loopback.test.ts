@@ -56,20 +56,16 @@ afterEach(async () => {
 
 function newCache(): BlobCache {
   return new BlobCache({
-    ...{
-      blobs,
-      hub: http,
-      referenced: () => referenced,
-      idleMs: 5_000,
-      random: () => 0,
-      signal: stop.signal,
-    },
-    ...{
-      onFetched: () => undefined,
-      onSent: () => undefined,
-      onProblem: () => undefined,
-      onDiskFull: () => undefined,
-    },
+    blobs,
+    hub: http,
+    referenced: () => referenced,
+    idleMs: 5_000,
+    random: () => 0,
+    signal: stop.signal,
+    onFetched: () => undefined,
+    onSent: () => undefined,
+    onProblem: () => undefined,
+    onDiskFull: () => undefined,
   })
 }
 

@@ -93,19 +93,25 @@ beforeEach(async () => {
   const graphs = { manifest: blob, trainingStep: blob, evaluation: blob }
   const tensors = [{ shape: [2], trainable: true }]
   await campaign.saveStart({
-    ...{
-      baseVersion: 1,
-      baseDigest: 'sha256:model',
-      graphs,
-      parameters: blob,
-      trainableCount: 2,
-      tensors,
-      localRanges: [],
-    },
+    baseVersion: 1,
+    baseDigest: 'sha256:model',
+    graphs,
+    parameters: blob,
+    trainableCount: 2,
+    tensors,
+    localRanges: [],
   })
   round = await Round.create(campaign.roundDirectory(1), {
-    ...{ round: 1, attempt: 1, participants: ['a', 'b'], minimumUpdates: 1, openedMs: 0, deadlineMs: 1 },
-    ...{ base: blob, state: {}, learningRate: 0.1, population: 2 },
+    round: 1,
+    attempt: 1,
+    participants: ['a', 'b'],
+    minimumUpdates: 1,
+    openedMs: 0,
+    deadlineMs: 1,
+    base: blob,
+    state: {},
+    learningRate: 0.1,
+    population: 2,
   })
   campaign.add(round)
   await accept('a', 1, [1, 2])
@@ -140,9 +146,16 @@ async function startCrashGuard(memoryBytes = 2 ** 28): Promise<CrashGuard> {
 
 function startDelivery(): Delivery {
   const delivery = new Delivery(campaign, {
-    ...{ zone: 'east', hub, kernels: referenceKernels, random: () => 0 },
-    ...{ blobs: new BlobStore(folder), spares: new SpareFiles(folder), crashGuard },
-    ...{ clock: { now: () => 0 }, logger: pino({ level: 'silent' }), settledRound: () => settled },
+    zone: 'east',
+    hub,
+    kernels: referenceKernels,
+    random: () => 0,
+    blobs: new BlobStore(folder),
+    spares: new SpareFiles(folder),
+    crashGuard,
+    clock: { now: () => 0 },
+    logger: pino({ level: 'silent' }),
+    settledRound: () => settled,
     backoff: { initialMs: 1, maximumMs: 1 },
     onFenced: (detail) => fenced.push(detail),
   })

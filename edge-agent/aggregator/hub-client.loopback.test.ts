@@ -30,15 +30,20 @@ describe('HubClient', () => {
     'applies bytesPerSecond = $bytesPerSecond to uploads and downloads',
     async ({ bytesPerSecond }) => {
       const link = new HubClient({
-        ...{ hub: hub.endpoint, bytesPerSecond },
-        ...{ log: pino({ enabled: false }), random: Math.random },
+        hub: hub.endpoint,
+        bytesPerSecond,
+        log: pino({ enabled: false }),
+        random: Math.random,
         signal: over.signal,
       })
       const { signal } = over
       await downloadBlob(hub.addBlob(randomBytes(1000)), folder, { http: link, signal, random: Math.random })
       let pacer: Pacer | undefined
       const answer = await link.send({
-        ...{ method: 'PATCH', path: '/somewhere', headers: { 'content-length': '0' }, signal },
+        method: 'PATCH',
+        path: '/somewhere',
+        headers: { 'content-length': '0' },
+        signal,
         body: async (_, given) => {
           pacer = given
           return Promise.resolve()

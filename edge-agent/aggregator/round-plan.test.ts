@@ -60,7 +60,11 @@ const attempt = decideAttempt(tierPlan(), campaign(), NOW)!
 
 function current(changes: Partial<Round> = {}, collecting = true): Known['current'] {
   return {
-    ...{ number: 2, attempt, updates: new Map(), isCollecting: () => collecting, isShort: () => !collecting },
+    number: 2,
+    attempt,
+    updates: new Map(),
+    isCollecting: () => collecting,
+    isShort: () => !collecting,
     ...changes,
   }
 }
@@ -68,15 +72,17 @@ function current(changes: Partial<Round> = {}, collecting = true): Known['curren
 describe('decideAttempt', () => {
   it("applies the zone's quorum and deadline to the round that the hub planned", () => {
     expect(attempt).toEqual({
-      ...{
-        round: 2,
-        attempt: 1,
-        participants: nodes,
-        minimumUpdates: 2,
-        openedMs: NOW,
-        deadlineMs: NOW + 30_000,
-      },
-      ...{ base, deltas: [], state: {}, learningRate: 0.5, population: 9 },
+      round: 2,
+      attempt: 1,
+      participants: nodes,
+      minimumUpdates: 2,
+      openedMs: NOW,
+      deadlineMs: NOW + 30_000,
+      base,
+      deltas: [],
+      state: {},
+      learningRate: 0.5,
+      population: 9,
     })
   })
 
@@ -201,7 +207,11 @@ describe("conversion of the hub's plan to records", () => {
       evaluators: ['a'],
     }
     expect(toResultRecord(merged, NOW)).toEqual({
-      ...{ parameters: base, state: {}, mergedMs: NOW, evaluationDeadlineMs: 5, evaluators: ['a'] },
+      parameters: base,
+      state: {},
+      mergedMs: NOW,
+      evaluationDeadlineMs: 5,
+      evaluators: ['a'],
       deltas: [],
     })
   })

@@ -31,8 +31,16 @@ async function createCampaign(name: string, newest = 2): Promise<Campaign> {
   const campaign = await Campaign.create(join(folder, name), validateCampaignPlan(campaignPlan()))
   for (let round = 1; round <= newest; round++) {
     const opened = await Round.create(campaign.roundDirectory(round), {
-      ...{ round, attempt: 1, participants: ['a', 'b'], minimumUpdates: 1, base, state: {}, population: 2 },
-      ...{ openedMs: 1_000, deadlineMs: 61_000, learningRate: 0.1 },
+      round,
+      attempt: 1,
+      participants: ['a', 'b'],
+      minimumUpdates: 1,
+      base,
+      state: {},
+      population: 2,
+      openedMs: 1_000,
+      deadlineMs: 61_000,
+      learningRate: 0.1,
     })
     campaign.add(opened)
     const short = { attempt: 1, closedMs: 61_000, reason: 'RoundOvertaken' }
@@ -62,7 +70,10 @@ describe('permanently rejected updates', () => {
     const first = zone.rounds.get(1)!
     await recordLateUpdates(zone, first, 'b')
     await saveConflict(zone, first, {
-      ...{ participant: 'a', accepted: ACCEPTED, refused: REFUSED, refusedMs: 99_000 },
+      participant: 'a',
+      accepted: ACCEPTED,
+      refused: REFUSED,
+      refusedMs: 99_000,
     })
     const wanted = {
       conflicts: [{ round: 1, node: 'a', acceptedDigest: ACCEPTED, refusedDigest: REFUSED }],
@@ -99,7 +110,11 @@ it('reports failures from the two newest rounds, even after a restart in round 1
 it('relays both failures of a node that failed in training and in evaluation', async () => {
   const zone = await createCampaign('zone', 1)
   await zone.current!.addFailure({
-    ...{ participant: 'a', attempt: 1, during: 'training', reason: 'TrainerFailed', message: '' },
+    participant: 'a',
+    attempt: 1,
+    during: 'training',
+    reason: 'TrainerFailed',
+    message: '',
     evaluation: { reason: 'TrainingDiverged', message: '' },
   })
   expect(listNodeMessages(zone).map(([, { kind }]) => kind?.value)).toMatchObject([

@@ -87,7 +87,9 @@ it.each([
         sensors: [
           makeSensor({ properties: [{ name: 'set', carryForwardSeconds: 60, ...fields }, { name: 'cars' }] }),
         ],
-        ...{ node: 'edge-a', folder, threadEntry: ENTRY },
+        node: 'edge-a',
+        folder,
+        threadEntry: ENTRY,
         log: pino({}, { write: (line) => lines.push(JSON.parse(line)) }),
         onRow: ({ values }) => rows.push(values),
       })

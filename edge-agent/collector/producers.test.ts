@@ -48,7 +48,9 @@ interface Traffic {
 }
 
 const metric = (name: string, tags: object, fields: object) => ({
-  ...{ fields, name, timestamp: MEASURED / 1000 },
+  fields,
+  name,
+  timestamp: MEASURED / 1000,
   tags: { host: 'edge-a', ...tags },
 })
 const modbus = (type: string, fields: object) =>

@@ -99,7 +99,10 @@ export async function runCollector(options: CollectOptions): Promise<never> {
   }, TICK_MS)
   const offers = await offerModels(options, connections)
   const report = () => ({
-    ...{ profile, softwareVersion, offers: offers?.report(), reporting: reports?.report() },
+    profile,
+    softwareVersion,
+    offers: offers?.report(),
+    reporting: reports?.report(),
     sensors: collector.report(now(), sources),
     actuators: actuators.report(),
   })

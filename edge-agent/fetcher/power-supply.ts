@@ -9,8 +9,17 @@ import type { Power } from '#federation/wire/generated/tributary.ts'
 import { ignoreMissing } from '#lib/files/disk-errors.ts'
 
 const ATTRIBUTES = [
-  ...['type', 'scope', 'present', 'online', 'status', 'capacity', 'capacity_level'],
-  ...['energy_now', 'energy_full', 'charge_now', 'charge_full'],
+  'type',
+  'scope',
+  'present',
+  'online',
+  'status',
+  'capacity',
+  'capacity_level',
+  'energy_now',
+  'energy_full',
+  'charge_now',
+  'charge_full',
 ] as const
 type Supply = Partial<Record<(typeof ATTRIBUTES)[number], string>>
 

@@ -27,8 +27,16 @@ const CODES = {
 
 /** A server must reject a critical option that it does not implement. These are the ones that the parser names. */
 const UNSUPPORTED = new Set<unknown>([
-  ...['If-Match', 'If-None-Match', 'OSCORE', 'Q-Block1', 'Block1', 'Q-Block2', 'Proxy-Uri', 'Proxy-Scheme'],
-  ...['OCF-Accept-Content-Format-Version', 'OCF-Content-Format-Version'],
+  'If-Match',
+  'If-None-Match',
+  'OSCORE',
+  'Q-Block1',
+  'Block1',
+  'Q-Block2',
+  'Proxy-Uri',
+  'Proxy-Scheme',
+  'OCF-Accept-Content-Format-Version',
+  'OCF-Content-Format-Version',
 ])
 
 /** @param messageId for the response to a non-confirmable request */

@@ -53,7 +53,10 @@ async function startAgent(): Promise<Port> {
   await mkdir(join(dir, 'secrets/access'), { recursive: true })
   await writeFile(join(dir, 'secrets/access/inference'), 'secret\n')
   const app = createInferenceApi({
-    ...{ catalog, metrics: new AgentMetrics(catalog), softwareVersion: '', maximumBodyBytes: 1 },
+    catalog,
+    metrics: new AgentMetrics(catalog),
+    softwareVersion: '',
+    maximumBodyBytes: 1,
     started: () => true,
     tokens: await BearerTokens.open(join(dir, 'secrets/access'), log),
     tfliteDownloads: { allowed, files: new TfliteFiles({ store, keys: [KEYS.publicKey] }) },
@@ -81,7 +84,10 @@ beforeAll(async () => {
   await serve(publishTflite(1, first))
   const mqtt = { address: `mqtt://127.0.0.1:${broker.port}`, topic: 'models/{node}' }
   collector = await startCollector(dir, {
-    ...{ hub: hub.endpoint, sensors: [], agentPort: agent.number, agent: { secret: 'access', tls: false } },
+    hub: hub.endpoint,
+    sensors: [],
+    agentPort: agent.number,
+    agent: { secret: 'access', tls: false },
     offers: { ...ports, address: '127.0.0.1', models: [{ ...MODEL, mqtt }] },
   })
 }, 300_000)
@@ -160,7 +166,11 @@ it('announces only the open port, and the other once it is free', async () => {
   occupant.close()
   const { envelope, manifest } = publishTflite(1, first)
   await expect.poll(readRetained, WAIT).toEqual({
-    ...{ formatVersion: 1, ...MODEL, version: 1, tflite: manifest.tflite, urls },
+    formatVersion: 1,
+    ...MODEL,
+    version: 1,
+    tflite: manifest.tflite,
+    urls,
     manifest: { digest: computeDigest(envelope), size: envelope.length },
   })
 })

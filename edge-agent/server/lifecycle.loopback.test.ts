@@ -17,22 +17,29 @@ it('keeps the drift counts of an installed model that fails to load', async () =
   const file = join(stateFolder, 'answer-drift.json')
   const drift = new PredictionDrift({ file })
   const manifest: ModelVersionManifest = {
-    ...{ namespace: 'city', name: 'traffic', uid: 'uid', version: 1, created: '2026-01-01T00:00:00Z' },
-    ...{ model: { digest: 'sha256:1', size: 1 }, metrics: {}, participants: 0, samples: 0 },
+    namespace: 'city',
+    name: 'traffic',
+    uid: 'uid',
+    version: 1,
+    created: '2026-01-01T00:00:00Z',
+    model: { digest: 'sha256:1', size: 1 },
+    metrics: {},
+    participants: 0,
+    samples: 0,
   }
   const prediction = { name: 'y', kind: 'class' as const, width: 1, values: Float64Array.of(1) }
   drift.add({ manifest, predictions: [prediction], classOutput: undefined })
   await drift.save([manifest])
   const counted = await readFile(file, 'utf8')
   const options = {
-    ...{
-      stateFolder,
-      host: '127.0.0.1',
-      port: 0,
-      keys: [],
-      threadEntry: ENTRY,
-    },
-    ...{ softwareVersion: 'test', log: pino({ level: 'silent' }), signal: new AbortController().signal },
+    stateFolder,
+    host: '127.0.0.1',
+    port: 0,
+    keys: [],
+    threadEntry: ENTRY,
+    softwareVersion: 'test',
+    log: pino({ level: 'silent' }),
+    signal: new AbortController().signal,
   }
   await withServer(options, async () => Promise.resolve())
   expect(await readFile(file, 'utf8')).toBe(counted)

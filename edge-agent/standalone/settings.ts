@@ -79,7 +79,10 @@ export async function readSettings(
   if (isIP(flags.host) === 0)
     throw new SettingsError(`--host ${flags.host}: expected an IP address of this machine, such as 127.0.0.1`)
   return {
-    ...{ kind, source, model, keys },
+    kind,
+    source,
+    model,
+    keys,
     manifestFile: flags.manifest,
     mayDowngrade: flags.allowDowngrade === true,
     plainHttp: flags.plainHttp === true,

@@ -42,7 +42,10 @@ async function readOffer(options: SignedFileOptions): Promise<Offer> {
   const manifest = { digest: computeDigest(envelope), size: envelope.byteLength }
   return {
     revision: `${manifest.digest} ${stamp}`,
-    ...{ version, manifest, model, mayDowngrade },
+    version,
+    manifest,
+    model,
+    mayDowngrade,
     readManifest: async () => await Promise.resolve(envelope),
     // One more byte makes a longer file fail the check.
     saveModel: async (path, signal) => await copyStart({ file, size: model.size + 1 }, path, signal),

@@ -93,7 +93,10 @@ export class UnsignedFile implements Source {
       ...(await detectFormat(blobFile(this.#context.downloadFolder, model))),
       version: (installed?.version ?? 0) + 1,
       created: new Date(this.#options.now()).toISOString(),
-      ...{ model, metrics: {}, participants: 0, samples: 0 },
+      model,
+      metrics: {},
+      participants: 0,
+      samples: 0,
     }
   }
 

@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { decodePersonalFile, encodePersonalFile, type PersonalParameters } from './personal-file.ts'
 
 const PARAMETERS: PersonalParameters = {
-  ...{ modelUid: 'model', campaign: 'campaign', round: 3, adapted: [] },
+  modelUid: 'model',
+  campaign: 'campaign',
+  round: 3,
+  adapted: [],
   tensors: [{ name: 'head.bias', shape: [2] }],
   values: Float32Array.of(0.5, -2),
 }

@@ -31,7 +31,13 @@ afterEach(async () => {
 
 const prepare = async (changes: Partial<PrepareOptions> = {}): Promise<string> =>
   await prepareCampaignDir({
-    ...{ campaignsFolder, campaign: CAMPAIGN, deleted: [], owner: USER, keepDays: 30, now: Date.now(), log },
+    campaignsFolder,
+    campaign: CAMPAIGN,
+    deleted: [],
+    owner: USER,
+    keepDays: 30,
+    now: Date.now(),
+    log,
     ...changes,
   })
 

@@ -36,7 +36,11 @@ const outcome = await withExclusiveDir(
   async () =>
     await runAggregation({
       ...own,
-      ...{ stateFolder, host: '127.0.0.1', softwareVersion: 'test', log, signal },
+      stateFolder,
+      host: '127.0.0.1',
+      softwareVersion: 'test',
+      log,
+      signal,
       hub: { ...hub, readToken: async () => await Promise.resolve(token) },
       kernels: loadKernels().kernels,
       clock: { now: Date.now },

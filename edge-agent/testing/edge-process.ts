@@ -42,7 +42,8 @@ export async function startEdgeProcess(
   await writeFile(tokenFile, await hub.readToken())
   return start([...program, ...args, '--token-file', tokenFile], {
     ...environment,
-    ...{ TRIBUTARY_HUB_ADDRESS: formatHubAddress(hub), TRIBUTARY_HUB_CA: hub.authority },
+    TRIBUTARY_HUB_ADDRESS: formatHubAddress(hub),
+    TRIBUTARY_HUB_CA: hub.authority,
   })
 }
 

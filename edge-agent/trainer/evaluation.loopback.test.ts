@@ -37,10 +37,18 @@ afterEach(async () => {
 function startPod(work = 'work'): void {
   const stop = new AbortController()
   const pod = runTraining({
-    ...{ hub: campaign.hub.endpoint, campaign: CAMPAIGN, node: 'edge-a', softwareVersion: '1.2.3' },
+    hub: campaign.hub.endpoint,
+    campaign: CAMPAIGN,
+    node: 'edge-a',
+    softwareVersion: '1.2.3',
     dataset: JSON.stringify({ path: join(dir, 'rows.csv'), labelColumns: ['target', 'other'] }),
-    ...{ dataFolder: dir, workFolder: join(dir, work), threadEntry: ENTRY, shardEntry: ENTRY },
-    ...{ log: pino({ level: 'silent' }), random: () => 0, signal: stop.signal },
+    dataFolder: dir,
+    workFolder: join(dir, work),
+    threadEntry: ENTRY,
+    shardEntry: ENTRY,
+    log: pino({ level: 'silent' }),
+    random: () => 0,
+    signal: stop.signal,
   }).catch(() => undefined)
   stopPod = async () => {
     stop.abort(new Error('the pod is stopped'))

@@ -14,8 +14,11 @@ import { runTraining } from './trainer.ts'
 
 const MARKER = 'zebra4711'
 const DATASET = {
-  ...{ files: '**/*', labels: { type: 'Table', file: 'labels.csv' }, labelColumns: ['target', 'other'] },
-  ...{ audio: { sampleRate: 8000 }, reread: 'EachRound' },
+  files: '**/*',
+  labels: { type: 'Table', file: 'labels.csv' },
+  labelColumns: ['target', 'other'],
+  audio: { sampleRate: 8000 },
+  reread: 'EachRound',
 }
 
 /** The model takes four samples. */
@@ -25,7 +28,8 @@ function writeRecordings(dir: string, count: number): void {
     ...Object.fromEntries(
       names.map((name, at) => [name, encodeWav(new Float32Array(4).fill(at / 50), 8000)]),
     ),
-    ...{ [`${MARKER}.wav`]: `RIFF${MARKER}`, [`${MARKER}-unlabeled.wav`]: MARKER },
+    [`${MARKER}.wav`]: `RIFF${MARKER}`,
+    [`${MARKER}-unlabeled.wav`]: MARKER,
     'labels.csv': `file,target,other\n${[...names, MARKER, `${MARKER}-absent`].join(',0.5,1\n')},0,0\n`,
   })
 }
@@ -34,15 +38,17 @@ it('trains on a changing folder without revealing a name, and deletes its cache 
   const [campaign, dataFolder, workFolder] = [await ScriptedCampaign.start(), createFolder(), createFolder()]
   const [stop, log] = [new AbortController(), [] as string[]]
   const pod = runTraining({
-    ...{ hub: campaign.hub.endpoint, campaign: 'f0000000-0000-4000-8000-00000000000c', node: 'edge-a' },
-    ...{ dataset: JSON.stringify({ ...DATASET, path: `${dataFolder}/**/*` }), dataFolder, workFolder },
-    ...{
-      threadEntry: ENTRY,
-      shardEntry: ENTRY,
-      softwareVersion: '1.2.3',
-      random: () => 0,
-      signal: stop.signal,
-    },
+    hub: campaign.hub.endpoint,
+    campaign: 'f0000000-0000-4000-8000-00000000000c',
+    node: 'edge-a',
+    dataset: JSON.stringify({ ...DATASET, path: `${dataFolder}/**/*` }),
+    dataFolder,
+    workFolder,
+    threadEntry: ENTRY,
+    shardEntry: ENTRY,
+    softwareVersion: '1.2.3',
+    random: () => 0,
+    signal: stop.signal,
     log: pino({ level: 'trace' }, { write: (line: string) => log.push(line) }),
   })
   onTestFinished(async () => {

@@ -148,8 +148,11 @@ describe('a training pod', () => {
   it('reports that a sensor has no readings yet, and trains once readings arrive', async () => {
     const dataset = JSON.stringify({
       ...(JSON.parse(datasetJson('presses.sqlite')) as object),
-      ...{ sqlite: { table: 'readings' }, time: { column: 'time', format: 'Milliseconds' } },
-      ...{ groupBy: ['device'], reread: 'EachRound', collected: true },
+      sqlite: { table: 'readings' },
+      time: { column: 'time', format: 'Milliseconds' },
+      groupBy: ['device'],
+      reread: 'EachRound',
+      collected: true,
     })
     campaign.assignTraining()
     startPod({ dataset }).catch(() => undefined)

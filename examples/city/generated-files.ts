@@ -32,7 +32,11 @@ export function buildGeneratedFiles(): Map<string, Uint8Array> {
 
 export function buildMap(): CityMap {
   const segments = readSegments().map(({ name, from, to, district, length, limit, hasSignal }) => ({
-    ...{ name, from, to, district, length },
+    name,
+    from,
+    to,
+    district,
+    length,
     freeFlowSeconds: Math.round((100 * length) / limit) / 100,
     hasSignal,
   }))

@@ -57,18 +57,15 @@ beforeAll(async () => {
   await writeFile(join(dir, 'key.pem'), SIGNING.TRIBUTARY_SIGNING_PUBLIC_KEY)
   await serve(publishTflite(1, mlp, { model: onnx }))
   const flags = {
-    ...{
-      key: join(dir, 'key.pem'),
-      model: 'city/traffic',
-      'state-folder': join(dir, 'state'),
-      interval: 0.05,
-    },
-    ...{
-      'offer-address': '127.0.0.1',
-      'offer-broker': `mqtt://127.0.0.1:${broker.port}`,
-      'offer-topic': 'model',
-    },
-    ...{ 'offer-coap-port': await findStablePort(), 'offer-http-port': await findStablePort() },
+    key: join(dir, 'key.pem'),
+    model: 'city/traffic',
+    'state-folder': join(dir, 'state'),
+    interval: 0.05,
+    'offer-address': '127.0.0.1',
+    'offer-broker': `mqtt://127.0.0.1:${broker.port}`,
+    'offer-topic': 'model',
+    'offer-coap-port': await findStablePort(),
+    'offer-http-port': await findStablePort(),
   }
   const args = [join(dir, 'traffic.onnx'), '--allow-downgrade', ...toArguments(flags)]
   node = new Node({ program: CLI, args, environment: COMPILE_CACHE_ENV })
@@ -134,7 +131,9 @@ async function offerElsewhere(
   requests = Infinity,
 ): Promise<Disposable> {
   const offer = {
-    ...{ namespace: 'city', name: 'traffic', version: 99 },
+    namespace: 'city',
+    name: 'traffic',
+    version: 99,
     manifest: { digest: computeDigest(envelope), bytes: envelope, isJson: true },
     tflite: { digest: manifest.tflite!.digest, bytes, isJson: false },
   }

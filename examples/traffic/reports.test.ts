@@ -88,7 +88,11 @@ function collect({ sensors = [] }: DeviceProfileSpec, file: string): void {
   mkdirSync(dirname(file), { recursive: true })
   const columns = sensor!.properties.map(({ name }) => name)
   const database = new SensorDatabase({
-    ...{ file, columns, isStepped: true, retentionMs: Infinity, maximumBytes: 2 ** 30 },
+    file,
+    columns,
+    isStepped: true,
+    retentionMs: Infinity,
+    maximumBytes: 2 ** 30,
   })
   database.append(rows)
   database.close()

@@ -7,8 +7,14 @@ import { POINTER_PAYLOAD_TYPE, signPointer, verifyPointer } from './pointer.ts'
 const { privateKey, publicKey } = generateKeyPairSync('ed25519')
 const FILE = { digest: `sha256:${'0'.repeat(64)}`, size: 1 }
 const POINTER = {
-  ...{ formatVersion: 1, namespace: 'city', name: 'digits', sequence: 1_700_000_000_000, version: 3 },
-  ...{ manifest: FILE, model: FILE, created: '2023-11-14T22:13:20.000Z' },
+  formatVersion: 1,
+  namespace: 'city',
+  name: 'digits',
+  sequence: 1_700_000_000_000,
+  version: 3,
+  manifest: FILE,
+  model: FILE,
+  created: '2023-11-14T22:13:20.000Z',
 }
 
 const sign = (changes: object, type = POINTER_PAYLOAD_TYPE): Buffer =>

@@ -55,8 +55,11 @@ describe.each([
 
   it('uses quantized steps', async () => {
     const { published, delta: step } = await encodeQuantizedDelta({
-      ...{ base: vectorAt(0), next: vectorAt(1), seed: 1 },
-      ...{ layout: updateLayout(parameters), quantization: getQuantization('Int4', 16) },
+      base: vectorAt(0),
+      next: vectorAt(1),
+      seed: 1,
+      layout: updateLayout(parameters),
+      quantization: getQuantization('Int4', 16),
     })
     const next = buildFile(dtype, published)
     const delta = (await encodeModelDelta(base, next, { parameters, deltas: [step] }))!

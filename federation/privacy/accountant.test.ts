@@ -75,8 +75,11 @@ describe('the accountant', () => {
 describe("a campaign's curve", () => {
   const nodes: Mechanism = { type: 'Nodes', noiseMultiplier: 4 }
   const rows: Mechanism = {
-    ...{ type: 'Rows', noiseMultiplier: 1, samplingRate: 0.016 },
-    ...{ stepsPerRound: 125, evaluationNoiseMultiplier: 4 },
+    type: 'Rows',
+    noiseMultiplier: 1,
+    samplingRate: 0.016,
+    stepsPerRound: 125,
+    evaluationNoiseMultiplier: 4,
   }
 
   it('claims no sampling for Nodes', () => {

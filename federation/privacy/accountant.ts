@@ -4,7 +4,18 @@
 /** Stored curves are indexed like this list, so it must never change. */
 export const ORDERS: readonly number[] = [
   ...Array.from({ length: 63 }, (_, index) => index + 2),
-  ...[72, 80, 96, 112, 128, 160, 192, 256, 384, 512, 768, 1024],
+  72,
+  80,
+  96,
+  112,
+  128,
+  160,
+  192,
+  256,
+  384,
+  512,
+  768,
+  1024,
 ]
 
 /** The Rényi divergence at each of ORDERS. */

@@ -3,8 +3,11 @@ import { computeDigest } from '#lib/digest.ts'
 import { addNoise, newNoiseKey, noiseDeviation, type NoiseOptions } from './noise.ts'
 
 const OPTIONS: NoiseOptions = {
-  ...{ key: new Uint8Array(32).fill(7), purpose: 'update' },
-  ...{ sensitivity: 0.25, noiseMultiplier: 3, dimension: 200_000 },
+  key: new Uint8Array(32).fill(7),
+  purpose: 'update',
+  sensitivity: 0.25,
+  noiseMultiplier: 3,
+  dimension: 200_000,
 }
 
 function draw(length: number, changes: Partial<NoiseOptions> = {}, input = 0): Float64Array {

@@ -86,7 +86,11 @@ function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec, revisio
   // A validation rule keeps this name from changing, although `until` is mutable.
   const name = maxMetric === undefined ? 'accuracy' : (spec.until?.metric ?? 'loss')
   const claim = {
-    ...{ type, dataset: spec.dataset, epsilon, delta, maxRounds },
+    type,
+    dataset: spec.dataset,
+    epsilon,
+    delta,
+    maxRounds,
     metric: { name, maximum: maxMetric ?? 1 },
     noiseMultiplier: mechanism.noiseMultiplier,
   }
@@ -97,7 +101,11 @@ function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec, revisio
     ...claim,
     ...rows,
     metricNoiseMultiplier: mechanism.evaluationNoiseMultiplier,
-    ...{ batchSize, epochs, holdoutFraction, split, seed },
+    batchSize,
+    epochs,
+    holdoutFraction,
+    split,
+    seed,
     ...(hasCorrection({ revision }, 'independentRows') && { independentRows: true }),
   }
 }

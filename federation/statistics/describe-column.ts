@@ -52,7 +52,10 @@ export function describeColumn(
   return {
     ...common,
     ...describeMoments(counts),
-    ...{ histogram: cells.slice(1, -1), below: first, above: last, suppressed },
+    histogram: cells.slice(1, -1),
+    below: first,
+    above: last,
+    suppressed,
     quantiles: quantiles.map((quantile) => ({ quantile, ...findQuantile(binEdges, counts, quantile) })),
   }
 }

@@ -44,8 +44,16 @@ describe('statistics over nodes', () => {
     expect(result.zones).toBeUndefined()
     expect(result.columns).toEqual([
       {
-        ...{ name: 'x', count: 8, missing: 2, mean: 5.5, deviation: expect.closeTo(4.44007722, 7) as number },
-        ...{ binEdges: [0, 5, 10], histogram: [2, 4], below: 1, above: 1, suppressed: 0 },
+        name: 'x',
+        count: 8,
+        missing: 2,
+        mean: 5.5,
+        deviation: expect.closeTo(4.44007722, 7) as number,
+        binEdges: [0, 5, 10],
+        histogram: [2, 4],
+        below: 1,
+        above: 1,
+        suppressed: 0,
         quantiles: [
           { quantile: 0.25, value: 2.5 },
           { quantile: 0.5, value: 6.25 },

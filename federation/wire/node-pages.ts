@@ -7,8 +7,14 @@ export const MAX_PAGE_NODES = 500
 
 /** Each list is in the order of a page: the states that need attention come first. */
 export const CAMPAIGN_STATES = [
-  ...['Failed', 'Unreachable', 'Pending'],
-  ...['Training', 'Evaluating', 'Uploaded', 'Idle', 'Finished'],
+  'Failed',
+  'Unreachable',
+  'Pending',
+  'Training',
+  'Evaluating',
+  'Uploaded',
+  'Idle',
+  'Finished',
 ] as const
 export const MODEL_STATES = ['Failed', 'Unreachable', 'Pending', 'Held', 'Serving'] as const
 export const PROFILE_STATES = ['FailSafe', 'Failed', 'Unreachable', 'Pending', 'Idle', 'Collecting'] as const

@@ -67,9 +67,14 @@ it("shows a publish error in the campaign's state until publishing succeeds", as
   const models = { get: () => undefined, publish } as Partial<Models> as Models
   const clock = { now: () => 0 }
   const control = createControlService({
-    ...{ models, campaigns: { get: () => campaign } as Partial<Campaigns> as Campaigns },
-    ...{ identities: new Authenticator(reviewTestToken, clock), operatorUsername: OPERATOR, instance: 'a' },
-    ...{ collectors: new Collectors(), changes: new ChangeNotifier(), logger: pino({ level: 'silent' }) },
+    models,
+    campaigns: { get: () => campaign } as Partial<Campaigns> as Campaigns,
+    identities: new Authenticator(reviewTestToken, clock),
+    operatorUsername: OPERATOR,
+    instance: 'a',
+    collectors: new Collectors(),
+    changes: new ChangeNotifier(),
+    logger: pino({ level: 'silent' }),
     metrics: hubMetrics(new Registry(), () => new Map()),
     twins: {} as Partial<Twins> as Twins,
     ledger: { nodes: new Map() },

@@ -103,7 +103,8 @@ describe('full disk', () => {
     scenario.participant('a')
     await until(async () => (await reason()) === 'DiskFull')
     expect((await scenario.campaign()).current).toMatchObject({
-      ...{ phase: RoundState_Phase.COLLECTING, received: 1 },
+      phase: RoundState_Phase.COLLECTING,
+      received: 1,
       message: 'the disk has 0.0 MiB free; records and merging need 10.0 MiB',
     })
     const asked = { path: updatePath(a.campaign, 1, 'a'), token: podToken('a'), headers: uploadHeaders(a) }

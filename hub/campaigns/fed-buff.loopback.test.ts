@@ -39,8 +39,13 @@ interface PlanOptions extends Partial<RoundPlan> {
 function plan({ maxStaleness = 2, bufferSize = 2, ...round }: PlanOptions): Partial<CampaignPlan> {
   const strategy = JSON.stringify({ type: 'FedBuff', bufferSize, maxStaleness })
   const planned: RoundPlan = {
-    ...{ round: 1, attempt: 1, participants: NODES, minimumUpdates: 1, deadlineSeconds: 60 },
-    ...{ rounds: LAST, population: 3 },
+    round: 1,
+    attempt: 1,
+    participants: NODES,
+    minimumUpdates: 1,
+    deadlineSeconds: 60,
+    rounds: LAST,
+    population: 3,
     ...round,
   }
   return {

@@ -21,7 +21,10 @@ it('sums the newest report of each node', () => {
     old: undefined,
   })
   expect(sumFleetData([second, first])).toEqual({
-    ...{ nodes: 2, rows: 180, samples: 160, skipped: { comment: 3, invalidTime: 10 } },
+    nodes: 2,
+    rows: 180,
+    samples: 160,
+    skipped: { comment: 3, invalidTime: 10 },
     notes: [{ message: 'guess', count: 2, node: 'b' }],
     droppingNodes: 1,
     dropping: [{ node: 'b', message: '10.0 % of the data is dropped: invalidTime 10' }],

@@ -171,7 +171,8 @@ describe('under Nodes', () => {
     const tensors = [true, false].map((trainable) => ({ shape: [2], trainable }))
     const compile: typeof tinyCompiler.compile = async (...parts) => ({
       ...(await tinyCompiler.compile(...parts)),
-      ...{ trainableCount: 2, tensors },
+      trainableCount: 2,
+      tensors,
     })
     const training = protectedTraining(NODES, containerTraining())
     const fleet = await start({ training }, { compiler: { ...tinyCompiler, compile } })
@@ -207,9 +208,13 @@ describe('two fleets that differ in all data of one node', () => {
   const ORDINARY: NodeData = { values: [0.1, 0, 0, 0], samples: 50, loss: 0.5, evaluation: { samples: 30 } }
   const statistics = { values: {}, withheld: 'TooFewSamples' }
   const EXTREME: NodeData = {
-    ...{ values: [7e9, -7e9, 1, 2], samples: 77_777, loss: 7e7 },
+    values: [7e9, -7e9, 1, 2],
+    samples: 77_777,
+    loss: 7e7,
     evaluation: {
-      ...{ samples: 777, metrics: { loss: 7e90, accuracy: 0.77 }, statistics },
+      samples: 777,
+      metrics: { loss: 7e90, accuracy: 0.77 },
+      statistics,
       initial: { samples: 777, metrics: { loss: 77 }, statistics },
       data: { rows: 7777, samples: 777, skipped: { missingLabel: 700 }, notes: ['a note'] },
     },

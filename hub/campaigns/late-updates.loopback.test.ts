@@ -29,8 +29,13 @@ function plan(lateUpdates: LateUpdates, round: number, minimumUpdates = 3): Part
     lateUpdates,
     participants: NODES.map((node) => ({ node, pod: `pod-${node}` })),
     round: {
-      ...{ round, attempt: 1, participants: NODES, minimumUpdates, deadlineSeconds: 60 },
-      ...{ rounds: 4, population: 3 },
+      round,
+      attempt: 1,
+      participants: NODES,
+      minimumUpdates,
+      deadlineSeconds: 60,
+      rounds: 4,
+      population: 3,
     },
   }
 }
@@ -44,8 +49,14 @@ beforeEach(async () => {
 afterEach(async () => scenario.stop())
 
 const buildUpdate = ({ round, parameters }: TrainAssignment, node: string, value: number): TestUpdate => ({
-  ...{ campaign: CAMPAIGN, round, participant: node, samples: 1, steps: 3, loss: 0.5 },
-  ...{ bytes: floats(value, value, value, value), parameters: parameters?.digest ?? '' },
+  campaign: CAMPAIGN,
+  round,
+  participant: node,
+  samples: 1,
+  steps: 3,
+  loss: 0.5,
+  bytes: floats(value, value, value, value),
+  parameters: parameters?.digest ?? '',
 })
 
 const deliver = (node: string, trained: TrainAssignment, value: number): Promise<HttpResponse> =>
@@ -146,7 +157,13 @@ describe('lateUpdates Drop', () => {
 
 const spoolPath = (node: string, value: number): string =>
   join(
-    ...[scenario.test.directory, 'campaigns', CAMPAIGN, 'rounds', '1', 'updates', node],
+    scenario.test.directory,
+    'campaigns',
+    CAMPAIGN,
+    'rounds',
+    '1',
+    'updates',
+    node,
     `${sha256(floats(value, value, value, value)).slice('sha256:'.length)}.update`,
   )
 

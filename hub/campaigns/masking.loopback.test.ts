@@ -52,7 +52,9 @@ async function start(
   scenario = await Scenario.start({ clock: { now: () => nowMs, after }, ...options })
   const members = Array.from({ length: count }, (_, at) => new MaskedMember(scenario, NODES[at]!, protection))
   campaign = new MaskedCampaign({
-    ...{ endpoint: () => scenario.endpoint, directory: scenario.test.directory, protection },
+    endpoint: () => scenario.endpoint,
+    directory: scenario.test.directory,
+    protection,
     certificates: new Map(members.map(({ node, certificate }) => [node, certificate])),
   })
   await campaign.apply(round)

@@ -29,7 +29,9 @@ const quantize: ModelCompiler['quantize'] = async ({ type, seed, ...parts }) => 
     base: toFloats(await readFile(parts.base)),
     next: toFloats(await readFile(parts.next)),
     ...(parts.carry !== undefined && { carry: toFloats(await readFile(parts.carry)) }),
-    ...{ layout: LAYOUT, quantization: getQuantization(type, 16), seed },
+    layout: LAYOUT,
+    quantization: getQuantization(type, 16),
+    seed,
   })
   return { parameters: toBytes(published), delta, carry: toBytes(carry) }
 }

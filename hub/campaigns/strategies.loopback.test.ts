@@ -144,8 +144,16 @@ class Campaigns {
       await writeFile(path, bytes)
       const outcome = await uploadUpdate(
         {
-          ...{ campaign: campaignUid(index), round, participant: node, path, size: bytes.byteLength },
-          ...{ digest: sha256(bytes), samples, steps, loss: 0.5, parameters: this.#bases[index] ?? '' },
+          campaign: campaignUid(index),
+          round,
+          participant: node,
+          path,
+          size: bytes.byteLength,
+          digest: sha256(bytes),
+          samples,
+          steps,
+          loss: 0.5,
+          parameters: this.#bases[index] ?? '',
           ...(type === 'QFedAvg' && { initialLoss }),
         },
         {

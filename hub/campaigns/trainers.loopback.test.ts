@@ -62,8 +62,15 @@ async function upload(
   changes: Partial<TestUpdate> = {},
 ): Promise<void> {
   const update = {
-    ...{ campaign: CAMPAIGN, round: assigned.round, participant: node, samples: 1, steps: 3, loss: 0.5 },
-    ...{ bytes: floats(1, 1, 1, 1), parameters: assigned.parameters?.digest ?? '', ...changes },
+    campaign: CAMPAIGN,
+    round: assigned.round,
+    participant: node,
+    samples: 1,
+    steps: 3,
+    loss: 0.5,
+    bytes: floats(1, 1, 1, 1),
+    parameters: assigned.parameters?.digest ?? '',
+    ...changes,
   }
   expect((await patch(scenario.endpoint, update, { token: podToken(node) })).status).toBe(201)
 }

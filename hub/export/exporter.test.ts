@@ -20,8 +20,10 @@ function aVersion(changes: { version?: number; model?: Buffer; signed?: Buffer }
 const SECRETS = {
   dockerConfig: JSON.stringify({ auths: { 'registry.example': { auth: LOGIN } } }),
   variables: {
-    ...{ AWS_ENDPOINT_URL: 'https://s3.example', AWS_REGION: 'eu-1' },
-    ...{ AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'secret' },
+    AWS_ENDPOINT_URL: 'https://s3.example',
+    AWS_REGION: 'eu-1',
+    AWS_ACCESS_KEY_ID: 'key',
+    AWS_SECRET_ACCESS_KEY: 'secret',
   },
 }
 

@@ -13,8 +13,16 @@ import { ExportQueue, type ExportedModel } from './queue.ts'
 const blob = (name: string) => ({ digest: `sha256:${name.padEnd(64, '0')}`, size: 1 })
 
 const aVersion = (version: number, signed = 'a'): VersionRecord => ({
-  ...{ version, ...blob(`${version}`), parentDigest: '', createdMs: 0, manifest: blob(signed) },
-  ...{ campaign: '', round: 0, metrics: {}, participants: 0, samples: 0 },
+  version,
+  ...blob(`${version}`),
+  parentDigest: '',
+  createdMs: 0,
+  manifest: blob(signed),
+  campaign: '',
+  round: 0,
+  metrics: {},
+  participants: 0,
+  samples: 0,
 })
 
 const REGISTRY = 'oci://registry.example/models'
@@ -30,15 +38,13 @@ afterEach(async () => rm(directory, { recursive: true }))
 type Model = { -readonly [Field in keyof ExportedModel]: ExportedModel[Field] }
 
 const planned = (rolledOut: number, ...storageUris: string[]): CheckedModelPlan => ({
-  ...{
-    uid: 'uid',
-    namespace: 'city',
-    name: 'digits',
-    storageUri: 'x',
-    digest: '',
-    servingNodes: [],
-    data: '',
-  },
+  uid: 'uid',
+  namespace: 'city',
+  name: 'digits',
+  storageUri: 'x',
+  digest: '',
+  servingNodes: [],
+  data: '',
   publishing: { storageUris, rolledOut },
 })
 

@@ -6,7 +6,13 @@ import { ServedDetails } from '#federation/wire/generated/tributary.ts'
 import { AgentStates } from './agent-states.ts'
 
 const loaded = (node: string, digest = 'sha256:2') => ({
-  ...{ node, version: 2, digest, failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 },
+  node,
+  version: 2,
+  digest,
+  failureReason: '',
+  failureMessage: '',
+  failedVersion: 0,
+  lastReportMs: 0,
 })
 
 it('counts a node as drifted only if the node serves the given version', () => {

@@ -72,11 +72,12 @@ function sumByName<Source extends { name: string; problemReason: string }>(
     .sort(([, one], [, other]) => other.length - one.length)
     .slice(0, MAX_SOURCES)
     .map(([name, all]) => ({
-      ...{
-        name,
-        collectors: all.length,
-        failing: all.filter(({ problemReason }) => problemReason !== '').length,
-      },
-      ...{ devices: 0, dropped: 0, failSafeNodes: 0, ...sum(all) },
+      name,
+      collectors: all.length,
+      failing: all.filter(({ problemReason }) => problemReason !== '').length,
+      devices: 0,
+      dropped: 0,
+      failSafeNodes: 0,
+      ...sum(all),
     }))
 }

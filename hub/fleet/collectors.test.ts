@@ -35,9 +35,14 @@ describe('Collectors', () => {
       troubled: 1,
       sources: {
         sensors: [{ name: 'segments', collectors: 2, failing: 1, devices: 6, dropped: 1, failSafeNodes: 0 }],
-        ...{ actuators: [], dropped: 1, failSafe: [] },
+        actuators: [],
+        dropped: 1,
+        failSafe: [],
       },
-      ...{ skipped: {}, guessed: {}, ignored: {}, failSafeDevices: 0 },
+      skipped: {},
+      guessed: {},
+      ignored: {},
+      failSafeDevices: 0,
       problems: [
         {
           node: 'b',
@@ -112,7 +117,10 @@ describe('Collectors', () => {
     for (let node = 99; node >= 10; node--) sendReport(`node-${node}`, collectorReport(unreachable))
     const { problems, troubled } = collectors.state(profile)
     expect([problems.length, problems[0]?.node, problems[49]?.node, troubled]).toEqual([
-      ...[50, 'node-10', 'node-59', 90],
+      50,
+      'node-10',
+      'node-59',
+      90,
     ])
   })
 
@@ -126,7 +134,9 @@ describe('Collectors', () => {
     expect([failSafe.length, failSafe[0]]).toEqual([
       50,
       {
-        ...{ node: 'node-10', source: 'valve', reason: 'FailSafe' },
+        node: 'node-10',
+        source: 'valve',
+        reason: 'FailSafe',
         message: `2 devices of valve in fail-safe; segments reports SourceUnreachable: ${unreachable.problemMessage}`,
       },
     ])

@@ -154,7 +154,9 @@ function summarizeReport({
     problems: [...sensors, ...actuators]
       .filter(({ problemReason }) => problemReason !== '')
       .map(({ name, problemReason, problemMessage }) => ({
-        ...{ source: name, reason: problemReason, message: problemMessage },
+        source: name,
+        reason: problemReason,
+        message: problemMessage,
       })),
     counts: {
       rows: sum('rows'),

@@ -121,7 +121,9 @@ export class NodeLedger {
     this.#saveTimer = undefined
     this.#dropExpired()
     const nodes = [...this.#nodes].map(([node, { power, reportedMs, usage }]) => ({
-      ...{ node, power, reportedMs },
+      node,
+      power,
+      reportedMs,
       usage: usage.map(({ expiresUnixMs, bytes }) => [expiresUnixMs / HOUR_MS, bytes]),
     }))
     await writeRecord(this.#path, { formatVersion: 1, nodes }).catch((error: unknown) => {

@@ -21,7 +21,10 @@ export function summarizeOffers(
   const problems = all
     .filter(({ problemReason }) => problemReason !== '')
     .map(({ node, name, problemReason, problemMessage }) => ({
-      ...{ node, source: name, reason: problemReason, message: problemMessage },
+      node,
+      source: name,
+      reason: problemReason,
+      message: problemMessage,
     }))
   const isComplete = ({ offers }: (typeof nodes)[number]) =>
     offers.length > 0 && offers.every(({ version, problemReason }) => version > 0 && problemReason === '')

@@ -5,11 +5,15 @@ import { composePrivacy, findPrivacyOfFile, type Lineage, type Spending } from '
 type Version = Lineage['lineage'][number]
 
 const nodes = (noiseMultiplier: number, rounds: number, dataset = 'scans'): Spending => ({
-  ...{ dataset, rounds, delta: 1e-6 },
+  dataset,
+  rounds,
+  delta: 1e-6,
   mechanism: { type: 'Nodes', noiseMultiplier },
 })
 const rows: Spending = {
-  ...{ dataset: 'scans', rounds: 25, delta: 1e-6 },
+  dataset: 'scans',
+  rounds: 25,
+  delta: 1e-6,
   mechanism: {
     type: 'Rows',
     noiseMultiplier: 1,

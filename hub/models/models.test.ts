@@ -23,7 +23,9 @@ afterEach(async () => rm(directory, { recursive: true }))
 
 function openModels(blobs: BlobStore, changes: Partial<ModelsContext>): Models {
   return new Models(directory, {
-    ...{ blobs, signingKey, compiler: tinyCompiler },
+    blobs,
+    signingKey,
+    compiler: tinyCompiler,
     source: memorySource(new Map([[storageUri, tinyModel(Float32Array.of(1))]])),
     clock: { now: () => 0 },
     logger: pino({ level: 'silent' }),

@@ -49,7 +49,9 @@ interface Load extends Partial<RemoteSourceOptions> {
 async function load(storageUri: string, { namespace = 'city', digest = '', ...options }: Load = {}) {
   const source = createRemoteSource({
     directory: await DownloadDirectory.open(join(dir, 'downloads')),
-    ...{ fetch: createFetch({}), allowedSources: ['*'], now: () => Date.now() },
+    fetch: createFetch({}),
+    allowedSources: ['*'],
+    now: () => Date.now(),
     readSecret: async (...names) => {
       const entries = Object.entries(secrets[names.join('/')] ?? {})
       const data = Object.fromEntries(entries.map(([key, value]) => [key, btoa(`${value}\n`)]))
@@ -64,7 +66,8 @@ async function load(storageUri: string, { namespace = 'city', digest = '', ...op
 }
 
 const failure = (name: string) => (reason: string, says: string) => ({
-  ...{ name, reason },
+  name,
+  reason,
   message: expect.stringContaining(says) as string,
 })
 const [retried, rejected] = [failure('SourceUnreachableError'), failure('ModelRefused')]
@@ -243,12 +246,13 @@ describe('oci://', () => {
       await createTestExporter({ dockerConfig: registry.dockerConfig }).exportVersion(
         `oci://${at('exports')}`,
         {
-          ...{ namespace: 'city', name: 'digits', version, createdMs: 0 },
-          ...{
-            model: bytesContent(MODEL),
-            manifest: content('{}'),
-            ...(hasTflite && { tflite: content('lite') }),
-          },
+          namespace: 'city',
+          name: 'digits',
+          version,
+          createdMs: 0,
+          model: bytesContent(MODEL),
+          manifest: content('{}'),
+          ...(hasTflite && { tflite: content('lite') }),
         },
         signal,
       )

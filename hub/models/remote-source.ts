@@ -52,7 +52,11 @@ async function download(
   }
   try {
     return await downloadSource({
-      ...{ storageUri, path, maximumBytes, now, signal },
+      storageUri,
+      path,
+      maximumBytes,
+      now,
+      signal,
       digest: digest === '' ? undefined : digest,
       fetch: restricted,
       credentials: createSecretCredentials(namespace, readSecret),

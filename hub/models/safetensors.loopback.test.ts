@@ -14,13 +14,12 @@ const compiler: ModelCompiler = {
   ...tinyCompiler,
   admit: async () => Promise.resolve({ parameterCount: 4 }),
   compile: async (model) => ({
-    ...{
-      manifest: Buffer.from('manifest'),
-      trainingStep: Buffer.from('step'),
-      evaluation: Buffer.from('test'),
-    },
+    manifest: Buffer.from('manifest'),
+    trainingStep: Buffer.from('step'),
+    evaluation: Buffer.from('test'),
     parameters: (await readFile(model)).subarray(-16),
-    ...{ trainableCount: 4, tensors: [{ shape: [4], trainable: true }] },
+    trainableCount: 4,
+    tensors: [{ shape: [4], trainable: true }],
   }),
   publish: async ({ parameters }) => toFile(await readFile(parameters)),
 }

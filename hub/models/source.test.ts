@@ -30,7 +30,10 @@ async function load(
       Promise.resolve(name === 'model' ? Buffer.from(`${namespace}/${name}/${key}`) : undefined),
     remote: createRemoteSource({
       directory: await DownloadDirectory.open(dir.path),
-      ...{ fetch: respond(200), readSecret: undefined, allowedSources: ['*'], now: () => 0 },
+      fetch: respond(200),
+      readSecret: undefined,
+      allowedSources: ['*'],
+      now: () => 0,
       ...options,
     }),
     ...options,

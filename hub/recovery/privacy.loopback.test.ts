@@ -19,8 +19,13 @@ import { changeSource, listVersions, TAG } from './testing/sources.ts'
 const protection: Protection = {
   clipping: { type: 'Fixed', maximumNorm: 1 },
   guarantee: {
-    ...{ type: 'Nodes', dataset: 'scans', epsilon: 8, delta: 1e-6, maxRounds: 20 },
-    ...{ metric: { name: 'loss', maximum: 1 }, noiseMultiplier: 4 },
+    type: 'Nodes',
+    dataset: 'scans',
+    epsilon: 8,
+    delta: 1e-6,
+    maxRounds: 20,
+    metric: { name: 'loss', maximum: 1 },
+    noiseMultiplier: 4,
   },
 }
 const UNPROTECTED = [{ model: 'city/traffic', version: 2, reason: 'Trained' }]

@@ -414,10 +414,12 @@ describe('rollout status', () => {
 describe('rollout.json', () => {
   const RECORD_0_2_0 = {
     progress: {
-      ...{ stable: 1, candidate: { version: 3, step: 1, stepSinceMs: 5 } },
+      stable: 1,
+      candidate: { version: 3, step: 1, stepSinceMs: 5 },
       refused: [{ version: 2, reason: 'GateFailed', message: 'bad', atMs: 4 }],
     },
-    ...{ told: ['a', 'b'], back: { version: 1, nodes: ['a'] } },
+    told: ['a', 'b'],
+    back: { version: 1, nodes: ['a'] },
   }
 
   it('resumes from the step saved by release 0.2.0, without adding formatVersion to the file', async () => {

@@ -84,7 +84,11 @@ function decide(
     }
   }
   const plan = planRollout({
-    ...{ spec: RULES.spec, versions: [1, 2], progress, nodes, nowMs },
+    spec: RULES.spec,
+    versions: [1, 2],
+    progress,
+    nodes,
+    nowMs,
     evaluateGate: (gate, _version, measured) =>
       evaluateGate(
         gate,

@@ -36,7 +36,11 @@ function describeCampaign(
   const { namespace, name, uid } = identity
   const curve = buildCurve(source)
   return {
-    ...{ label: toLabel(identity, all), namespace, name, uid, deleted: !source.campaign },
+    label: toLabel(identity, all),
+    namespace,
+    name,
+    uid,
+    deleted: !source.campaign,
     task: getTaskType(spec),
     ...describeState(source),
     model: spec.modelRef?.name,

@@ -6,8 +6,20 @@ import type { Comparison } from './comparison.ts'
 type Cell = string | number | undefined
 
 const COLUMNS = [
-  ...['namespace', 'campaign', 'uid', 'round', 'completedAt', 'seconds', 'bytes', 'totalBytes'],
-  ...['updates', 'wanted', 'samples', 'evaluations', 'trainingLoss', 'baseVersion'],
+  'namespace',
+  'campaign',
+  'uid',
+  'round',
+  'completedAt',
+  'seconds',
+  'bytes',
+  'totalBytes',
+  'updates',
+  'wanted',
+  'samples',
+  'evaluations',
+  'trainingLoss',
+  'baseVersion',
 ]
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?$/
 
@@ -23,8 +35,20 @@ export function comparisonToCsv({ campaigns, metrics, settings }: Comparison): s
   ]
   const rows = campaigns.flatMap(({ namespace, name, uid, curve, baseVersion }, index) =>
     curve.points.map((point): Cell[] => [
-      ...[namespace, name, uid, point.round, point.completedAt, point.seconds, point.bytes, point.totalBytes],
-      ...[point.updates, point.wanted, point.samples, point.evaluations, point.trainingLoss, baseVersion],
+      namespace,
+      name,
+      uid,
+      point.round,
+      point.completedAt,
+      point.seconds,
+      point.bytes,
+      point.totalBytes,
+      point.updates,
+      point.wanted,
+      point.samples,
+      point.evaluations,
+      point.trainingLoss,
+      baseVersion,
       ...metrics.map((metric) => getMetric(point, metric.name)),
       ...settings.map(({ values }) => values[index] ?? undefined),
       ...(isNoised ? [point.metricError] : []),

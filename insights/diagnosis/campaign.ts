@@ -25,8 +25,15 @@ const DAY_MS = 86_400_000
 
 /** The conditions that say why a campaign does not run. All others are warnings about its results. */
 const STATE_TYPES = [
-  ...['Ready', 'Reconciling', 'Stalled', 'Progressing', 'Failed'],
-  ...['ModelReady', 'ParticipantsAvailable', 'ControllersAvailable', 'BudgetAvailable'],
+  'Ready',
+  'Reconciling',
+  'Stalled',
+  'Progressing',
+  'Failed',
+  'ModelReady',
+  'ParticipantsAvailable',
+  'ControllersAvailable',
+  'BudgetAvailable',
 ]
 const RECREATE = 'A failed campaign does not restart: delete the FederatedRound and apply it again.'
 

@@ -431,7 +431,9 @@ describe('actuators in fail-safe', () => {
   it("are one finding with the collector's problem", () => {
     expect(diagnose(fleet({ profiles: [stopped('SourceUnreachable')] }))).toMatchObject([
       {
-        ...{ severity: 'Critical', reason: 'ActuatorInFailSafe', detail: 'evidence' },
+        severity: 'Critical',
+        reason: 'ActuatorInFailSafe',
+        detail: 'evidence',
         cause: expect.stringMatching(/2 devices into fail-safe.*broker/) as string,
         nodes: [{ nodes: ['a'], message: 'signals: 2 devices' }],
       },

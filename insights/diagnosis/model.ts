@@ -10,8 +10,14 @@ import type { Problem, Symptom } from './symptom.ts'
 
 /** The reasons for which a model cannot be trained or served at all. */
 export const MODEL_BLOCKERS = [
-  ...['HubUnreachable', 'HubDataLost', 'AdoptionRequired', 'HubOutdated', 'ModelRefused'],
-  ...['SourceUnreachable', 'AwaitingPush', 'Admitting'],
+  'HubUnreachable',
+  'HubDataLost',
+  'AdoptionRequired',
+  'HubOutdated',
+  'ModelRefused',
+  'SourceUnreachable',
+  'AwaitingPush',
+  'Admitting',
 ]
 
 export function diagnoseModel(model: Model, context: Context): Symptom[] {

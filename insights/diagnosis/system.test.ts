@@ -90,7 +90,8 @@ describe('the hub', () => {
       {
         detail: 'pod tributary-hub-0 is on node cloud-1, which is not Ready',
         next: expect.stringContaining('out-of-service') as string,
-        ...{ command: 'kubectl describe node cloud-1', since: at(5) },
+        command: 'kubectl describe node cloud-1',
+        since: at(5),
       },
     ])
   })

@@ -85,8 +85,16 @@ export function system(changes: SystemState = {}, renewedSeconds = 19): SystemSt
 /** Each round takes 10 s and 3 kB, and improves on the last. */
 export function round(number: number, changes: Partial<LoggedRound> = {}): LoggedRound {
   return {
-    ...{ round: number, updates: 3, wanted: 3, samples: 300, evaluations: 3, completedAt: at(10 * number) },
-    ...{ bytesUp: 1000, bytesDown: 2000, totalBytesUp: 1000 * number, totalBytesDown: 2000 * number },
+    round: number,
+    updates: 3,
+    wanted: 3,
+    samples: 300,
+    evaluations: 3,
+    completedAt: at(10 * number),
+    bytesUp: 1000,
+    bytesDown: 2000,
+    totalBytesUp: 1000 * number,
+    totalBytesDown: 2000 * number,
     metrics: { accuracy: number / (number + 1), loss: 1 / number },
     ...changes,
   }

@@ -4,8 +4,23 @@ import * as z from 'zod'
 
 /** Bytes per element. Types with fewer than 8 bits are not supported. */
 export const DTYPE_BYTES = {
-  ...{ F64: 8, F32: 4, F16: 2, BF16: 2, F8_E4M3: 1, F8_E5M2: 1, F8_E8M0: 1, C64: 8 },
-  ...{ I64: 8, I32: 4, I16: 2, I8: 1, U64: 8, U32: 4, U16: 2, U8: 1, BOOL: 1 },
+  F64: 8,
+  F32: 4,
+  F16: 2,
+  BF16: 2,
+  F8_E4M3: 1,
+  F8_E5M2: 1,
+  F8_E8M0: 1,
+  C64: 8,
+  I64: 8,
+  I32: 4,
+  I16: 2,
+  I8: 1,
+  U64: 8,
+  U32: 4,
+  U16: 2,
+  U8: 1,
+  BOOL: 1,
 } as const
 export type Dtype = keyof typeof DTYPE_BYTES
 export const Dtype = z.enum(Object.keys(DTYPE_BYTES) as Dtype[])

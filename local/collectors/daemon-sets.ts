@@ -81,7 +81,9 @@ function buildCollectorPod(
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
-      ...{ name: `${name}-${suffix}`, namespace, labels: spec.template.metadata.labels },
+      name: `${name}-${suffix}`,
+      namespace,
+      labels: spec.template.metadata.labels,
       ownerReferences: [{ apiVersion: 'apps/v1', kind: 'DaemonSet', name, uid, controller: true }],
     },
     spec: { ...spec.template.spec, affinity: pinToNode(node), containers: [container] },

@@ -32,7 +32,11 @@ async function resolve(source: object | undefined, variables: Record<string, str
   await writeFile(join(dir, 'model.yaml'), JSON.stringify(model))
   const environment = { HOME: dir, HF_ENDPOINT: server.origin, AWS_ENDPOINT_URL: server.origin, ...variables }
   const { models, downloads } = await downloadModels(await readCampaignFolder(dir, { serve: true }), {
-    ...{ dir, environment, fetch: createFetch({}), now: () => 0, print: () => undefined },
+    dir,
+    environment,
+    fetch: createFetch({}),
+    now: () => 0,
+    print: () => undefined,
     signal: new AbortController().signal,
   })
   return readFile(downloads.get(models[0]?.spec.source?.storageUri ?? '') ?? '', 'utf8')

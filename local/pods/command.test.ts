@@ -8,8 +8,11 @@ import { aCampaign } from '#operator/testing/builders.ts'
 import { buildPodCommand } from './command.ts'
 
 const SETTINGS = {
-  ...{ image: 'edge-agent:1', imagePullPolicy: 'Never' as const, hubAddress: '127.0.0.1:1' },
-  ...{ hubCertificateAuthority: 'PEM', campaignsFolder: '/campaigns' },
+  image: 'edge-agent:1',
+  imagePullPolicy: 'Never' as const,
+  hubAddress: '127.0.0.1:1',
+  hubCertificateAuthority: 'PEM',
+  campaignsFolder: '/campaigns',
 }
 const PLACE = { node: 'a', disk: '/run/a/disk', podDir: '/run/a/pods/1' }
 const withUid = (pod: object): Pod => {

@@ -48,7 +48,12 @@ beforeEach(() => {
   const program = [process.execPath, PROGRAM]
   // Only the restart backoff is accelerated; the watch uses the normal clock.
   local = new LocalNodes({
-    ...{ ...harness, client, issuer, root, program, environment: {} },
+    ...harness,
+    client,
+    issuer,
+    root,
+    program,
+    environment: {},
     restartClock: createInstantClock(waited),
   })
 })
@@ -59,12 +64,16 @@ afterEach(async () => {
 
 async function create(restartPolicy: 'OnFailure' | 'Always' = 'OnFailure'): Promise<void> {
   await client.create(pods, {
-    ...{ apiVersion: 'v1', kind: 'Pod', metadata: REF },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: REF,
     spec: {
-      ...{ restartPolicy, affinity: pinToNode('a') },
+      restartPolicy,
+      affinity: pinToNode('a'),
       containers: [
         {
-          ...{ name: 'train', image: '' },
+          name: 'train',
+          image: '',
           volumeMounts: [
             { name: 'work', mountPath: '/work' },
             { name: 'token', mountPath: '/var/run/secrets/tributary' },

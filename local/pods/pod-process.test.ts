@@ -23,7 +23,10 @@ function startPod(script: string, crashes: number) {
   }
   const spec = { restartPolicy: 'OnFailure' as const, containers: [{ name: 'train', image: '' }] }
   const pod = new PodProcess({
-    ...{ podDir, environment: {}, program: ['/bin/sh', '-c', script], sidecar: { name: 'trainer', start } },
+    podDir,
+    environment: {},
+    program: ['/bin/sh', '-c', script],
+    sidecar: { name: 'trainer', start },
     pod: { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec },
     command: { arguments: [], environment: {}, folders: [], tokenFile: undefined },
     clock: createClock({ now: Date.now, monotonic: () => performance.now() }),
@@ -39,7 +42,8 @@ function startPod(script: string, crashes: number) {
 it('restarts a sidecar with backoff and reports it as an init container', async () => {
   const { statuses } = startPod('exec sleep 600', 2)
   const sidecar = {
-    ...{ name: 'trainer', restartCount: 1 },
+    name: 'trainer',
+    restartCount: 1,
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: { terminated: { exitCode: 3 } },
   }

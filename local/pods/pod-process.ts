@@ -37,14 +37,18 @@ export class PodProcess {
     this.#sidecar =
       sidecar &&
       new ContainerProcess({
-        ...{ ...sidecar, restartPolicy: 'Always', graceMs, clock },
+        ...sidecar,
+        restartPolicy: 'Always',
+        graceMs,
+        clock,
         onChange: async (run) => {
           this.#sidecarRun = run
           if (this.#mainRun) await updateStatus(buildPodStatus(this.#mainRun, false, run))
         },
       })
     this.#main = new ContainerProcess({
-      ...{ graceMs, clock },
+      graceMs,
+      clock,
       name: pod.spec?.containers[0]?.name ?? '',
       start: () => startEdgeProgram(options),
       restartPolicy: pod.spec?.restartPolicy ?? 'Always',

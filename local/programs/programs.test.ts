@@ -13,7 +13,10 @@ async function runToEnd(script: string): Promise<string[]> {
   const stop = startProgram(
     { name: 'app', command: ['shell', script] },
     {
-      ...{ cwd: dir, logDir: dir, environment: {}, aliases: new Map([['shell', ['/bin/sh', '-c']]]) },
+      cwd: dir,
+      logDir: dir,
+      environment: {},
+      aliases: new Map([['shell', ['/bin/sh', '-c']]]),
       clock: createClock({ now: Date.now, monotonic: () => performance.now() }),
       print: (line) => lines.push(line),
     },

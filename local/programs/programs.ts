@@ -35,7 +35,10 @@ export function startProgram({ name, command }: Program, options: ProgramOptions
   const [first = '', ...args] = command
   const words = [...(aliases.get(first) ?? [first]), ...args]
   const running = new ContainerProcess({
-    ...{ name, clock, restartPolicy: 'OnFailure', graceMs: GRACE_MS },
+    name,
+    clock,
+    restartPolicy: 'OnFailure',
+    graceMs: GRACE_MS,
     start: () => startProcessGroup({ command: words, cwd, environment, log }),
     onChange: (run, isFinal) => {
       if (run.state !== 'running') {

@@ -56,8 +56,13 @@ export async function forward(
   const object = await resolveObject(context.client, target, uid)
   const { namespace, resource, subresource } = target
   const response = await context.hub.call({
-    ...{ namespace, resource, modelUid: object.metadata.uid ?? '', subresource },
-    ...{ user, parameters, body: await readBody() },
+    namespace,
+    resource,
+    modelUid: object.metadata.uid ?? '',
+    subresource,
+    user,
+    parameters,
+    body: await readBody(),
     roster: subresource === 'nodes' ? serializeRoster(context, resource, object) : undefined,
   })
   if (subresource !== 'versions') return response

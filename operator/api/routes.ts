@@ -35,8 +35,11 @@ const DISCOVERY = {
   groupVersion: `${API_GROUP}/${API_VERSION}`,
   resources: Object.entries(SUBRESOURCES).flatMap(([name, { resources, kind, verb }]) =>
     resources.map((resource) => ({
-      ...{ name: `${resource}/${name}`, singularName: '' },
-      ...{ namespaced: true, kind: `${RESOURCE_TYPES[resource].kind}${kind}`, verbs: [verb] },
+      name: `${resource}/${name}`,
+      singularName: '',
+      namespaced: true,
+      kind: `${RESOURCE_TYPES[resource].kind}${kind}`,
+      verbs: [verb],
     })),
   ),
 }

@@ -39,7 +39,8 @@ export async function readProgress(hub: Hub, request: ProgressRequest): Promise<
   const log = await readLog(hub, uid, { after, last, best: best?.round })
   if (!best || !bestBy) return { nowMs, ...log, heldOutChangedIn }
   return {
-    ...{ nowMs, ...log },
+    nowMs,
+    ...log,
     rounds: [...(await readThinned(hub, request, best.round, after)), ...log.rounds],
     best: { metricName: bestBy, evaluation: toEvaluationStatus(best, request.classNames) },
   }

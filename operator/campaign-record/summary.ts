@@ -19,7 +19,10 @@ export function summarizeRecord(record: KubeObject): RecordSummary {
   const { apiVersion, kind, metadata, spec } = record as CampaignRecordResource
   const { name, namespace, uid, resourceVersion, ownerReferences, deletionTimestamp } = metadata
   return {
-    ...{ apiVersion, kind, formatVersion: spec.formatVersion, outcome: spec.outcome },
+    apiVersion,
+    kind,
+    formatVersion: spec.formatVersion,
+    outcome: spec.outcome,
     metadata: { name, namespace, uid, resourceVersion, ownerReferences, deletionTimestamp },
     campaign: spec.campaign.name,
     model: spec.campaign.model,

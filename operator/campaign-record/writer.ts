@@ -82,8 +82,12 @@ export class RecordWriter {
     const previous = existing.spec
     const classNames = this.#getClassNames(ref.namespace, previous.campaign.model)
     const request = {
-      ...{ uid: previous.campaign.uid, namespace: ref.namespace },
-      ...{ nowMs: clock.now(), classNames, previous, isFinal: true },
+      uid: previous.campaign.uid,
+      namespace: ref.namespace,
+      nowMs: clock.now(),
+      classNames,
+      previous,
+      isFinal: true,
     }
     await this.#replace(existing, closeRecord(previous, await readProgress(hub, request)))
   }

@@ -13,11 +13,15 @@ const unreachable = (node: string) => ({
   message: 'no',
 })
 const reported = {
-  ...{ collectors: 2, troubled: 2, failSafeDevices: 2, problems: [unreachable('b'), unreachable('c')] },
+  collectors: 2,
+  troubled: 2,
+  failSafeDevices: 2,
+  problems: [unreachable('b'), unreachable('c')],
   sources: SourcesState.fromPartial({
     sensors: [{ name: 'removed' }, { name: 'segments', collectors: 2, failing: 2, devices: 3, dropped: 7 }],
     actuators: [{ name: 'signals', collectors: 2, devices: 2, failSafeNodes: 1 }],
-    ...{ dropped: 7, failSafe: [failSafe] },
+    dropped: 7,
+    failSafe: [failSafe],
   }),
 }
 const nodes = [aNode('a'), aNode('b'), aNode('c'), aNode('d', { ready: 'Unknown' })]
@@ -26,7 +30,11 @@ const pods = [aPod('a', { reason: 'ImagePullBackOff', message: 'x'.repeat(600) }
 it('sums by sensor and actuator, and names each problem node once, fail-safe first', () => {
   const status = buildCollectorStatus(aSensorProfile(), nodes, aCollection(reported, { pods }))
   expect(DeviceProfileStatus.parse(status)).toMatchObject({
-    ...{ collectors: 2, expectedCollectors: 3, failingCollectors: 2, droppedReadings: 7, failSafeDevices: 2 },
+    collectors: 2,
+    expectedCollectors: 3,
+    failingCollectors: 2,
+    droppedReadings: 7,
+    failSafeDevices: 2,
     sensors: [{ name: 'segments', collectors: 2, failing: 2, devices: 3, droppedReadings: 7 }],
     actuators: [{ name: 'signals', collectors: 2, failing: 0, failSafeNodes: 1, failSafeDevices: 2 }],
     problemNodes: [

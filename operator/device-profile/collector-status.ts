@@ -44,7 +44,13 @@ export function buildCollectorStatus(
 function summarizeReports(profile: DeviceProfile, state: CollectionState): DeviceProfileStatus {
   const { collectors, troubled, devices, failSafeDevices, skipped, guessed, ignored, sources } = state
   return {
-    ...{ collectors, failingCollectors: troubled, devices, failSafeDevices, skipped, guessed, ignored },
+    collectors,
+    failingCollectors: troubled,
+    devices,
+    failSafeDevices,
+    skipped,
+    guessed,
+    ignored,
     ...(sources && summarizeSources(profile, sources)),
     problemNodes: [...(sources?.failSafe ?? []), ...state.problems, ...(state.offers?.problems ?? [])],
   }

@@ -65,7 +65,9 @@ describe('collector pod', () => {
       { secretName: 'site', optional: true },
     ])
     expect(containers[0]?.volumeMounts).toContainEqual({
-      ...{ name: 'secret-1', mountPath: '/secrets/site', readOnly: true },
+      name: 'secret-1',
+      mountPath: '/secrets/site',
+      readOnly: true,
     })
   })
 

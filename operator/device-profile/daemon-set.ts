@@ -84,7 +84,9 @@ function buildPodSpec(profile: DeviceProfile, collection: string, settings: Coll
     securityContext: podSecurity,
     initContainers: hostDirs.map(({ mount }, index) => ({
       ...buildInitContainer(settings.pods, {
-        ...{ args: [`--folder=${mount.mountPath}`], resources, volumeMounts: [mount] },
+        args: [`--folder=${mount.mountPath}`],
+        resources,
+        volumeMounts: [mount],
       }),
       ...(index > 0 && { name: `prepare-${mount.name}` }),
     })),
@@ -97,7 +99,9 @@ function buildPodSpec(profile: DeviceProfile, collection: string, settings: Coll
           ...hostDirs.map(({ mount }) => mount),
           { name: 'tmp', mountPath: '/tmp' },
           ...secrets.map(({ name, secret }) => ({
-            ...{ name, mountPath: `${SECRETS}/${secret?.secretName ?? ''}`, readOnly: true },
+            name,
+            mountPath: `${SECRETS}/${secret?.secretName ?? ''}`,
+            readOnly: true,
           })),
         ],
       },
@@ -105,7 +109,8 @@ function buildPodSpec(profile: DeviceProfile, collection: string, settings: Coll
     volumes: [
       buildTokenVolume(),
       ...hostDirs.map(({ mount, path }) => ({
-        ...{ name: mount.name, hostPath: { path, type: 'DirectoryOrCreate' } },
+        name: mount.name,
+        hostPath: { path, type: 'DirectoryOrCreate' },
       })),
       // Temporary files for SQLite sorts.
       { name: 'tmp', emptyDir: { sizeLimit: '64Mi' } },
@@ -171,7 +176,8 @@ function buildSecretVolumes(profile: DeviceProfile, { agentProtection }: Collect
   )
   if (agentProtection && callsAgent(profile)) names.push(AGENT_ACCESS_SECRET)
   return [...new Set(names)].map((secretName, index) => ({
-    ...{ name: `secret-${index}`, secret: { secretName, optional: true } },
+    name: `secret-${index}`,
+    secret: { secretName, optional: true },
   }))
 }
 

@@ -55,7 +55,10 @@ describe('decide() for a DeviceProfile', () => {
 
 describe('DeviceProfile collectors', () => {
   const seen = (changes: Partial<Observation> = {}): Observation => ({
-    ...{ now: T0, profile: aSensorProfile(), nodes: [aNode('a')], collection: aCollection() },
+    now: T0,
+    profile: aSensorProfile(),
+    nodes: [aNode('a')],
+    collection: aCollection(),
     ...changes,
   })
   const ownedDaemonSet = (owner: string): DaemonSet => {
@@ -86,7 +89,10 @@ describe('DeviceProfile collectors', () => {
   })
 
   const problem = (node: string, reason: string): CollectorProblem => ({
-    ...{ node, source: 'segments', reason, message: 'no answer' },
+    node,
+    source: 'segments',
+    reason,
+    message: 'no answer',
   })
   const reports = (...problems: CollectorProblem[]) => ({
     collection: aCollection({ problems, collectors: 9, troubled: problems.length }),

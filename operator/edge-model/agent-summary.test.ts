@@ -19,8 +19,15 @@ const MINUTE = 60 * SECOND
 const V2 = ModelVersion.fromPartial({ version: 2, digest: 'sha256:2', createdUnixMs: T0 })
 
 const model: EdgeModel = {
-  ...{ namespace: 'city', name: 'digits', uid: 'uid-model', resourceVersion: '1', generation: 1 },
-  ...{ createdAt: T0, deleting: false, finalizers: [], status: undefined },
+  namespace: 'city',
+  name: 'digits',
+  uid: 'uid-model',
+  resourceVersion: '1',
+  generation: 1,
+  createdAt: T0,
+  deleting: false,
+  finalizers: [],
+  status: undefined,
   spec: EdgeModelSpec.parse({
     source: { storageUri: 'configmap://digits/model.onnx' },
     serving: { nodeSelector: { matchLabels: { site: 'north' } } },
@@ -33,7 +40,8 @@ const connectedAgent = (node: string) =>
   AgentState.fromPartial({ node, version: 2, digest: 'sha256:2', connected: true })
 const disconnectedAgent = (node: string, changes: Partial<AgentState> = {}): AgentState => ({
   ...connectedAgent(node),
-  ...{ connected: false, silentSinceUnixMs: T0 },
+  connected: false,
+  silentSinceUnixMs: T0,
   ...changes,
 })
 
@@ -41,7 +49,11 @@ const disconnectedAgent = (node: string, changes: Partial<AgentState> = {}): Age
 function summarize(agents: AgentState[], changes: Partial<Observation> = {}) {
   const state = ModelState.fromPartial({ uid: 'uid-model', phase: Phase.READY, versions: [V2], agents })
   const observed: Observation = {
-    ...{ now: T0 + 10 * MINUTE, model, nodes: [aNode('a'), aNode('b')], campaigns: [], agentPods: NONE },
+    now: T0 + 10 * MINUTE,
+    model,
+    nodes: [aNode('a'), aNode('b')],
+    campaigns: [],
+    agentPods: NONE,
     hub: { kind: 'known', state },
     ...changes,
   }
@@ -225,7 +237,11 @@ describe('kstatus', () => {
   ])('classifies an agent (case: $name, expected: $want)', ({ phase, want }) => {
     const state = ModelState.fromPartial({ phase, versions: [V2], agents: [connectedAgent('a')] })
     const { status } = decide({
-      ...{ now: T0, model, nodes: [aNode('a')], campaigns: [], agentPods: NONE },
+      now: T0,
+      model,
+      nodes: [aNode('a')],
+      campaigns: [],
+      agentPods: NONE,
       hub: { kind: 'known', state },
     })
     expect(computeKstatus({ ...model, status })).toBe(want)

@@ -56,10 +56,7 @@ export function summarizeAgents(
     if (agent?.heldSinceUnixMs || byLabel.has(node.name)) held++
     const cause =
       latest &&
-      diagnoseAgent({
-        ...{ node, agent, latest, versions, ...context },
-        hasHoldLabel: byLabel.has(node.name),
-      })
+      diagnoseAgent({ node, agent, latest, versions, ...context, hasHoldLabel: byLabel.has(node.name) })
     if (!cause) {
       if (hasLoaded(agent, latest)) updated++
       continue

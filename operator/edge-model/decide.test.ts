@@ -15,15 +15,15 @@ import { deriveEvents } from './status.ts'
 
 const V1 = ModelVersion.fromPartial({ version: 1, digest: 'sha256:1', createdUnixMs: T0 })
 const V2 = ModelVersion.fromPartial({
-  ...{
-    version: 2,
-    digest: 'sha256:2',
-    parentDigest: 'sha256:1',
-    createdUnixMs: T0,
-    campaign: 'uid-round',
-    round: 3,
-  },
-  ...{ metrics: { loss: 0.3, accuracy: 0.9417 }, participants: 4, samples: 100 },
+  version: 2,
+  digest: 'sha256:2',
+  parentDigest: 'sha256:1',
+  createdUnixMs: T0,
+  campaign: 'uid-round',
+  round: 3,
+  metrics: { loss: 0.3, accuracy: 0.9417 },
+  participants: 4,
+  samples: 100,
 })
 
 function aModel(
@@ -31,15 +31,13 @@ function aModel(
   serving: object | 'nowhere' = { nodeSelector: { matchLabels: { site: 'north' } } },
 ): EdgeModel {
   return {
-    ...{
-      namespace: 'city',
-      name: 'digits',
-      uid: 'uid-model',
-      resourceVersion: '1',
-      generation: 1,
-      createdAt: T0,
-      deleting: false,
-    },
+    namespace: 'city',
+    name: 'digits',
+    uid: 'uid-model',
+    resourceVersion: '1',
+    generation: 1,
+    createdAt: T0,
+    deleting: false,
     finalizers: [FINALIZER],
     spec: EdgeModelSpec.parse({
       source: { storageUri: 'configmap://digits/model.onnx' },

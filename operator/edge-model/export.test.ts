@@ -19,8 +19,15 @@ const BUCKET = 's3://models'
 function aModel(places: string[], status?: EdgeModelStatus): EdgeModel {
   const publishTo = places.map((storageUri) => ({ storageUri }))
   return {
-    ...{ namespace: 'city', name: 'digits', uid: 'uid', resourceVersion: '1', generation: 1, createdAt: T0 },
-    ...{ deleting: false, finalizers: [FINALIZER], status },
+    namespace: 'city',
+    name: 'digits',
+    uid: 'uid',
+    resourceVersion: '1',
+    generation: 1,
+    createdAt: T0,
+    deleting: false,
+    finalizers: [FINALIZER],
+    status,
     spec: EdgeModelSpec.parse({
       source: { storageUri: 'configmap://digits/model.onnx' },
       ...(places.length > 0 && { publishTo }),

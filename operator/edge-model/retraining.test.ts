@@ -15,7 +15,8 @@ const at = (text: string): number => Date.parse(text)
 
 const campaign = (name: string, changes: Partial<CampaignView> = {}): CampaignView => ({
   ...aCampaign({}, { name, uid: `uid-${name}` }),
-  ...{ hasEnded: true, copiedFor: undefined },
+  hasEnded: true,
+  copiedFor: undefined,
   ...changes,
 })
 
@@ -36,7 +37,8 @@ function anObservation(
     now: at(now),
     model: {
       ...aCampaign(),
-      ...{ uid: 'uid-model', spec: EdgeModelSpec.parse(minimalModel({ retraining: spec }).spec) },
+      uid: 'uid-model',
+      spec: EdgeModelSpec.parse(minimalModel({ retraining: spec }).spec),
       status: { retraining: status },
     },
     nodes: [],
@@ -90,8 +92,12 @@ describe('scheduled retraining', () => {
           annotations: { 'tributary.dev/reason': REASON },
           ownerReferences: [
             {
-              ...{ apiVersion: 'tributary.dev/v1alpha1', kind: 'EdgeModel', name: 'digits' },
-              ...{ uid: 'uid-model', controller: true, blockOwnerDeletion: false },
+              apiVersion: 'tributary.dev/v1alpha1',
+              kind: 'EdgeModel',
+              name: 'digits',
+              uid: 'uid-model',
+              controller: true,
+              blockOwnerDeletion: false,
             },
           ],
         },
@@ -112,9 +118,7 @@ describe('scheduled retraining', () => {
     expect(createdCampaigns(actions)).toEqual([])
     expect(status?.retraining).toEqual(retraining)
     const events = deriveEvents(observed.model.status, status!)
-    expect(events).toContainEqual({
-      ...{ type: 'Normal', reason: 'RetrainingStarted', note: `${COPY}: ${REASON}` },
-    })
+    expect(events).toContainEqual({ type: 'Normal', reason: 'RetrainingStarted', note: `${COPY}: ${REASON}` })
     const again = decide({ ...observed, model: { ...observed.model, status } })
     expect(again.status?.retraining).toEqual(retraining)
     expect(deriveEvents(status, again.status!)).toEqual([])
@@ -135,7 +139,8 @@ describe('scheduled retraining', () => {
       last: { time: SCHEDULED.nextTime, message },
     })
     expect(deriveEvents(observed.model.status, status!)).toContainEqual({
-      ...{ type: 'Normal', reason: 'RetrainingSkipped' },
+      type: 'Normal',
+      reason: 'RetrainingSkipped',
       note: `skipped retraining at ${SCHEDULED.nextTime}: ${message}`,
     })
   })
@@ -179,8 +184,10 @@ describe('scheduled retraining', () => {
   it('keeps the source campaign and the three newest finished copies, and deletes older copies', () => {
     const copies = [1, 2, 3, 4, 5, 6].map((day) =>
       campaign(`copy-${day}`, {
-        ...{ createdAt: T0 + day * 24 * HOUR, copiedFor: REASON },
-        ...{ hasEnded: day !== 6, deleting: day === 1 },
+        createdAt: T0 + day * 24 * HOUR,
+        copiedFor: REASON,
+        hasEnded: day !== 6,
+        deleting: day === 1,
       }),
     )
     const campaigns = [campaign('digits'), campaign('by-hand', { createdAt: 0 }), ...copies]
@@ -202,7 +209,7 @@ describe('scheduled retraining', () => {
     {
       name: 'a campaign of another model',
       changes: {
-        campaigns: [{ ...campaign('digits'), ...{ spec: aCampaign({ modelRef: { name: 'cars' } }).spec } }],
+        campaigns: [{ ...campaign('digits'), spec: aCampaign({ modelRef: { name: 'cars' } }).spec }],
       },
       says: 'CampaignOfOtherModel: FederatedRound "digits" trains the EdgeModel "cars"',
     },
@@ -285,7 +292,9 @@ describe('drift-triggered retraining', () => {
       last: { time: NOON, federatedRound: TODAY, message: DRIFT_MESSAGE },
     })
     expect(deriveEvents(observed.model.status, status!)).toContainEqual({
-      ...{ type: 'Normal', reason: 'RetrainingStarted', note: `${TODAY}: ${DRIFT_MESSAGE}` },
+      type: 'Normal',
+      reason: 'RetrainingStarted',
+      note: `${TODAY}: ${DRIFT_MESSAGE}`,
     })
   })
 

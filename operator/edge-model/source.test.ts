@@ -21,7 +21,10 @@ function run(spec: object, state: Partial<ModelState> | undefined, before?: Edge
     status = {},
     requeueAfterMs,
   } = decide({
-    ...{ now: T0, nodes: [], campaigns: [], agentPods: { serving: new Map(), fetching: new Map() } },
+    now: T0,
+    nodes: [],
+    campaigns: [],
+    agentPods: { serving: new Map(), fetching: new Map() },
     model: { ...model, spec: EdgeModelSpec.parse(spec) },
     hub: state
       ? { kind: 'known', state: ModelState.fromPartial(state) }

@@ -18,7 +18,9 @@ import { deriveEvents } from './status.ts'
 
 const [V4, V5] = [4, 5].map((version) =>
   ModelVersion.fromPartial({
-    ...{ version, digest: `sha256:${version}`, createdUnixMs: T0 },
+    version,
+    digest: `sha256:${version}`,
+    createdUnixMs: T0,
     metrics: { accuracy: version / 10 },
   }),
 ) as [ModelVersion, ModelVersion]
@@ -28,8 +30,15 @@ const STEPS = [{ nodes: 1, nodeSelector: CANARY }, { nodes: '50%' }]
 const [EDGE, HELD] = [{ site: 'north' }, { site: 'north', 'tributary.dev/hold': '' }]
 
 const modelWith = (rollout: object | undefined, changes: Partial<EdgeModel> = {}): EdgeModel => ({
-  ...{ namespace: 'city', name: 'digits', uid: 'uid-model', resourceVersion: '1', generation: 1 },
-  ...{ createdAt: T0, deleting: false, finalizers: [], status: { observedGeneration: 1 } },
+  namespace: 'city',
+  name: 'digits',
+  uid: 'uid-model',
+  resourceVersion: '1',
+  generation: 1,
+  createdAt: T0,
+  deleting: false,
+  finalizers: [],
+  status: { observedGeneration: 1 },
   spec: EdgeModelSpec.parse({
     source: { storageUri: 'configmap://digits/model.onnx' },
     serving: { nodeSelector: { matchLabels: EDGE } },
@@ -48,8 +57,15 @@ const agent = (node: string, version: ModelVersion, changes: Partial<AgentState>
   })
 
 const MEASURING = {
-  ...{ stable: 4, candidate: 5, step: 2, steps: 2, chosen: 2, updated: 4, stepSinceUnixMs: T0 },
-  ...{ reason: 'Measuring', message: 'two gates have not decided' },
+  stable: 4,
+  candidate: 5,
+  step: 2,
+  steps: 2,
+  chosen: 2,
+  updated: 4,
+  stepSinceUnixMs: T0,
+  reason: 'Measuring',
+  message: 'two gates have not decided',
 }
 
 /** Observes nodes a to d, where a and b serve version 5. */
@@ -59,11 +75,16 @@ function anObservation(
 ): Observation {
   const agents = [agent('a', V5), agent('b', V5), agent('c', V4), agent('d', V4)]
   const state = ModelState.fromPartial({
-    ...{ uid: 'uid-model', phase: Phase.READY, versions: [V5, V4], agents },
+    uid: 'uid-model',
+    phase: Phase.READY,
+    versions: [V5, V4],
+    agents,
     ...(rollout && { rollout: RolloutState.fromPartial(rollout) }),
   })
   return {
-    ...{ now: T0 + SECOND, model: modelWith({ steps: STEPS }), hub: { kind: 'known', state } },
+    now: T0 + SECOND,
+    model: modelWith({ steps: STEPS }),
+    hub: { kind: 'known', state },
     nodes: ['a', 'b', 'c', 'd'].map((name) => aNode(name)),
     campaigns: [],
     agentPods: { serving: new Map(), fetching: new Map() },
@@ -109,16 +130,19 @@ describe('rollout plan', () => {
     const nodes = [aNode('a', { labels: HELD })]
     expect(
       Object.keys(getPlan(anObservation(undefined, { model: modelWith(undefined), nodes })) ?? {}),
-    ).toEqual([...['uid', 'namespace', 'name', 'storageUri', 'digest', 'servingNodes', 'data', 'history']])
+    ).toEqual(['uid', 'namespace', 'name', 'storageUri', 'digest', 'servingNodes', 'data', 'history'])
   })
 })
 
 describe('staged rollout status', () => {
   it('shows the candidate version, the step and the number of updated nodes', () => {
     expect(summarize(anObservation(MEASURING))).toEqual({
-      ...{ row: 'v5 RollingOut 2/4 0.500 2/2 Measuring', ready: 'False' },
-      ...{ rolledOut: 'False Measuring: two gates have not decided', gates: undefined },
-      ...{ agents: [], looksAgain: true },
+      row: 'v5 RollingOut 2/4 0.500 2/2 Measuring',
+      ready: 'False',
+      rolledOut: 'False Measuring: two gates have not decided',
+      gates: undefined,
+      agents: [],
+      looksAgain: true,
     })
   })
 
@@ -173,8 +197,10 @@ describe('staged rollout status', () => {
     })
     if (observed.hub.kind === 'known') {
       observed.hub.state.agents = [
-        ...[agent('a', V5, { heldSinceUnixMs: T0 }), agent('b', V5)],
-        ...[agent('c', V4, { heldSinceUnixMs: T0 }), agent('d', V4)],
+        agent('a', V5, { heldSinceUnixMs: T0 }),
+        agent('b', V5),
+        agent('c', V4, { heldSinceUnixMs: T0 }),
+        agent('d', V4),
       ]
     }
     expect(summarize(observed).agents).toEqual([
@@ -189,7 +215,9 @@ describe('staged rollout status', () => {
     if (observed.hub.kind === 'known') {
       const failure = { failureReason: 'ModelNotLoadable', failureMessage: 'x', failedVersion: 5 }
       observed.hub.state.agents = [
-        ...[agent('a', V5), agent('b', V4, failure), agent('c', V4)],
+        agent('a', V5),
+        agent('b', V4, failure),
+        agent('c', V4),
         agent('d', { ...V4, version: 3 }),
       ]
     }
@@ -208,8 +236,11 @@ describe('staged rollout status', () => {
 })
 
 const aGate = (verdict: string, total = 100, metric = 'errorRate') => ({
-  ...{ metric, verdict, total },
-  ...{ low: 0.012345, high: 0.0456789 },
+  metric,
+  verdict,
+  total,
+  low: 0.012345,
+  high: 0.0456789,
 })
 
 describe('rollout gates', () => {

@@ -141,7 +141,11 @@ function buildGateStatus({ metric, verdict, low, high, total, value, limit }: Ga
   const roundShare = (share: number): number => Number(share.toPrecision(2))
   const unit = 10 ** Math.max(0, String(total).length - 3)
   return {
-    ...{ metric, verdict, low: roundShare(low), high: roundShare(high), count: total - (total % unit) },
+    metric,
+    verdict,
+    low: roundShare(low),
+    high: roundShare(high),
+    count: total - (total % unit),
     ...(value !== undefined && { value }),
     ...(limit !== undefined && { limit }),
   }

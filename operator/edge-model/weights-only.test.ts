@@ -15,14 +15,25 @@ function observe(
   hub: { rollout?: Partial<RolloutState>; format?: undefined; versions?: (typeof VERSION)[] } = {},
 ): Observation {
   const state = ModelState.fromPartial({
-    ...{ uid: 'uid', phase: ModelState_Phase.READY, format: 'safetensors', supportsThreads: true },
-    ...{ versions: [VERSION], agents: [{ node: 'a', version: 2, digest: VERSION.digest, connected: true }] },
+    uid: 'uid',
+    phase: ModelState_Phase.READY,
+    format: 'safetensors',
+    supportsThreads: true,
+    versions: [VERSION],
+    agents: [{ node: 'a', version: 2, digest: VERSION.digest, connected: true }],
     ...hub,
   })
   const source = { storageUri: 'configmap://adapter/weights' }
   const model = {
-    ...{ namespace: 'city', name: 'adapter', uid: 'uid', resourceVersion: '1', generation: 1 },
-    ...{ createdAt: T0, deleting: false, finalizers: [], status: { observedGeneration: 1 } },
+    namespace: 'city',
+    name: 'adapter',
+    uid: 'uid',
+    resourceVersion: '1',
+    generation: 1,
+    createdAt: T0,
+    deleting: false,
+    finalizers: [],
+    status: { observedGeneration: 1 },
     spec: EdgeModelSpec.parse({ source, serving: { nodeSelector: {} }, ...spec }),
   }
   const agentPods = { serving: new Map(), fetching: new Map() }

@@ -123,7 +123,9 @@ describe('publish', () => {
       'all 9 rounds are done; published round 2, which has the best loss',
     )
     expect(decision.status).toMatchObject({
-      ...{ modelVersion: 'v4', publishedRound: 2, best: { round: 2, metricName: 'loss' } },
+      modelVersion: 'v4',
+      publishedRound: 2,
+      best: { round: 2, metricName: 'loss' },
       evaluation: { round: 2, anomalyThreshold: 2 },
       history: [{ round: 9, trainingLoss: 0.25 }],
     })
@@ -163,7 +165,8 @@ describe('a campaign whose held-out samples changed', () => {
     const decision = decideAfter(9, spec, { ...changed, publishedVersion: 2, publishedRound: 9 })
     expect(findReady(decision)?.message).toContain('published round 9, because the rounds are not comparable')
     expect(findWarning(decision)).toMatchObject({
-      ...{ status: 'False', reason: 'HeldOutChanged' },
+      status: 'False',
+      reason: 'HeldOutChanged',
       message: expect.stringMatching(/in round 3.* the last round.*patience is ignored/) as string,
     })
   })

@@ -25,8 +25,10 @@ import type { Observation } from './types.ts'
 const IMAGE = 'r.io/trainer:1'
 const NODES = ['a', 'b', 'c']
 const SETTINGS = {
-  ...{ image: 'tributary/edge-agent:1', hubAddress: 'hub:1' },
-  ...{ hubCertificateAuthority: 'PEM', campaignsFolder: '/campaigns' },
+  image: 'tributary/edge-agent:1',
+  hubAddress: 'hub:1',
+  hubCertificateAuthority: 'PEM',
+  campaignsFolder: '/campaigns',
   imagePullPolicy: 'Never',
 } as const
 const LOGS = `see kubectl logs -n city ${aPod('a').name} -c trainer`
@@ -54,7 +56,9 @@ const hubWith = (state: Partial<CampaignState> = {}) =>
 
 const observe = (changes: Partial<Observation> = {}) =>
   anObservation({
-    ...{ campaign: campaignWith(), profiles: [profileWith()], hub: hubWith({ known: false }) },
+    campaign: campaignWith(),
+    profiles: [profileWith()],
+    hub: hubWith({ known: false }),
     allowedTrainers: [{ image: IMAGE, namespaces: ['city'], anyCommand: true, supplementalGroups: [44] }],
     ...changes,
   })
@@ -103,7 +107,9 @@ describe('the training pod', () => {
     expect(spec?.initContainers?.[1]?.volumeMounts?.[1]?.recursiveReadOnly).toBe('IfPossible')
     expect(spec?.containers[0]?.env).toContainEqual({ name: 'TRIBUTARY_TRAINER', value: '/trainer' })
     expect(spec?.initContainers?.[1]).toMatchObject({
-      ...{ image: IMAGE, restartPolicy: 'Always', terminationMessagePolicy: 'File' },
+      image: IMAGE,
+      restartPolicy: 'Always',
+      terminationMessagePolicy: 'File',
       securityContext: {
         allowPrivilegeEscalation: false,
         readOnlyRootFilesystem: true,
@@ -116,13 +122,11 @@ describe('the training pod', () => {
     const spec = specOf({ profiles: [profileWith({ hostPath: '/srv/frames', files: '*.jpg' })] })
     expect(spec?.volumes?.find(({ name }) => name === 'data')?.hostPath?.path).toBe('/srv/frames')
     expect(spec?.initContainers?.[1]?.env?.map(({ name, value = '' }) => `${name}=${value}`)).toEqual([
-      ...[
-        'TRIBUTARY_TRAINER=/trainer',
-        'TRIBUTARY_DATA=/data',
-        'TRIBUTARY_DATA_FILES=*.jpg',
-        'HOME=/scratch',
-        'USER=trainer',
-      ],
+      'TRIBUTARY_TRAINER=/trainer',
+      'TRIBUTARY_DATA=/data',
+      'TRIBUTARY_DATA_FILES=*.jpg',
+      'HOME=/scratch',
+      'USER=trainer',
     ])
   })
 

@@ -27,8 +27,10 @@ const round = {
 
 function controller(name: string): Pod {
   const labels = {
-    ...{ [LABELS.federatedRound]: 'uid', [LABELS.component]: COMPONENTS.controller },
-    ...{ [LABELS.zone]: 'east', [LABELS.epoch]: '2' },
+    [LABELS.federatedRound]: 'uid',
+    [LABELS.component]: COMPONENTS.controller,
+    [LABELS.zone]: 'east',
+    [LABELS.epoch]: '2',
   }
   const metadata = { namespace: 'n', name, uid: `uid-${name}`, resourceVersion: '1', labels }
   return { apiVersion: 'v1', kind: 'Pod', metadata }
@@ -46,8 +48,13 @@ const cacheOf = <T extends KubeObject>(...objects: T[]): Cache<T> => {
 async function observeControllers(cached: Pod[], live: Pod[]): Promise<{ names: string[]; asked: number }> {
   let asked = 0
   const sources: Sources = {
-    ...{ campaigns: cacheOf(round), models: cacheOf(), profiles: cacheOf(), nodes: cacheOf() },
-    ...{ pods: cacheOf(...cached), hub: new ScriptedHub(), now: () => 0 },
+    campaigns: cacheOf(round),
+    models: cacheOf(),
+    profiles: cacheOf(),
+    nodes: cacheOf(),
+    pods: cacheOf(...cached),
+    hub: new ScriptedHub(),
+    now: () => 0,
     listPods: async ({ labelSelector }) => {
       expect(labelSelector).toBe(`${LABELS.federatedRound}=uid`)
       asked += 1
@@ -62,15 +69,21 @@ describe('observing edge controller pods', () => {
   it.each([
     {
       what: 'uses only the cache when it has every pod that the status lists',
-      ...{ cached: ['digits-2'], live: [], wanted: { names: ['digits-2'], asked: 0 } },
+      cached: ['digits-2'],
+      live: [],
+      wanted: { names: ['digits-2'], asked: 0 },
     },
     {
       what: 'queries the API server for a pod that the status lists but the cache lacks',
-      ...{ cached: [], live: ['digits-2', 'digits-9'], wanted: { names: ['digits-2'], asked: 1 } },
+      cached: [],
+      live: ['digits-2', 'digits-9'],
+      wanted: { names: ['digits-2'], asked: 1 },
     },
     {
       what: 'omits a pod that the API server no longer has',
-      ...{ cached: ['digits-1'], live: [], wanted: { names: ['digits-1'], asked: 1 } },
+      cached: ['digits-1'],
+      live: [],
+      wanted: { names: ['digits-1'], asked: 1 },
     },
   ])('$what', async ({ cached, live, wanted }) => {
     expect(await observeControllers(cached.map(controller), live.map(controller))).toEqual(wanted)

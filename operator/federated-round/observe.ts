@@ -148,12 +148,10 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
   if (recovery !== undefined)
     return { ...shared, admitted: 'NotYet', message: recovery, agents: state.agents }
   return {
-    ...{
-      ...shared,
-      admitted: toAdmission(state),
-      message: describeAdmission(model, state),
-      agents: state.agents,
-    },
+    ...shared,
+    admitted: toAdmission(state),
+    message: describeAdmission(model, state),
+    agents: state.agents,
     parameterCount: state.parameterCount,
     // Agents store safetensors versions without loading them.
     servedBytes: isWeightsOnly(state) ? undefined : model.spec.serving && state.versions[0]?.size,

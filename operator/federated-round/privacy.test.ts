@@ -193,7 +193,8 @@ describe('PrivacyConflict', () => {
     const decision = decide(observe(spec, { known: false }, withModel(model)))
     expect(decision.actions).toEqual([])
     expect(findCondition(decision, 'Failed')).toMatchObject({
-      ...{ status: 'True', reason: 'PrivacyConflict' },
+      status: 'True',
+      reason: 'PrivacyConflict',
       message: expect.stringContaining(words) as unknown,
     })
   })
@@ -259,7 +260,8 @@ describe('the status', () => {
     )
     const campaign = { metadata: { name: 'digits' }, spec: aCampaign(Nodes).spec, status }
     expect(CampaignRecordSpec.parse(buildRecord(campaign, { nowMs: T0, rounds: [] }))).toMatchObject({
-      ...{ metric: '0.87 ± 0.03', guarantee: status.privacy?.guarantee },
+      metric: '0.87 ± 0.03',
+      guarantee: status.privacy?.guarantee,
       rounds: [{ metricError: 0.0312, clipping: { norm: 0.25 } }],
     })
   })

@@ -91,7 +91,9 @@ describe('connect timeout', () => {
     const client = createControlClient(
       {
         endpoint: {
-          ...{ host: '127.0.0.1', port: (front.address() as AddressInfo).port, authority: test.authority },
+          host: '127.0.0.1',
+          port: (front.address() as AddressInfo).port,
+          authority: test.authority,
           readToken: () => Promise.resolve(operatorToken),
         },
         random: () => 0,
@@ -125,7 +127,9 @@ describe('unreachable hub', () => {
     const client = createControlClient(
       {
         endpoint: {
-          ...{ host: '127.0.0.1', port, authority: test.authority },
+          host: '127.0.0.1',
+          port,
+          authority: test.authority,
           readToken: () => Promise.resolve(operatorToken),
         },
         random: () => 0,

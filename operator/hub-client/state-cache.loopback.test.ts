@@ -104,7 +104,12 @@ async function startStub(calls: Partial<ControlServer>): Promise<{ client: HubCl
   const implementation = Object.fromEntries(counted) as UntypedServiceImplementation
   const { key, certificate, authority } = await testCertificate()
   const server: MuxServer = await startMuxServer({
-    ...{ key, certificate, host: '127.0.0.1', port: 0, keepaliveMs: 10_000, idleMs: 10_000 },
+    key,
+    certificate,
+    host: '127.0.0.1',
+    port: 0,
+    keepaliveMs: 10_000,
+    idleMs: 10_000,
     services: [{ definition: ControlService, implementation }],
     onRequest: () => undefined,
     onConnectionError: () => undefined,

@@ -8,7 +8,8 @@ import type { WatchStream } from './watch-stream.ts'
 /** Fake API server that lists nodes with these names and never sends a watch event. */
 function quietServer(...names: string[]): KubeClient {
   const items = names.map((name) => ({
-    ...{ apiVersion: 'v1', kind: 'Node' },
+    apiVersion: 'v1',
+    kind: 'Node',
     metadata: { name, uid: name, resourceVersion: '1' },
   }))
   const stream: WatchStream<never> = { next: () => new Promise(() => undefined), close: () => undefined }

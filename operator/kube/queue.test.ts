@@ -7,8 +7,11 @@ import { ManualClock, settle } from './testing/manual-clock.ts'
 function aQueue(random = 1, maxCooldownMs = 0): { queue: WorkQueue; clock: ManualClock } {
   const clock = new ManualClock()
   const queue = createWorkQueue({
-    ...{ clock, random: () => random, maxCooldownMs },
-    ...{ backOffMinMs: 100, backOffMaxMs: 1000 },
+    clock,
+    random: () => random,
+    maxCooldownMs,
+    backOffMinMs: 100,
+    backOffMaxMs: 1000,
   })
   return { queue, clock }
 }

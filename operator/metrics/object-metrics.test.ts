@@ -27,7 +27,11 @@ function anObject(name: string, spec: object, status: object | undefined, metada
 }
 
 const condition = (type: string, status: 'True' | 'False' | 'Unknown', reason: string, since = 100) => ({
-  ...{ type, status, reason, message: 'on edge-1', observedGeneration: 1 },
+  type,
+  status,
+  reason,
+  message: 'on edge-1',
+  observedGeneration: 1,
   lastTransitionTime: at(since),
 })
 
@@ -53,8 +57,14 @@ const model = (reason: string, status: EdgeModelStatus = {}, spec: object = {}) 
 const issue = (reason: string) => ({ node: 'edge-1', version: 1, reason, message: 'on edge-1' })
 
 const ROUND = {
-  ...{ round: 2, updates: 2, wanted: 2, samples: 9, evaluations: 2 },
-  ...{ metrics: { accuracy: 0.9 }, trainingLoss: 0.3, completedAt: at(500) },
+  round: 2,
+  updates: 2,
+  wanted: 2,
+  samples: 9,
+  evaluations: 2,
+  metrics: { accuracy: 0.9 },
+  trainingLoss: 0.3,
+  completedAt: at(500),
 }
 
 function setUp(settings: object = {}, isSynced = true) {
@@ -368,7 +378,10 @@ describe('the hub', () => {
 it('exports the collectors and actuators of a profile', async () => {
   const { profiles, scrape } = setUp()
   const status = {
-    ...{ expectedCollectors: 4, collectors: 3, failingCollectors: 1, droppedReadings: 8 },
+    expectedCollectors: 4,
+    collectors: 3,
+    failingCollectors: 1,
+    droppedReadings: 8,
     actuators: [{ name: 'signals', failSafeDevices: 2 }],
     conditions: [condition('Ready', 'True', 'NodesMatched'), condition('Collecting', 'False', 'NoReadings')],
   }
@@ -386,7 +399,12 @@ it('exports the collectors and actuators of a profile', async () => {
 it("exports a budget's spent and reserved epsilon beside its limit", async () => {
   const { budgets, scrape } = setUp()
   const entry = {
-    ...{ campaign: 'a', uid: 'a', createdAt: '2026-01-01T00:00:00Z', reserved: 30, spent: 20, lastRound: 20 },
+    campaign: 'a',
+    uid: 'a',
+    createdAt: '2026-01-01T00:00:00Z',
+    reserved: 30,
+    spent: 20,
+    lastRound: 20,
     mechanism: { type: 'Nodes', noiseMultiplier: 4 } as const,
   }
   const spec = { dataset: 'scans', protects: 'Nodes', epsilon: 8, delta: 1e-6 }

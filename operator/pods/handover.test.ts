@@ -3,8 +3,12 @@ import { buildTrainingPod } from '#operator/federated-round/training-pod/trainin
 import { aCampaign } from '#operator/testing/builders.ts'
 
 const SETTINGS = {
-  ...{ image: 'edge-agent:1', imagePullPolicy: 'Never' as const, hubAddress: '192.0.2.1:30843' },
-  ...{ hubCertificateAuthority: 'PEM', campaignsFolder: '/campaigns', agentFolder: '/srv/agent' },
+  image: 'edge-agent:1',
+  imagePullPolicy: 'Never' as const,
+  hubAddress: '192.0.2.1:30843',
+  hubCertificateAuthority: 'PEM',
+  campaignsFolder: '/campaigns',
+  agentFolder: '/srv/agent',
 }
 const POD = {
   name: 'digits-1',

@@ -7,7 +7,9 @@ const SPEC = { dataset: 'scans', protects: 'Nodes', epsilon: 8, delta: 1e-6 } as
 const [BEFORE, PUBLISHED, AFTER] = ['2026-01-01T00:00:00Z', '2026-01-02T00:00:00Z', '2026-01-03T00:00:00Z']
 
 const version = (number: number, dataset: string, rounds: number) => ({
-  ...{ version: number, createdAt: PUBLISHED, federatedRound: `uid-${number}` },
+  version: number,
+  createdAt: PUBLISHED,
+  federatedRound: `uid-${number}`,
   privacy: { guarantees: [{ dataset, rounds, epsilon: rounds / 4 }] },
 })
 const versions = [

@@ -8,7 +8,8 @@ const CERTIFICATE = { authority: 'new', createdAt: Date.parse(at('12:00:00')) }
 
 /** The API server's clock gives `created`, and the node's clock the other times. */
 const fetcher = (created: string, accepted: string, started?: string): Pod => ({
-  ...{ apiVersion: 'v1', kind: 'Pod' },
+  apiVersion: 'v1',
+  kind: 'Pod',
   metadata: {
     name: 'pod',
     labels: { 'app.kubernetes.io/component': 'agent-fetcher' },
@@ -22,7 +23,10 @@ const fetcher = (created: string, accepted: string, started?: string): Pod => ({
 })
 
 const trainingPod = (authority: string, status: Pod['status'] = { phase: 'Running' }): Pod => ({
-  ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'pod' }, status },
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'pod' },
+  status,
   spec: {
     containers: [{ name: 'train', image: 'edge', env: [{ name: 'TRIBUTARY_HUB_CA', value: authority }] }],
   },

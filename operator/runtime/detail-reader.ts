@@ -89,12 +89,18 @@ export function toDetailReader(send: (request: DetailRequest) => Promise<unknown
   return {
     nodes: async (resource, { namespace, name, uid }, query) =>
       (await read(NODE_PAGES[resource], {
-        ...{ resource, subresource: 'nodes', namespace, name },
+        resource,
+        subresource: 'nodes',
+        namespace,
+        name,
         query: { ...query, uid },
       })) as NodePages[typeof resource],
     versions: async ({ namespace, name, uid }, query) =>
       (await read(VersionPage, {
-        ...{ resource: 'edgemodels', subresource: 'versions', namespace, name },
+        resource: 'edgemodels',
+        subresource: 'versions',
+        namespace,
+        name,
         query: { ...query, uid },
       })) as VersionPage,
   }

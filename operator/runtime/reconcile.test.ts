@@ -12,8 +12,15 @@ interface Work {
 }
 
 const SUBJECT = {
-  ...{ namespace: 'city', name: 'digits', uid: 'uid', resourceVersion: '1', generation: 1, createdAt: 0 },
-  ...{ deleting: false, finalizers: [], status: undefined },
+  namespace: 'city',
+  name: 'digits',
+  uid: 'uid',
+  resourceVersion: '1',
+  generation: 1,
+  createdAt: 0,
+  deleting: false,
+  finalizers: [],
+  status: undefined,
 }
 
 /** Runs one reconcile whose actions log their start and end. */

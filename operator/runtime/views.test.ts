@@ -85,7 +85,9 @@ describe('toPodView', () => {
 
 describe('cache trimming', () => {
   const beat = (status: 'True' | 'False', heartbeat: string): Node => ({
-    ...{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'a', resourceVersion: heartbeat } },
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name: 'a', resourceVersion: heartbeat },
     status: { conditions: [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }] },
   })
 
@@ -97,8 +99,11 @@ describe('cache trimming', () => {
 
   it('reuses the cached spec until the generation changes', () => {
     const round = (generation: number, phase: string) => ({
-      ...{ apiVersion: 'v1', kind: 'FederatedRound', metadata: { name: 'a', generation, managedFields: [] } },
-      ...{ spec: { rounds: generation }, status: { phase } },
+      apiVersion: 'v1',
+      kind: 'FederatedRound',
+      metadata: { name: 'a', generation, managedFields: [] },
+      spec: { rounds: generation },
+      status: { phase },
     })
     const known = trimResource(round(1, 'Waiting'))
     expect(known.metadata).toEqual({ name: 'a', generation: 1 })

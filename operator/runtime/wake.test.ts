@@ -33,7 +33,10 @@ function put(
 ): string[] {
   const before = caches[kind].get(`city/${name}`) ?? caches[kind].get(name)
   const metadata = {
-    ...{ name, ...(kind === 'nodes' ? {} : { namespace: 'city' }), uid: name, generation: 1 },
+    name,
+    ...(kind === 'nodes' ? {} : { namespace: 'city' }),
+    uid: name,
+    generation: 1,
     ...changes.metadata,
     resourceVersion: String(++version),
   }
@@ -69,13 +72,21 @@ describe('enqueueing on changes', () => {
         throw error
       })
     caches = {
-      ...{ campaigns: cache(), models: cache(), profiles: cache(), budgets: cache() },
-      ...{ nodes: cache(), pods: cache(), ownPods: cache(), daemonSets: cache() },
+      campaigns: cache(),
+      models: cache(),
+      profiles: cache(),
+      budgets: cache(),
+      nodes: cache(),
+      pods: cache(),
+      ownPods: cache(),
+      daemonSets: cache(),
     }
     woken = []
     queues = {
-      ...{ campaigns: createQueue('campaign'), models: createQueue('model') },
-      ...{ profiles: createQueue('profile'), orphans: createQueue('orphan') },
+      campaigns: createQueue('campaign'),
+      models: createQueue('model'),
+      profiles: createQueue('profile'),
+      orphans: createQueue('orphan'),
     }
     for (const site of ['north', 'south'])
       put('profiles', site, pickSpec(minimalProfile({ nodeSelector: { matchLabels: { site } } })))
@@ -135,7 +146,9 @@ describe('enqueueing on changes', () => {
   it.each<{ kind: Kind; name: string; own: string; campaigns: string[] }>([
     { kind: 'profiles', name: 'north', own: 'profile city/north', campaigns: ['north-1', 'north-picky'] },
     {
-      ...{ kind: 'models', name: 'digits', own: 'model city/digits' },
+      kind: 'models',
+      name: 'digits',
+      own: 'model city/digits',
       campaigns: ['north-1', 'north-picky', 'south-1', 'south-zoned'],
     },
   ])(
@@ -159,7 +172,9 @@ describe('enqueueing on changes', () => {
     expect(put('campaigns', 'new', { status: { phase: 'Training' } })).toEqual(['campaign city/new'])
     expect(put('campaigns', 'new', ended('Complete'))).toEqual(['campaign city/new', 'model city/digits'])
     expect(put('campaigns', 'north-1', ended('Failed'))).toEqual([
-      ...['campaign city/north-1', 'model city/digits', 'model city/misled'],
+      'campaign city/north-1',
+      'model city/digits',
+      'model city/misled',
     ])
   })
 

@@ -27,7 +27,9 @@ interface Context extends RunningOperator {
 const NODES = { ...PROTECTIONS.Nodes, rounds: 20 }
 
 const aBudget = (namespace: string, spec: object = {}): Manifest => ({
-  ...{ apiVersion: API_VERSION, kind: 'PrivacyBudget', metadata: ref(namespace) },
+  apiVersion: API_VERSION,
+  kind: 'PrivacyBudget',
+  metadata: ref(namespace),
   spec: { dataset: 'digits', protects: 'Nodes', epsilon: 8, delta: 0.000001, ...spec },
 })
 
@@ -123,7 +125,8 @@ async function warnOfUncounted(context: Context): Promise<void> {
   await hub.publishVersion({ modelUid: plan.uid, campaign: 'deleted', round: 5 })
   await waitForEvent(context, 'RoundsUncounted')
   expect(findCondition((await getBudget(context)) ?? {}, 'Ready')).toMatchObject({
-    ...{ status: 'True', reason: 'WithinLimit' },
+    status: 'True',
+    reason: 'WithinLimit',
     message: expect.stringMatching(/at epsilon 0\.00; .* states epsilon 3\.00 after 5 rounds/) as string,
   })
 }

@@ -60,7 +60,10 @@ async function makeNode(cluster: TestCluster, name: string, labels: Record<strin
 async function setReady({ client }: TestCluster, name: string, status: 'True' | 'Unknown'): Promise<void> {
   const conditions = [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }]
   await client.applyStatus(nodes, {
-    ...{ apiVersion: 'v1', kind: 'Node', metadata: { name }, status: { conditions } },
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name },
+    status: { conditions },
   })
 }
 
@@ -103,7 +106,14 @@ export async function startOperator(
   if (!reuse) await cluster.makeNamespace(namespace)
   const { clock, random, log, lines, metrics, registry } = createHarness()
   const options: OperatorOptions = {
-    ...{ client: cluster.client, hub, random, log, metrics, registry, instance: 'test', ...settings },
+    client: cluster.client,
+    hub,
+    random,
+    log,
+    metrics,
+    registry,
+    instance: 'test',
+    ...settings,
     clock: wrapClock(clock),
     installation: { namespace, ownerReferences: [] },
     podSettings: {
@@ -541,7 +551,8 @@ const OUTAGES: Scenario[] = [
         await apply(round(namespace))
         const pod = await waitForThreePods(running)
         expect(pod?.spec?.initContainers?.[0]?.env).toContainEqual({
-          ...{ name: 'TRIBUTARY_DELETED_CAMPAIGNS', value: uid },
+          name: 'TRIBUTARY_DELETED_CAMPAIGNS',
+          value: uid,
         })
       }),
   },

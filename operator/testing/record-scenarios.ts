@@ -170,12 +170,10 @@ export const RECORD_SCENARIOS: readonly Scenario[] = [
         expect(record).toMatchObject({
           metadata: { name },
           spec: {
-            ...{
-              outcome: 'Completed',
-              reason: 'RoundsDone',
-              modelVersion: 'v2',
-              campaign: { spec: { rounds: 1000 } },
-            },
+            outcome: 'Completed',
+            reason: 'RoundsDone',
+            modelVersion: 'v2',
+            campaign: { spec: { rounds: 1000 } },
             roundCounts: { finished: 1000, kept: 252, thinned: 748, missing: 0, stride: 4 },
             best: { round: 7, confusion: [{ predicted: [4, 1] }, { predicted: [0, 4] }] },
           },
@@ -409,7 +407,8 @@ export const RECORD_POLICY_SCENARIOS: readonly Scenario[] = [
           await client.applyStatus(federatedRounds, { apiVersion, kind, metadata: ref(namespace), status })
         })
         expect((await waitForRecord(running, 'Completed')).spec).toMatchObject({
-          ...{ modelVersion: 'v2', best: { round: 16 } },
+          modelVersion: 'v2',
+          best: { round: 16 },
           roundCounts: { finished: 25, kept: 10, thinned: 0, missing: 15 },
         })
       }),

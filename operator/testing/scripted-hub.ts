@@ -89,8 +89,11 @@ export class ScriptedHub implements HubClient {
       const before =
         known?.state ??
         CampaignState.fromPartial({
-          ...{ uid: plan.uid, namespace: plan.namespace, known: true },
-          ...{ baseVersion: 1, modelUid: plan.modelUid },
+          uid: plan.uid,
+          namespace: plan.namespace,
+          known: true,
+          baseVersion: 1,
+          modelUid: plan.modelUid,
         })
       const logged = this.roundLogs.get(plan.uid)?.at(-1)?.round ?? 0
       const isNew =
@@ -197,8 +200,10 @@ export class ScriptedHub implements HubClient {
     const campaign = this.requireCampaign(namespace)
     const current = RoundState.fromPartial({
       ...campaign.state.current,
-      ...{ phase: RoundState_Phase.DONE, received: campaign.state.current?.wanted ?? 0, closedUnixMs: 1e12 },
-      ...{ metrics: { accuracy: 0.9, loss: 0.2 } },
+      phase: RoundState_Phase.DONE,
+      received: campaign.state.current?.wanted ?? 0,
+      closedUnixMs: 1e12,
+      metrics: { accuracy: 0.9, loss: 0.2 },
       ...changes,
     })
     campaign.state = { ...campaign.state, current }
@@ -273,14 +278,24 @@ export class ScriptedHub implements HubClient {
 function toOpenRound(round: NonNullable<CampaignPlan['round']>): RoundState {
   const { participants, minimumUpdates } = round
   return RoundState.fromPartial({
-    ...{ round: round.round, attempt: round.attempt, phase: RoundState_Phase.COLLECTING },
-    ...{ participants, minimumUpdates, wanted: participants.length, deadlineUnixMs: 4e12 },
+    round: round.round,
+    attempt: round.attempt,
+    phase: RoundState_Phase.COLLECTING,
+    participants,
+    minimumUpdates,
+    wanted: participants.length,
+    deadlineUnixMs: 4e12,
   })
 }
 
 function toDoneRound({ round, updates, wanted, metrics, completedAt }: LoggedRound): RoundState {
   return RoundState.fromPartial({
-    ...{ round, attempt: 1, phase: RoundState_Phase.DONE, received: updates, wanted, metrics },
+    round,
+    attempt: 1,
+    phase: RoundState_Phase.DONE,
+    received: updates,
+    wanted,
+    metrics,
     closedUnixMs: Date.parse(completedAt),
   })
 }

@@ -75,7 +75,10 @@ export class DeviceMasking {
     const { node, uid, protection, secrets, updateFolder } = parts
     this.#parts = parts
     this.#context = {
-      ...{ campaign: uid, node, store: new RepeatableStore(parts), encoding: getEncoding(protection) },
+      campaign: uid,
+      node,
+      store: new RepeatableStore(parts),
+      encoding: getEncoding(protection),
       identitySecret: secrets.getIdentitySecret(node),
       operatorKey: secrets.certifier.publicKey,
       minMembers: protection.secureAggregation.minMembers,

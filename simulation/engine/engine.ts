@@ -155,8 +155,15 @@ async function runToCompletion(
   const traffic = { sentBytes: 0, fetchedBytes: 0, dropped: 0 }
   const reports = new DeviceReports()
   const deviceContext: DeviceContext = {
-    ...{ eventQueue, pool, uid, traffic, reports, secrets, protection: findPrivacy(round.spec) },
-    ...{ blobs: hub.blobs, ledger: hub.ledger },
+    eventQueue,
+    pool,
+    uid,
+    traffic,
+    reports,
+    secrets,
+    protection: findPrivacy(round.spec),
+    blobs: hub.blobs,
+    ledger: hub.ledger,
     ...(await createDeviceDirs(plan.directory)),
     batchSize: round.spec.training?.batchSize ?? DEFAULT_BATCH_SIZE,
     destination: () => ({ campaign: hub.campaign(), kernels: plan.kernels, clock: eventQueue }),

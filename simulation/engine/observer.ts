@@ -79,7 +79,9 @@ function withTraffic(logged: LoggedRound, rounds: readonly FinishedRound[]): Log
   const before = rounds[logged.round - 2] ?? { sentBytes: 0, fetchedBytes: 0 }
   return {
     ...logged,
-    ...{ bytesUp: sentBytes - before.sentBytes, bytesDown: fetchedBytes - before.fetchedBytes },
-    ...{ totalBytesUp: sentBytes, totalBytesDown: fetchedBytes },
+    bytesUp: sentBytes - before.sentBytes,
+    bytesDown: fetchedBytes - before.fetchedBytes,
+    totalBytesUp: sentBytes,
+    totalBytesDown: fetchedBytes,
   }
 }

@@ -69,7 +69,10 @@ function concatenateFiles(parts: readonly [EncodedFiles, ...EncodedFiles[]]): En
     (index: number): Result =>
       get(locate(index))
   return {
-    ...{ path, labelColumns, hasMasks, count: owners.length },
+    path,
+    labelColumns,
+    hasMasks,
+    count: owners.length,
     labels: Float32Array.from(parts.flatMap(({ labels }) => [...labels])),
     times: times && Float64Array.from(parts.flatMap((part) => [...(part.times ?? [])])),
     skipped: sumSkipped(parts.map(({ skipped }) => skipped)),

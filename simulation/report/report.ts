@@ -106,7 +106,9 @@ export function formatResultsCsv(runs: readonly RunResult[]): string {
       ...(hasGuarantee ? ['metricError', 'notice'] : []),
     ],
     ...all.map(({ name, round, notice }) => [
-      ...[name, round.round, ...metrics.map((metric) => round.metrics[metric] ?? '')],
+      name,
+      round.round,
+      ...metrics.map((metric) => round.metrics[metric] ?? ''),
       ...tests.map((metric) => round.test?.[metric] ?? ''),
       ...fields.map((field) => round[field] ?? (field === 'cutOff' ? 0 : '')),
       ...(hasGuarantee ? [round.metricError ?? '', notice ?? ''] : []),

@@ -24,7 +24,9 @@ async function loadIntoMemory(compiling: Promise<CompiledTraining>): Promise<Com
   const bytes = async (made: typeof manifest) => ('path' in made ? await readFile(made.path) : made)
   return {
     ...rest,
-    ...{ manifest: await bytes(manifest), ...(trainingStep && { trainingStep: await bytes(trainingStep) }) },
-    ...{ ...(evaluation && { evaluation: await bytes(evaluation) }), parameters: await bytes(parameters) },
+    manifest: await bytes(manifest),
+    ...(trainingStep && { trainingStep: await bytes(trainingStep) }),
+    ...(evaluation && { evaluation: await bytes(evaluation) }),
+    parameters: await bytes(parameters),
   }
 }

@@ -6,15 +6,15 @@ export function createRunResult(name: string, accuracies: readonly number[]): Ru
   const rounds = accuracies.map((accuracy, index): FinishedRound => {
     const round = index + 1
     return {
-      ...{
-        round,
-        metrics: { accuracy, loss: 1 - accuracy },
-        seconds: 60 * round,
-        updates: 3,
-        late: 0,
-        trainingLoss: 0.5,
-      },
-      ...{ sentBytes: 1500 * round, fetchedBytes: 4_000_000 * round, dropped: index },
+      round,
+      metrics: { accuracy, loss: 1 - accuracy },
+      seconds: 60 * round,
+      updates: 3,
+      late: 0,
+      trainingLoss: 0.5,
+      sentBytes: 1500 * round,
+      fetchedBytes: 4_000_000 * round,
+      dropped: index,
       parameters: `sha256:${String(round).repeat(64)}`,
     }
   })

@@ -130,17 +130,19 @@ describe('a log-mel spectrogram in the graph', () => {
   ]
   const FRONTS = {
     STFT: [
-      ...[constant('hop', int64Tensor([4], [])), constant('last', int64Tensor([-1]))],
-      ...[constant('window', floatTensor([0, 0.5, 1, 0.5], [4])), node('Unsqueeze', ['x', 'last'], 'signal')],
-      ...[node('STFT', ['signal', 'hop', 'window'], 'bins'), node('Mul', ['bins', 'bins'], 'squares')],
+      constant('hop', int64Tensor([4], [])),
+      constant('last', int64Tensor([-1])),
+      constant('window', floatTensor([0, 0.5, 1, 0.5], [4])),
+      node('Unsqueeze', ['x', 'last'], 'signal'),
+      node('STFT', ['signal', 'hop', 'window'], 'bins'),
+      node('Mul', ['bins', 'bins'], 'squares'),
       node('ReduceSum', ['squares', 'last'], 'power', { keepdims: int(0) }),
     ],
     Conv: [
-      ...[constant('axis', int64Tensor([1])), constant('fourier', weight(3, 1, 4))],
-      ...[
-        node('Unsqueeze', ['x', 'axis'], 'signal'),
-        node('Conv', ['signal', 'fourier'], 'bins', { strides: ints([4]) }),
-      ],
+      constant('axis', int64Tensor([1])),
+      constant('fourier', weight(3, 1, 4)),
+      node('Unsqueeze', ['x', 'axis'], 'signal'),
+      node('Conv', ['signal', 'fourier'], 'bins', { strides: ints([4]) }),
       node('Mul', ['bins', 'bins'], 'squares'),
       node('Transpose', ['squares'], 'power', { perm: ints([0, 2, 1]) }),
     ],

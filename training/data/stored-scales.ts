@@ -77,7 +77,9 @@ function findDescription(model: Uint8Array): DataDescription | undefined {
 
 function describeLayout({ columns = [], window }: Layout): string {
   const layout = columns.map(({ name, size, categories, optional }) => [
-    ...[name, size, categories],
+    name,
+    size,
+    categories,
     categories && optional,
   ])
   return JSON.stringify([layout, window?.rows, window?.order])

@@ -18,8 +18,11 @@ const SAMPLES = {
 
 async function load(settings: Partial<TrainingConfigurationInput> = {}, ignores = false) {
   const compiled = await compileTraining(readModel(modelBytes(MLP)), {
-    ...{ loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'Adam' }, batchSize: 4 },
-    ...{ evaluationBatchSize: 5, ...settings },
+    loss: { type: 'SoftmaxCrossEntropy' },
+    optimizer: { type: 'Adam' },
+    batchSize: 4,
+    evaluationBatchSize: 5,
+    ...settings,
   })
   const label = { ...compiled.manifest.label, ...(ignores && { ignores: true as const }) }
   const trainer = await LocalTrainer.load({ ...compiled, manifest: { ...compiled.manifest, label } })
@@ -108,7 +111,9 @@ describe('a SampleSource', () => {
   it("maps a subset's digests to its own indices, and still lists all digests", () => {
     const digests = [1, 2, 3].map((byte) => Uint8Array.of(byte))
     const content = {
-      ...{ preprocessing: '', getVariant: () => 0, listDigests: () => digests },
+      preprocessing: '',
+      getVariant: () => 0,
+      listDigests: () => digests,
       getDigest: (index: number) => digests[index] ?? new Uint8Array(),
     }
     const all = { count: 3, fill: () => undefined, content }

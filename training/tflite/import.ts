@@ -23,8 +23,11 @@ export interface ImportedModel {
 
 /** These entries describe the layout of the original file, or the data settings of an earlier version. */
 const OUTDATED_METADATA = new Set([
-  ...['buffer_location', 'OfflineMemoryAllocation', 'model_control_dependencies'],
-  ...['debug_metadata', DATA_KEY],
+  'buffer_location',
+  'OfflineMemoryAllocation',
+  'model_control_dependencies',
+  'debug_metadata',
+  DATA_KEY,
 ])
 
 /**

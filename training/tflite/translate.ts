@@ -47,8 +47,11 @@ export function translate(model: TfliteModel, weights: ReadonlySet<Tensor>): Omi
   for (const operator of model.operators) translateOperator(operator, builder)
   const results = outputs.map(({ name, tensor }) => ({ name, value: builder.valueOf(tensor) }))
   const ends = results.map(({ name, value }) => ({
-    ...{ op: 'Identity', name: '', attributes: {} },
-    ...{ inputs: [value], outputs: [name] },
+    op: 'Identity',
+    name: '',
+    attributes: {},
+    inputs: [value],
+    outputs: [name],
   }))
   return {
     inputs: inputs.map(describePort),

@@ -4,13 +4,13 @@ import { makeGenericClientConstructor, type MethodDefinition } from '@grpc/grpc-
 const identity = (bytes: Buffer): Buffer => bytes
 
 export const SEND: MethodDefinition<Buffer, Buffer> = {
-  ...{ path: '/tributary.bench/Send', requestStream: true, responseStream: false },
-  ...{
-    requestSerialize: identity,
-    requestDeserialize: identity,
-    responseSerialize: identity,
-    responseDeserialize: identity,
-  },
+  path: '/tributary.bench/Send',
+  requestStream: true,
+  responseStream: false,
+  requestSerialize: identity,
+  requestDeserialize: identity,
+  responseSerialize: identity,
+  responseDeserialize: identity,
 }
 
 export const SendClient = makeGenericClientConstructor({ send: SEND }, 'tributary.bench')

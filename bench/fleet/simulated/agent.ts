@@ -48,7 +48,12 @@ export class Agent {
     }
     const signal = this.#abort.signal
     const follower = new HubFollower({
-      ...{ hub, node: models, softwareVersion: 'fleet', log: LOG, random: Math.random, signal },
+      hub,
+      node: models,
+      softwareVersion: 'fleet',
+      log: LOG,
+      random: Math.random,
+      signal,
       keepOpen: (stream) =>
         keepOpenThrottled({
           ...stream,

@@ -74,7 +74,10 @@ export class Kubelets {
     const { node } = toPodView(pod)
     await bind(client, ref, node)
     await client.applyStatus(pods, {
-      ...{ apiVersion: 'v1', kind: 'Pod', metadata: { ...ref, uid }, status: { phase: 'Running' } },
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { ...ref, uid },
+      status: { phase: 'Running' },
     })
     const bound = { apiVersion: 'v1', kind: 'Pod', name, uid }
     const token = await requestToken(client, { namespace, name: 'default' }, bound)
@@ -95,7 +98,10 @@ function getCampaignUid({ metadata }: Pod): string {
 }
 
 const bindings = resourceType<KubeObject & { target: object }>({
-  ...{ apiVersion: 'v1', kind: 'Binding', plural: 'bindings', namespaced: true },
+  apiVersion: 'v1',
+  kind: 'Binding',
+  plural: 'bindings',
+  namespaced: true,
 })
 
 async function bind(client: KubeClient, ref: ObjectRef, node: string): Promise<void> {

@@ -63,7 +63,11 @@ export async function forEachIndex(
 function buildNode(index: number, isSelected: boolean): Node {
   const name = nodeName(index)
   const condition = (type: string, status: 'True' | 'False', reason: string) => ({
-    ...{ type, status, reason, message: `kubelet has ${reason}`, lastTransitionTime: READY_SINCE },
+    type,
+    status,
+    reason,
+    message: `kubelet has ${reason}`,
+    lastTransitionTime: READY_SINCE,
   })
   const images = Array.from({ length: 12 }, (_, image) => ({
     names: [
@@ -86,29 +90,26 @@ function buildNode(index: number, isSelected: boolean): Node {
       condition('Ready', 'True', 'KubeletReady'),
     ],
     nodeInfo: {
-      ...{
-        architecture: 'arm64',
-        operatingSystem: 'linux',
-        kernelVersion: '6.12.0-rpi',
-        kubeProxyVersion: '',
-      },
-      ...{
-        machineID: 'b8a5c0e0d7f24b9a8c3f0e1d2c3b4a59',
-        systemUUID: 'b8a5c0e0-d7f2-4b9a-8c3f-0e1d2c3b4a59',
-      },
-      ...{ bootID: '0c0ffee0-d7f2-4b9a-8c3f-0e1d2c3b4a59', osImage: 'Debian GNU/Linux 13 (trixie)' },
-      ...{ containerRuntimeVersion: 'containerd://2.1.4', kubeletVersion: 'v1.34.0' },
+      architecture: 'arm64',
+      operatingSystem: 'linux',
+      kernelVersion: '6.12.0-rpi',
+      kubeProxyVersion: '',
+      machineID: 'b8a5c0e0d7f24b9a8c3f0e1d2c3b4a59',
+      systemUUID: 'b8a5c0e0-d7f2-4b9a-8c3f-0e1d2c3b4a59',
+      bootID: '0c0ffee0-d7f2-4b9a-8c3f-0e1d2c3b4a59',
+      osImage: 'Debian GNU/Linux 13 (trixie)',
+      containerRuntimeVersion: 'containerd://2.1.4',
+      kubeletVersion: 'v1.34.0',
     },
     images,
   }
   const labels = {
-    ...{
-      ...EDGE,
-      ...(isSelected && SELECTED),
-      'kubernetes.io/hostname': name,
-      'kubernetes.io/arch': 'arm64',
-    },
-    ...{ 'kubernetes.io/os': 'linux', 'topology.kubernetes.io/zone': `zone-${index % ZONES}` },
+    ...EDGE,
+    ...(isSelected && SELECTED),
+    'kubernetes.io/hostname': name,
+    'kubernetes.io/arch': 'arm64',
+    'kubernetes.io/os': 'linux',
+    'topology.kubernetes.io/zone': `zone-${index % ZONES}`,
   }
   return { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, status }
 }

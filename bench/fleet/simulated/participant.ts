@@ -103,7 +103,9 @@ export class Participant {
     const outcome = await uploadUpdate(
       { campaign, round, participant: node, ...update, ...metadata },
       {
-        ...{ http: this.#http, signal: this.#abort.signal, random: Math.random },
+        http: this.#http,
+        signal: this.#abort.signal,
+        random: Math.random,
         onRetry: (error) => {
           this.#emit('error', round, `upload: ${error.message}`)
         },

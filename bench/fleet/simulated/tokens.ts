@@ -12,11 +12,15 @@ interface TokenRequest extends KubeObject {
 /** `bound` is the pod or node that the token is bound to. Deleting that object invalidates the token. */
 export async function requestToken(client: KubeClient, account: ObjectRef, bound: object): Promise<string> {
   const type = resourceType<TokenRequest>({
-    ...{ apiVersion: 'v1', kind: 'TokenRequest', plural: `serviceaccounts/${account.name}/token` },
+    apiVersion: 'v1',
+    kind: 'TokenRequest',
+    plural: `serviceaccounts/${account.name}/token`,
     namespaced: true,
   })
   const created = await client.create(type, {
-    ...{ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: account },
+    apiVersion: 'authentication.k8s.io/v1',
+    kind: 'TokenRequest',
+    metadata: account,
     spec: { audiences: [TOKEN_AUDIENCE], expirationSeconds: 7200, boundObjectRef: bound },
   })
   if (!created.status) throw new Error(`no token for ${account.name}`)

@@ -113,7 +113,10 @@ it.for(['', 'tributary', 'oci://registry.example', 'registry.example/Team', 'reg
 
 async function publish(prefix: string, options: Partial<PublishOptions> = {}) {
   return await publishRelease({
-    ...{ release, registry: `${registry.host}/${prefix}`, plainHttp: false, progress: silentProgress },
+    release,
+    registry: `${registry.host}/${prefix}`,
+    plainHttp: false,
+    progress: silentProgress,
     environment: { DOCKER_CONFIG: registry.dockerConfigDir },
     ...options,
   })

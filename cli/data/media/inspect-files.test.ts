@@ -79,7 +79,8 @@ describe('data inspect with manifests', () => {
     writeMediaFolder(folder, IMAGES)
     writeFiles(folder, { 'test/red/half.png': 'x' })
     expect((await inspectAsJson()).devices).toMatchObject([
-      ...[{ name: 'a' }, { name: 'b' }],
+      { name: 'a' },
+      { name: 'b' },
       { name: 'test/', samples: 12, heldOut: null, cache: null, skipped: { brokenFile: 1 }, error: null },
     ])
     expect((await inspect({ device: 'a' })).stdout).not.toContain('test/')

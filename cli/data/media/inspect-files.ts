@@ -57,8 +57,17 @@ export interface OpenedFiles {
 const PREVIEW = { side: 96, seconds: 1 }
 
 const EMPTY = {
-  ...{ rows: 0, samples: 0, skipped: {}, notes: [], examples: [], hasMasks: false },
-  ...{ input: null, heldOut: null, classes: null, cache: null, error: null },
+  rows: 0,
+  samples: 0,
+  skipped: {},
+  notes: [],
+  examples: [],
+  hasMasks: false,
+  input: null,
+  heldOut: null,
+  classes: null,
+  cache: null,
+  error: null,
 }
 
 /** If the data is rejected, the result still contains everything read so far. */
@@ -71,8 +80,13 @@ export async function inspectFiles(
   const found: Partial<FilesInspection> = {}
   let set: FileSet | undefined
   const finish = (): FilesInspection => ({
-    ...{ name, dataset, model: model?.metadata.name ?? null },
-    ...{ ...EMPTY, ...tally.facts, ...(set && getReport(set, target)), ...found },
+    name,
+    dataset,
+    model: model?.metadata.name ?? null,
+    ...EMPTY,
+    ...tally.facts,
+    ...(set && getReport(set, target)),
+    ...found,
   })
   try {
     const configuration = toConfiguration(resolveDatasetPath(target.folder, target.dataset), target.dataset)

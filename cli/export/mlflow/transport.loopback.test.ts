@@ -39,7 +39,8 @@ async function post(
 ) {
   const connection = await readConnection(url, environment)
   const call = withRetries(createCall(connection, createSend({}, connection.tls), timeout), {
-    ...{ random: () => 1, note: () => undefined },
+    random: () => 1,
+    note: () => undefined,
     sleep: async (ms) => Promise.resolve(void waits.push(ms)),
   })
   return call('POST', route, {}, z.object({ ok: z.boolean() }))

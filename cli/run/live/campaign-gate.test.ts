@@ -31,7 +31,9 @@ async function wait(enoughAtSeconds: Readonly<Record<string, number>>) {
   }
   const lines: string[] = []
   await waitForReadings({ round, readings, others: 0 } as unknown as Gate, {
-    ...{ minSamples: 100, signal: new AbortController().signal, print: (line) => lines.push(line) },
+    minSamples: 100,
+    signal: new AbortController().signal,
+    print: (line) => lines.push(line),
     clock: { now: () => nowMs, monotonic: () => nowMs, after },
   })
   return { seconds: nowMs / 1000, lines }

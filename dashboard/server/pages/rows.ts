@@ -103,7 +103,12 @@ export function toProfileRow({ metadata, spec, status = {} }: Profile): ProfileR
   const { datasets, sensors = [], actuators = [] } = spec
   return {
     ...toRef(metadata),
-    ...{ matchedNodes, readyNodes, devices, failSafeDevices },
-    ...{ datasets: datasets.length, sensors: sensors.length, actuators: actuators.length },
+    matchedNodes,
+    readyNodes,
+    devices,
+    failSafeDevices,
+    datasets: datasets.length,
+    sensors: sensors.length,
+    actuators: actuators.length,
   }
 }

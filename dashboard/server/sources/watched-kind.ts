@@ -53,7 +53,12 @@ export class WatchedKind<T extends KubeObject> {
     this.#lastContactAt = clock.now()
     this.settled = new Promise((resolve) => (this.#settle = resolve))
     this.#informer = startInformer({
-      ...{ type, namespace, fieldSelector, clock, random, log: SILENT },
+      type,
+      namespace,
+      fieldSelector,
+      clock,
+      random,
+      log: SILENT,
       client: this.#observe(client, clock.now() + holdPagesMs),
       metrics: createKubeMetrics(new Registry()),
       timing: { ...TIMING, pageSize, serverTimeoutSeconds: watchSeconds },

@@ -38,7 +38,10 @@ export class DashboardClient {
       ...headers,
     })
     const outgoing = request({
-      ...{ host: '127.0.0.1', port: this.port, path, agent: false },
+      host: '127.0.0.1',
+      port: this.port,
+      path,
+      agent: false,
       method: body === undefined ? 'GET' : 'POST',
       headers: Object.fromEntries(all.filter(([, value]) => value !== undefined)),
     })

@@ -9,7 +9,11 @@ export function createCampaignStatus(finished: number): FederatedRoundStatus {
   const history = Array.from({ length: Math.min(10, finished) }, (_, index) => {
     const round = finished - index
     return {
-      ...{ round, updates: 2, wanted: 2, samples: 100, evaluations: 2 },
+      round,
+      updates: 2,
+      wanted: 2,
+      samples: 100,
+      evaluations: 2,
       metrics: { loss: 1 / round },
       completedAt: new Date(START_MS + round * 1000).toISOString(),
     }

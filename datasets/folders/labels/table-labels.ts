@@ -19,8 +19,21 @@ import { formatCount, noteCount } from '../skip-log.ts'
 
 /** Tried in order. Column names ignore case, spaces, - and _. */
 export const FILE_COLUMNS = [
-  ...['filepath', 'path', 'filename', 'file', 'fname', 'imagepath', 'imagename', 'image', 'imageid', 'img'],
-  ...['audiopath', 'audio', 'wav', 'name', 'id'],
+  'filepath',
+  'path',
+  'filename',
+  'file',
+  'fname',
+  'imagepath',
+  'imagename',
+  'image',
+  'imageid',
+  'img',
+  'audiopath',
+  'audio',
+  'wav',
+  'name',
+  'id',
 ]
 const LABEL_COLUMNS = ['label', 'labels', 'class', 'classname', 'category', 'target']
 const [NO_ROW, CONFLICT] = [-1, -2]
@@ -92,7 +105,10 @@ async function readMatches(
   const key = createKeyColumn(file, (cell) => (cell === '' ? NO_NAME : match(cell)))
   const categories = labelClasses && [...labelClasses, ...ignoredLabels.map(String)]
   const rows = await readColumns(folder, {
-    ...{ featureColumns: labels, optionalColumns: labels, extraKeys: [key], otherCategory: true },
+    featureColumns: labels,
+    optionalColumns: labels,
+    extraKeys: [key],
+    otherCategory: true,
     featureCategories: categories && Object.fromEntries(labels.map((name) => [name, categories])),
   })
   const hasLabel = (row: number): boolean => !getRow(rows, row).every(Number.isNaN)

@@ -40,7 +40,12 @@ export function createFolder(contents: Contents = {}): string {
 export function configure(dir: string, changes: Partial<DatasetConfiguration> = {}): DatasetConfiguration {
   const { files = '**/*' } = changes
   return DatasetConfiguration.parse({
-    ...{ path: `${dir}/${files}`, files, labels: { type: 'Folder' }, image: {} },
-    ...{ labelColumns: [], labelClasses: ['red', 'green'], ...changes },
+    path: `${dir}/${files}`,
+    files,
+    labels: { type: 'Folder' },
+    image: {},
+    labelColumns: [],
+    labelClasses: ['red', 'green'],
+    ...changes,
   })
 }

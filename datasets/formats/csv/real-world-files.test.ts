@@ -23,7 +23,8 @@ async function read(content: string | Buffer, settings: Settings = {}): Promise<
   const path = join(folder, 'rows.csv')
   await writeFile(path, content)
   const { rows, features, labels } = await readTable(path, ['open'], {
-    ...{ maximumBytes: 1e6, maximumRows: 100 },
+    maximumBytes: 1e6,
+    maximumRows: 100,
     ...settings,
   })
   const width = features.length / rows

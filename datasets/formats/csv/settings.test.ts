@@ -137,8 +137,11 @@ describe('data set settings', () => {
 
   it('does not mistake a category or class index for the number that marks a missing value', async () => {
     const settings = {
-      ...{ featureColumns: ['a', 'b'], optionalColumns: ['a', 'b'], labelClasses: ['low', 'high'] },
-      ...{ featureCategories: { b: ['N', 'S'] }, missing: [0] },
+      featureColumns: ['a', 'b'],
+      optionalColumns: ['a', 'b'],
+      labelClasses: ['low', 'high'],
+      featureCategories: { b: ['N', 'S'] },
+      missing: [0],
     }
     const { features, labels } = await read('a,b,y\n1,N,low\n0,N,low\n, n/a ,high\n2,S,low\n', settings)
     expect([...features]).toEqual([1, 0, NaN, 0, NaN, NaN, 2, 1])

@@ -38,7 +38,9 @@ export async function trainAndPublish(
   const data = training.data ? JSON.stringify(training.data) : ''
   const { described } = await admit({ kind: 'admit', model: (await output(source)).path, data }, output)
   const configuration = JSON.stringify({
-    ...{ loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD' }, batchSize: BATCH },
+    loss: { type: 'SoftmaxCrossEntropy' },
+    optimizer: { type: 'SGD' },
+    batchSize: BATCH,
     ...training.configuration,
   })
   const columns = training.data?.columns?.map(() => STATISTICS) ?? []

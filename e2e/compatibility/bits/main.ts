@@ -28,11 +28,9 @@ function buildCnn(side: number): Uint8Array {
       node('y = MatMul flat w'),
     ],
     initializers: [
-      ...[
-        weight('first', CHANNELS, 1, 5, 5),
-        weight('depthwise', CHANNELS, 1, 3, 3),
-        weight('w', CHANNELS, 2),
-      ],
+      weight('first', CHANNELS, 1, 5, 5),
+      weight('depthwise', CHANNELS, 1, 3, 3),
+      weight('w', CHANNELS, 2),
       ...['bias', 'shift', 'mean'].map((name) => weight(name, CHANNELS)),
       ...['scale', 'variance'].map(ones),
     ],

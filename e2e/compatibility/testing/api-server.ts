@@ -64,7 +64,9 @@ function reviewToken({ spec }: TokenReview): object {
 
 function kubeconfigFor(server: string): object {
   return {
-    ...{ apiVersion: 'v1', kind: 'Config', 'current-context': 'test' },
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': 'test',
     clusters: [{ name: 'test', cluster: { server, 'insecure-skip-tls-verify': true } }],
     users: [{ name: 'test', user: { token: 'of-the-hub' } }],
     contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],

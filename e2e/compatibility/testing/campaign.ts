@@ -44,7 +44,10 @@ export function buildPlan(
   const { training, strategy, transfer, personalization, schedule } = TRAINING
   const size = participants.length
   return {
-    ...{ uid: CAMPAIGN, namespace: 'city', name: 'traffic-1', modelUid: MODEL },
+    uid: CAMPAIGN,
+    namespace: 'city',
+    name: 'traffic-1',
+    modelUid: MODEL,
     training: {
       training: JSON.stringify(training),
       local: {
@@ -64,10 +67,17 @@ export function buildPlan(
       round === undefined
         ? undefined
         : {
-            ...{ round, attempt: 1, participants: [...participants], minimumUpdates: size },
-            ...{ deadlineSeconds: DAY_SECONDS, rounds: 10, population: NODES.length },
+            round,
+            attempt: 1,
+            participants: [...participants],
+            minimumUpdates: size,
+            deadlineSeconds: DAY_SECONDS,
+            rounds: 10,
+            population: NODES.length,
           },
-    ...{ finished: false, finishedReason: '', controllersStay: false },
+    finished: false,
+    finishedReason: '',
+    controllersStay: false,
     evaluationDeadlineSeconds: DAY_SECONDS,
     tiers: Object.entries(ZONES).map(([zone, nodes]) => ({
       ...tierNode(zone, nodes),

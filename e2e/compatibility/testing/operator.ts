@@ -33,35 +33,35 @@ export interface Decisions {
 export async function computeDecisions(hub: HubClient, rollout?: object): Promise<Decisions> {
   const serving = { nodeSelector: { matchLabels: { site: 'north' } } }
   const model: EdgeModelResource = {
-    ...{ ...TYPE_META, kind: 'EdgeModel', status: { observedGeneration: 1 } },
+    ...TYPE_META,
+    kind: 'EdgeModel',
+    status: { observedGeneration: 1 },
     metadata: { ...NAMES, ...CREATED, uid: MODEL, finalizers: FINALIZERS },
     spec: EdgeModelSpec.parse({ source: { storageUri: 'configmap://model/model.onnx' }, serving, rollout }),
   }
   const campaign: FederatedRoundResource = {
-    ...{ ...TYPE_META, kind: 'FederatedRound' },
+    ...TYPE_META,
+    kind: 'FederatedRound',
     metadata: { ...NAMES, ...CREATED, uid: CAMPAIGN, finalizers: FINALIZERS },
     spec: FederatedRoundSpec.parse({
-      ...{
-        modelRef: { name: NAMES.name },
-        dataset: 'samples',
-        rounds: 1,
-        participants: { profiles: ['gateways'] },
-      },
-      ...{
-        completion: { minUpdates: 2, deadlineSeconds: 60 },
-        training: { loss: { type: 'MeanSquaredError' } },
-      },
+      modelRef: { name: NAMES.name },
+      dataset: 'samples',
+      rounds: 1,
+      participants: { profiles: ['gateways'] },
+      completion: { minUpdates: 2, deadlineSeconds: 60 },
+      training: { loss: { type: 'MeanSquaredError' } },
     }),
   }
   const sources = {
-    ...{
-      models: createCache(model),
-      campaigns: createCache(campaign),
-      profiles: createCache<DeviceProfileResource>(),
-      nodes: createCache(),
-    },
-    ...{ pods: createCache(), ownPods: createCache(), listPods: async () => Promise.resolve([]) },
-    ...{ hub, now: () => Date.now() },
+    models: createCache(model),
+    campaigns: createCache(campaign),
+    profiles: createCache<DeviceProfileResource>(),
+    nodes: createCache(),
+    pods: createCache(),
+    ownPods: createCache(),
+    listPods: async () => Promise.resolve([]),
+    hub,
+    now: () => Date.now(),
   }
   const [modelView, campaignView] = [
     await observeModel(sources, NAMES),

@@ -113,7 +113,10 @@ export class Site {
   async startHub(sources: string, preloads: readonly URL[] = [], environment = {}): Promise<Program> {
     const { secrets, port } = this.#parts
     const program = await this.#start('hub', {
-      ...{ sources, entry: 'operator/main.ts', args: ['hub'], preloads },
+      sources,
+      entry: 'operator/main.ts',
+      args: ['hub'],
+      preloads,
       environment: {
         POD_NAMESPACE: SYSTEM,
         KUBECONFIG: join(secrets, 'kubeconfig'),
@@ -135,7 +138,9 @@ export class Site {
   async startController(sources: string, zone: ZoneName, preloads: readonly URL[] = []): Promise<Program> {
     const token = await this.#writeTokenFile(`zone-${zone}`, { node: `node-of-${zone}`, pod: zonePod(zone) })
     return await this.#start(`zone-${zone}`, {
-      ...{ sources, entry: 'edge-agent/main.ts', preloads },
+      sources,
+      entry: 'edge-agent/main.ts',
+      preloads,
       args: ['aggregate', '--token-file', token, '--state-folder', join(this.folder, `zone-${zone}`)],
       environment: {
         ...this.#hubEnvironment(),
@@ -166,7 +171,9 @@ export class Site {
     await writeFile(path, csv)
     const token = await this.#writeTokenFile(`node-${node}`, trainingPod(node))
     return await this.#start(`node-${node}`, {
-      ...{ sources, entry: 'edge-agent/main.ts', preloads },
+      sources,
+      entry: 'edge-agent/main.ts',
+      preloads,
       args: ['train', '--token-file', token, '--data-folder', data, '--work-folder', work, ...args],
       environment: {
         ...this.#hubEnvironment(),
@@ -182,7 +189,8 @@ export class Site {
     const token = await this.#writeTokenFile('agent', AGENT_POD)
     const state = join(this.folder, 'agent')
     return await this.#start('agent', {
-      ...{ sources, entry: 'edge-agent/main.ts' },
+      sources,
+      entry: 'edge-agent/main.ts',
       args: ['agent', '--token-file', token, '--state-folder', state, '--port', String(port)],
       environment: { ...this.#hubEnvironment(), TRIBUTARY_SIGNING_PUBLIC_KEY: `${this.signingKey}${keys}` },
     })

@@ -8,8 +8,13 @@ import { PRESENT, RECORDED, RELEASES } from '../release.ts'
 
 /** Rules for `buf breaking`. Deleting a field breaks older programs even if its number is reserved. */
 const RULES = [
-  ...['WIRE', 'FIELD_NO_DELETE', 'FIELD_SAME_TYPE', 'FIELD_SAME_ONEOF'],
-  ...['ENUM_VALUE_NO_DELETE', 'RPC_NO_DELETE', 'PACKAGE_SERVICE_NO_DELETE'],
+  'WIRE',
+  'FIELD_NO_DELETE',
+  'FIELD_SAME_TYPE',
+  'FIELD_SAME_ONEOF',
+  'ENUM_VALUE_NO_DELETE',
+  'RPC_NO_DELETE',
+  'PACKAGE_SERVICE_NO_DELETE',
 ]
 
 it.each(RELEASES)('keeps the protobuf schema compatible with release %s', (release) => {

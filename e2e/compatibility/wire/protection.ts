@@ -16,8 +16,13 @@ const [ZONE_NODE, OLD_NODE, FLAGGED_NODE] = ['edge-a', 'edge-e', 'edge-f'] as co
 const PROTECTION: Protection = {
   clipping: { type: 'Fixed', maximumNorm: 1 },
   guarantee: {
-    ...{ type: 'Nodes', dataset: 'traffic', epsilon: 8, delta: 1e-6, maxRounds: 20 },
-    ...{ metric: { name: 'loss', maximum: 10 }, noiseMultiplier: 3.109375 },
+    type: 'Nodes',
+    dataset: 'traffic',
+    epsilon: 8,
+    delta: 1e-6,
+    maxRounds: 20,
+    metric: { name: 'loss', maximum: 10 },
+    noiseMultiplier: 3.109375,
   },
 }
 
@@ -45,7 +50,9 @@ function buildProtectedPlan(nodes: readonly NodeName[]): CampaignPlan {
 
 async function startWithFlag(sources: string, node: NodeName): Promise<Program> {
   return await site.startTraining(sources, node, {
-    ...{ campaign: CAMPAIGN, csv: generateSamples(node), labelColumns: ['target', 'other'] },
+    campaign: CAMPAIGN,
+    csv: generateSamples(node),
+    labelColumns: ['target', 'other'],
     args: ['--protection', serializeProtection(PROTECTION)],
   })
 }

@@ -45,8 +45,12 @@ export class Device {
   connect(): void {
     const { name, address, isPersistent, reconnectMs } = this.#options
     const client = connect(address, {
-      ...{ clientId: name, protocolVersion: 5, clean: !isPersistent, reconnectPeriod: reconnectMs },
-      ...{ resubscribe: false, properties: { sessionExpiryInterval: isPersistent ? 3600 : 0 } },
+      clientId: name,
+      protocolVersion: 5,
+      clean: !isPersistent,
+      reconnectPeriod: reconnectMs,
+      resubscribe: false,
+      properties: { sessionExpiryInterval: isPersistent ? 3600 : 0 },
     })
     this.#client = client
     client.on('error', () => {})

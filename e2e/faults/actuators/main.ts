@@ -24,17 +24,24 @@ report({
   rows: [
     row({
       name: 'device histories ending in the state required by the model or fail-safe',
-      ...{ value: sumBy(({ state, demanded }) => Number(state === demanded)), goal: 200, unit: 'histories' },
+      value: sumBy(({ state, demanded }) => Number(state === demanded)),
+      goal: 200,
+      unit: 'histories',
     }),
     row({
       name: 'longest time to reach that state',
       value: Math.max(...histories.map(({ settleMs }) => settleMs)) / 1000,
-      ...{ goal: REPEAT_SECONDS, unit: 's', ...atMost },
+      goal: REPEAT_SECONDS,
+      unit: 's',
+      ...atMost,
       note: 'one repeat interval after device and collector reconnect',
     }),
     row({
       name: `changes within the ${HOLD_SECONDS} s hold time, excluding fail-safes`,
-      ...{ value: sumBy(({ early }) => early), goal: 0, unit: 'changes', ...atMost },
+      value: sumBy(({ early }) => early),
+      goal: 0,
+      unit: 'changes',
+      ...atMost,
       note: `of ${sumBy(({ changes }) => changes)} changes`,
     }),
   ],

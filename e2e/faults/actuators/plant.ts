@@ -57,15 +57,22 @@ export class Plant {
     const { folder, hub, agent } = this.#parts
     const mqtt = (level: string) => ({ mqtt: { address: this.address, topic: `plant/{device}/${level}` } })
     const sensor = {
-      ...{ name: 'levels', ...mqtt('level'), properties: [{ name: 'level' }] },
-      ...{ retentionSeconds: 3600, maximumBytes: 2 ** 24 },
+      name: 'levels',
+      ...mqtt('level'),
+      properties: [{ name: 'level' }],
+      retentionSeconds: 3600,
+      maximumBytes: 2 ** 24,
       ...(this.#options.hasTimestamps && { timestamp: 'time' }),
     }
     const model = { model: 'plant.identity', sensor: sensor.name, input: { columns: ['level'] } }
     const valves = {
-      ...{ name: 'valves', ...mqtt('set'), ...model },
-      ...{ on: { level: 8, payload: 'ON' }, off: { level: 2, payload: 'OFF' } },
-      ...{ holdSeconds: HOLD_SECONDS, repeatSeconds: REPEAT_SECONDS },
+      name: 'valves',
+      ...mqtt('set'),
+      ...model,
+      on: { level: 8, payload: 'ON' },
+      off: { level: 2, payload: 'OFF' },
+      holdSeconds: HOLD_SECONDS,
+      repeatSeconds: REPEAT_SECONDS,
       failSafe: { afterSeconds: FAIL_SAFE_SECONDS, payload: this.#options.failSafe },
     }
     const actuators = [valves, { name: 'answers', ...mqtt('answer'), ...model }]

@@ -23,7 +23,11 @@ const ONE_USE = { agent: new Agent(), headers: { Connection: 'keep-alive' } }
 /** Returns the HTTP status, or the error code if the connection fails. */
 export async function send(port: number, { body, headers, path = INFER }: Payload): Promise<string> {
   const outgoing = request({
-    ...{ host: HOST, port, path, method: 'POST', agent: ONE_USE.agent },
+    host: HOST,
+    port,
+    path,
+    method: 'POST',
+    agent: ONE_USE.agent,
     headers: { ...ONE_USE.headers, ...headers },
     signal: AbortSignal.timeout(TIMEOUT_MS),
   })

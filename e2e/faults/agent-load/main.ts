@@ -25,18 +25,26 @@ report({
     row({ name: 'agent restarts', value: Number(!isRunning), unit: 'restarts', ...none }),
     row({
       name: 'failures attributed to the model version',
-      ...{ value: evidence.length, unit: 'reports', note: evidence.join('; '), ...none },
+      value: evidence.length,
+      unit: 'reports',
+      note: evidence.join('; '),
+      ...none,
     }),
     row({
       name: 'requests with a wrong or missing status',
-      ...{ value: wrongOutcomes.length, unit: 'requests', ...none },
+      value: wrongOutcomes.length,
+      unit: 'requests',
+      ...none,
       note: [`good requests: ${formatCounts(outcomes[GOOD_CLIENT.name])}`, ...new Set(wrongOutcomes)].join(
         '; ',
       ),
     }),
     row({
       name: 'peak cgroup memory',
-      ...{ value: peakMebibytes ?? null, goal: LIMIT_MIB, unit: 'MiB', direction: 'atMost' },
+      value: peakMebibytes ?? null,
+      goal: LIMIT_MIB,
+      unit: 'MiB',
+      direction: 'atMost',
     }),
   ],
 })

@@ -19,8 +19,16 @@ import { TIMEOUT_MS, withKind } from './workload.ts'
 const [NODE] = EDGE_NODES
 const PROFILE: Ref = { namespace: 'alerts-roads', name: 'traffic' }
 const READING = {
-  ...{ speed: 1, density: 0.1, upstream_speed: 1, upstream_density: 0.1, downstream_speed: 1 },
-  ...{ downstream_density: 0.1, limit: 1, service: 1, entered: 0.5, left: 0.5 },
+  speed: 1,
+  density: 0.1,
+  upstream_speed: 1,
+  upstream_density: 0.1,
+  downstream_speed: 1,
+  downstream_density: 0.1,
+  limit: 1,
+  service: 1,
+  entered: 0.5,
+  left: 0.5,
 }
 
 export async function silenceSensor(observer: Observer): Promise<void> {
@@ -49,7 +57,9 @@ async function deploy(cluster: Cluster, address: string): Promise<void> {
     ) as Manifest
   }
   const signals = {
-    ...{ name: 'signals', model: 'traffic', dataset: 'traffic' },
+    name: 'signals',
+    model: 'traffic',
+    dataset: 'traffic',
     mqtt: { address, topic: 'signals/{device}' },
     switchOn: { atLeast: 2, payload: 'relief' },
     switchOff: { below: 2, payload: 'normal' },

@@ -22,7 +22,10 @@ export async function startCampaign(
   completion: object = {},
 ): Promise<Ref> {
   const manifest = withSpec(await readManifest(EXAMPLE, 'federated-round'), {
-    ...{ rounds: 1, publish: 'Never', training: { epochs: 1 }, ...spec },
+    rounds: 1,
+    publish: 'Never',
+    training: { epochs: 1 },
+    ...spec,
     completion: { minUpdates: 2, deadlineSeconds: 300, ...completion },
   })
   await apply(cluster, MODEL, { ...manifest, metadata: { name } })

@@ -32,8 +32,10 @@ export async function compareExamples(
       rows.push(
         row({
           name: `${example} on ${processor}: largest difference from the weights trained on x64`,
-          ...{ value: differences.reduce((a, b) => Math.max(a, b)), goal: MAX_DIFFERENCE },
-          ...{ direction: 'atMost', unit: 'absolute' },
+          value: differences.reduce((a, b) => Math.max(a, b)),
+          goal: MAX_DIFFERENCE,
+          direction: 'atMost',
+          unit: 'absolute',
           note: `${differences.filter((difference) => difference > 0).length} of ${x64.length} weights differ`,
         }),
       )

@@ -53,7 +53,10 @@ async function compareDigests(processor: Processor, node: string, program: strin
   const differing = expected.filter(([name, digest]) => digests[name] !== digest).map(([name]) => name)
   return row({
     name: `${processor}: digests of codecs, deltas, merges and zone sums that differ from x64’s`,
-    ...{ value: differing.length, goal: 0, direction: 'atMost', unit: 'digests' },
+    value: differing.length,
+    goal: 0,
+    direction: 'atMost',
+    unit: 'digests',
     note: [`of ${expected.length}`, ...differing].join('; '),
   })
 }
@@ -73,7 +76,10 @@ async function runFleet(processor: Processor, arm64: readonly string[]): Promise
     row({ name: name('versions built from a delta'), value: rebuilt, goal: 1, unit: 'versions' }),
     row({
       name: name('largest difference between the agents’ scores'),
-      ...{ value: difference, goal: 1e-5, direction: 'atMost', unit: 'absolute' },
+      value: difference,
+      goal: 1e-5,
+      direction: 'atMost',
+      unit: 'absolute',
     }),
   ]
 }

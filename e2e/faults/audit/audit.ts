@@ -44,8 +44,13 @@ export async function audit(settings: AuditSettings): Promise<Findings> {
   const protection: Protection = {
     clipping: { type: 'Adaptive', initialNorm: NORM, quantile: 0.5 },
     guarantee: {
-      ...{ type: 'Nodes', dataset: 'audit', epsilon, delta, maxRounds: 1 },
-      ...{ metric: { name: 'accuracy', maximum: 1 }, noiseMultiplier: noiseShare * noiseMultiplier },
+      type: 'Nodes',
+      dataset: 'audit',
+      epsilon,
+      delta,
+      maxRounds: 1,
+      metric: { name: 'accuracy', maximum: 1 },
+      noiseMultiplier: noiseShare * noiseMultiplier,
     },
   }
   const absent = await sample(protection, NOTHING, settings)

@@ -118,13 +118,25 @@ export class CommittedRound implements AsyncDisposable {
     const base = await store.put(toBytes(previous.parameters))
     const { length } = previous.parameters
     await this.#campaign.saveStart({
-      ...{ baseVersion: 1, baseDigest: base.digest, graphs: { manifest: base }, parameters: base },
-      ...{ trainableCount: length, tensors: [{ shape: [length], trainable: true }], localRanges: [] },
+      baseVersion: 1,
+      baseDigest: base.digest,
+      graphs: { manifest: base },
+      parameters: base,
+      trainableCount: length,
+      tensors: [{ shape: [length], trainable: true }],
+      localRanges: [],
     })
     await this.#campaign.open({
-      ...{ round: 1, attempt: 1, participants: updates.map((_, index) => `node-${index}`) },
-      ...{ minimumUpdates: 1, population: updates.length, openedMs: 0, deadlineMs: 1 },
-      ...{ base, state: {}, learningRate: 0.1 },
+      round: 1,
+      attempt: 1,
+      participants: updates.map((_, index) => `node-${index}`),
+      minimumUpdates: 1,
+      population: updates.length,
+      openedMs: 0,
+      deadlineMs: 1,
+      base,
+      state: {},
+      learningRate: 0.1,
       ...chooseClippingNorm(this.#campaign.plan, undefined),
       ...(previous.nextClippingNorm !== undefined && { clippingNorm: previous.nextClippingNorm }),
     })

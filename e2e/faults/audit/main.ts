@@ -16,15 +16,24 @@ const rows = [
 ].flatMap(({ findings, label, direction }) => [
   row({
     name: `${label}: observed epsilon, with ${CLAIM.epsilon} claimed at delta ${CLAIM.delta}`,
-    ...{ value: findings.epsilon, goal: CLAIM.epsilon, unit: 'epsilon', direction },
+    value: findings.epsilon,
+    goal: CLAIM.epsilon,
+    unit: 'epsilon',
+    direction,
   }),
   row({
     name: `${label}: distance of the parameters, relative to the accounted one`,
-    ...{ value: findings.parameters, goal: 1, unit: 'times', direction },
+    value: findings.parameters,
+    goal: 1,
+    unit: 'times',
+    direction,
   }),
   row({
     name: `${label}: distance of the next clipping norm, relative to the accounted one`,
-    ...{ value: findings.clippingNorm, goal: 1, unit: 'times', direction },
+    value: findings.clippingNorm,
+    goal: 1,
+    unit: 'times',
+    direction,
   }),
 ])
 report({ rows })

@@ -118,7 +118,11 @@ class History {
       this.#backup = hub.backUp()
     }
     return [
-      ...[backUp, backUp, restore, () => hub.restart(), () => hub.restart()],
+      backUp,
+      backUp,
+      restore,
+      () => hub.restart(),
+      () => hub.restart(),
       () => (hub.silent = true),
       () => this.#withCampaign((ref) => this.#forceDelete(ref)),
       () => this.#withCampaign((ref, campaign) => this.#giveNewUid(ref, campaign)),

@@ -29,12 +29,10 @@ const failed = outcomes.filter(({ violations }) => violations.length > 0).length
 report({
   rows: [
     row({
-      ...{
-        name: 'histories that stay within every budget',
-        value: outcomes.length - failed,
-        goal: 500,
-        unit: 'histories',
-      },
+      name: 'histories that stay within every budget',
+      value: outcomes.length - failed,
+      goal: 500,
+      unit: 'histories',
       note: `${sum('campaigns')} campaigns, of which ${sum('denied')} were held or rejected; ${sum('releases')} rounds, ${sum('crashes')} operator crashes, ${sum('restores')} restores, ${sum('repeated')} entries with a round charged again`,
     }),
     row({

@@ -196,8 +196,14 @@ it('charges a merge again that a restored hub repeats unnoticed', async () => {
 
 describe('a campaign that does not fit', () => {
   const entry: Entry = {
-    ...{ campaign: 'earlier', uid: 'earlier', createdAt: '2020-01-01T00:00:00Z', closed: 'Settled' },
-    ...{ mechanism: { type: 'Nodes', noiseMultiplier: 4 }, reserved: 20, spent: 20, lastRound: 20 },
+    campaign: 'earlier',
+    uid: 'earlier',
+    createdAt: '2020-01-01T00:00:00Z',
+    closed: 'Settled',
+    mechanism: { type: 'Nodes', noiseMultiplier: 4 },
+    reserved: 20,
+    spent: 20,
+    lastRound: 20,
   }
   const spec = { dataset: DATASET, protects: 'Nodes', epsilon: 8, delta: 1e-6 } as const
   const createWith = (account: Partial<Account>) =>
@@ -212,7 +218,8 @@ describe('a campaign that does not fit', () => {
     await createCampaign(world, 'a', { type: 'Nodes', epsilon: 6, maxRounds: 20 })
     await settle()
     expect(getCondition()).toMatchObject({
-      ...{ status: 'False', reason: 'PrivacyBudgetExceeded' },
+      status: 'False',
+      reason: 'PrivacyBudgetExceeded',
       message:
         '20 rounds would raise data set scans from epsilon 6.0 to 8.9; the limit is 8; 13 rounds would fit',
     })

@@ -103,14 +103,14 @@ export class World {
     const life = { hasCrashed: false }
     const [client, hub] = [withFaults(this.client, faults, life), withFaults(this.hub, faults, life)]
     const sources = {
-      ...{ campaigns: this.#getCache(federatedRounds), budgets: this.#getCache(privacyBudgets) },
-      ...{ models: this.#getCache(edgeModels), profiles: this.#getCache(deviceProfiles) },
-      ...{
-        nodes: this.#getCache(nodes),
-        pods: this.#getCache(pods),
-        hub,
-        now: () => this.#store.clock.now() + this.skippedMs,
-      },
+      campaigns: this.#getCache(federatedRounds),
+      budgets: this.#getCache(privacyBudgets),
+      models: this.#getCache(edgeModels),
+      profiles: this.#getCache(deviceProfiles),
+      nodes: this.#getCache(nodes),
+      pods: this.#getCache(pods),
+      hub,
+      now: () => this.#store.clock.now() + this.skippedMs,
       listPods: (selection: object) => client.listAll(pods, selection),
       listBudgets: (namespace: string) => client.listAll(privacyBudgets, { namespace }),
     }

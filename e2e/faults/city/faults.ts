@@ -37,7 +37,10 @@ async function cutOffNode(cluster: Cluster, page: Page, url: string): Promise<Ro
     noticed,
     row({
       name: 'stale roads beyond or short of those of its district',
-      ...{ value: Math.abs(stale - ROADS_PER_DISTRICT), goal: 0, unit: 'roads', direction: 'atMost' },
+      value: Math.abs(stale - ROADS_PER_DISTRICT),
+      goal: 0,
+      unit: 'roads',
+      direction: 'atMost',
     }),
     await time('the node returns, until its roads are live', 120, () => waitForDistricts(url, 'live')),
   ]

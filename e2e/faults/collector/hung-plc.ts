@@ -61,7 +61,10 @@ export async function measureHungPlc(): Promise<Row[]> {
     row({ name: 'rows stored while the PLC is frozen', value: spurious, unit: 'rows', ...none }),
     row({
       name: 'longest fail-safe delay after the PLC freezes',
-      ...{ value: Math.max(...delays), goal: 2, unit: 's', direction: 'atMost' },
+      value: Math.max(...delays),
+      goal: 2,
+      unit: 's',
+      direction: 'atMost',
       note: CASES.map(({ name }, index) => `${name} ${delays[index]?.toFixed(2)} s`).join(', '),
     }),
   ]
@@ -105,8 +108,12 @@ async function createFixture(stack: AsyncDisposableStack): Promise<Fixture> {
 
 function buildCollectorSettings(plc: string, broker: string): { sensors: object[]; actuators: object[] } {
   const buildSensor = (name: string, stepSeconds: number | undefined, property: object) => ({
-    ...{ name, stepSeconds, opcua: { address: plc, security: 'None' } },
-    ...{ properties: [{ name: 'value', ...property }], retentionSeconds: 3600, maximumBytes: 2 ** 24 },
+    name,
+    stepSeconds,
+    opcua: { address: plc, security: 'None' },
+    properties: [{ name: 'value', ...property }],
+    retentionSeconds: 3600,
+    maximumBytes: 2 ** 24,
   })
   return {
     sensors: [
@@ -114,9 +121,13 @@ function buildCollectorSettings(plc: string, broker: string): { sensors: object[
       buildSensor('pulse', PULSE_STEP_MS / 1000, { field: 'ns=2;s=Pulse', aggregate: 'Maximum' }),
     ],
     actuators: CASES.map(({ name, afterSeconds }) => ({
-      ...{ name, mqtt: { address: broker, topic: name } },
-      ...{ model: 'city.traffic', sensor: name, input: { columns: ['value'] } },
-      ...{ on: { level: 8, payload: 'on' }, off: { level: 6, payload: 'off' } },
+      name,
+      mqtt: { address: broker, topic: name },
+      model: 'city.traffic',
+      sensor: name,
+      input: { columns: ['value'] },
+      on: { level: 8, payload: 'on' },
+      off: { level: 6, payload: 'off' },
       failSafe: { afterSeconds, payload: 'safe' },
     })),
   }

@@ -79,8 +79,15 @@ const fuzzFloat32: Target = (mutator) => {
 }
 
 const HEADERS = uploadHeaders({
-  ...{ campaign: '', round: 1, participant: '', bytes: new Uint8Array(16), parameters: DIGEST },
-  ...{ samples: 10, steps: 3, loss: 0.5, initialLoss: 1 },
+  campaign: '',
+  round: 1,
+  participant: '',
+  bytes: new Uint8Array(16),
+  parameters: DIGEST,
+  samples: 10,
+  steps: 3,
+  loss: 0.5,
+  initialLoss: 1,
 })
 
 const fuzzHeaders: Target = async (mutator) => {

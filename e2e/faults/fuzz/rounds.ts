@@ -74,14 +74,14 @@ function script<Message extends object>(
 
 function createPods(hub: FuzzedHub, mutator: Mutator, protection?: string) {
   const hello = {
-    ...{
-      campaign: CAMPAIGN,
-      softwareVersion: 'test',
-      round: 0,
-      kept: KEPT,
-      left: { tier: 'west', epoch: 1 },
-    },
-    ...{ runsTasks: true, hasTrainer: true, protection },
+    campaign: CAMPAIGN,
+    softwareVersion: 'test',
+    round: 0,
+    kept: KEPT,
+    left: { tier: 'west', epoch: 1 },
+    runsTasks: true,
+    hasTrainer: true,
+    protection,
   }
   return {
     connect: (node: string) =>
@@ -152,7 +152,10 @@ export async function fuzzStatisticsTask(hub: FuzzedHub, mutator: Mutator): Prom
 function listControllerMessages(evaluation: EvaluationResult): Kind<AggregatorMessage>[] {
   const state = { node: 'b', connected: true, round: 1, steps: 1, totalSteps: 2, lastSeenUnixMs: 1 }
   const report = TierReport.fromPartial({
-    ...{ round: 1, attempt: 1, givenUp: ['c'], transferred: { bytes: { c: 100 } } },
+    round: 1,
+    attempt: 1,
+    givenUp: ['c'],
+    transferred: { bytes: { c: 100 } },
     participants: [state, { ...state, node: 'c', failureReason: 'TrainingDiverged', failureMessage: 'NaN' }],
   })
   return [
@@ -171,8 +174,13 @@ export async function fuzzEdgeController(hub: FuzzedHub, mutator: Mutator): Prom
   const { clients, test } = hub.scenario
   const token = edgeControllerToken('east')
   const hello = {
-    ...{ campaign: CAMPAIGN, tier: 'east', softwareVersion: 'test', address: 'east.invalid:7443' },
-    ...{ certificate: test.authority, supportsTrainers: true, supportsProtection: true },
+    campaign: CAMPAIGN,
+    tier: 'east',
+    softwareVersion: 'test',
+    address: 'east.invalid:7443',
+    certificate: test.authority,
+    supportsTrainers: true,
+    supportsProtection: true,
   }
   const kinds = listControllerMessages(mutator.pick(EVALUATIONS))
   const chosen = [{ $case: 'hello', value: hello }, ...Array.from({ length: 8 }, () => mutator.pick(kinds))]

@@ -32,7 +32,11 @@ export const EVALUATIONS: readonly EvaluationResult[] = ROWS.map((rows) => {
   const { samples, statistics } = evaluateNode('a', rows, SETTINGS)
   const result = { samples, metrics: { loss: 0.5 }, statistics }
   return {
-    ...{ round: 1, parametersDigest: '', columns: DIGEST, ...result, initial: structuredClone(result) },
+    round: 1,
+    parametersDigest: '',
+    columns: DIGEST,
+    ...result,
+    initial: structuredClone(result),
     device: { device: 'CPU', reason: 'NoGpu', message: 'none found' },
     data: { rows: 30, samples: 20, skipped: { invalidTime: 10 }, notes: ['a note'] },
   }
@@ -52,13 +56,19 @@ const COLUMNS = [
 ]
 
 export const COLUMN_STATISTICS: EvaluationResult = {
-  ...{ round: 1, parametersDigest: '', samples: 80, metrics: {} },
+  round: 1,
+  parametersDigest: '',
+  samples: 80,
+  metrics: {},
   statistics: encodeCounts({ rows: 80, groups: [COLUMNS, COLUMNS, undefined] }),
 }
 
 const column = () => ({ count: 18, mean: 1.5, squares: 7, missing: 2 })
 
 export const SUMMARY: DataSummary = {
-  ...{ round: 1, samples: 20, classes: [12, 8] },
-  ...{ columns: [column(), column()], labels: { columns: [column()] } },
+  round: 1,
+  samples: 20,
+  classes: [12, 8],
+  columns: [column(), column()],
+  labels: { columns: [column()] },
 }

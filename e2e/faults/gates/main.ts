@@ -22,6 +22,9 @@ function falseFailureRow(name: string, fleets: number) {
   const value = (100 * fleets) / SETTING.fleets
   return row({
     name: `${SETTING.fleets} fleets, ${SETTING.looks} evaluations: ${name}`,
-    ...{ value, goal: 5, unit: '%', direction: 'atMost' },
+    value,
+    goal: 5,
+    unit: '%',
+    direction: 'atMost',
   })
 }

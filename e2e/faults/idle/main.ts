@@ -72,7 +72,10 @@ async function watchIdle(api: ApiServer, running: Install): Promise<void> {
   report({
     rows: [
       row({
-        ...{ name: `writes in ${minutes} idle minutes`, value: writes.length, goal: 0, unit: 'writes' },
+        name: `writes in ${minutes} idle minutes`,
+        value: writes.length,
+        goal: 0,
+        unit: 'writes',
         direction: 'atMost',
         note: [`${before} writes before the installation settled`, ...writes.slice(0, 5)].join('; '),
       }),

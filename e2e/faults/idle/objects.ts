@@ -15,24 +15,35 @@ export function heartbeat(at: string): object {
 
 export function manifests(model: Uint8Array): object[] {
   const resource = (kind: string, name: string, spec: object): object => ({
-    ...{ apiVersion: API_VERSION, kind, metadata: { name, namespace: NAMESPACE }, spec },
+    apiVersion: API_VERSION,
+    kind,
+    metadata: { name, namespace: NAMESPACE },
+    spec,
   })
   const campaign = (name: string, spec: object): object =>
     resource('FederatedRound', name, {
-      ...{ modelRef: { name: 'digits' }, dataset: 'digits', participants: { profiles: ['gateway'] } },
-      ...{ rounds: 3, completion: { minUpdates: 2, deadlineSeconds: 7200 } },
-      ...{ training: { loss: { type: 'SoftmaxCrossEntropy' } }, ...spec },
+      modelRef: { name: 'digits' },
+      dataset: 'digits',
+      participants: { profiles: ['gateway'] },
+      rounds: 3,
+      completion: { minUpdates: 2, deadlineSeconds: 7200 },
+      training: { loss: { type: 'SoftmaxCrossEntropy' } },
+      ...spec,
     })
   const datasets = [{ name: 'digits', hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }]
   const edge = { matchLabels: { tier: 'edge' } }
   return [
     ...NODES.map((name) => ({
-      ...{ apiVersion: 'v1', kind: 'Node', metadata: { name, labels: { tier: 'edge' } } },
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name, labels: { tier: 'edge' } },
     })),
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } },
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace: NAMESPACE } },
     {
-      ...{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'digits', namespace: NAMESPACE } },
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'digits', namespace: NAMESPACE },
       binaryData: { 'model.onnx': Buffer.from(model).toString('base64') },
     },
     resource('DeviceProfile', 'gateway', { nodeSelector: edge, datasets }),

@@ -45,7 +45,10 @@ async function pushAcrossKill(cluster: Cluster, ref: Ref, resnet: ResNet): Promi
   const { items } = JSON.parse(await runOnModel(cluster, ref, 'versions', '--output=json')) as { items: [] }
   return row({
     name: 'missing or surplus versions after a forced push across a hub restart',
-    ...{ value: Math.abs(items.length - 2), goal: 0, unit: 'versions', direction: 'atMost' },
+    value: Math.abs(items.length - 2),
+    goal: 0,
+    unit: 'versions',
+    direction: 'atMost',
   })
 }
 

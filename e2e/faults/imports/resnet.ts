@@ -50,7 +50,9 @@ export async function countServingNodes(
   }
   return row({
     name: `nodes that serve ResNet-18 ${route}`,
-    ...{ value: errors.filter((error) => error < TOLERANCE).length, goal: errors.length, unit: 'nodes' },
+    value: errors.filter((error) => error < TOLERANCE).length,
+    goal: errors.length,
+    unit: 'nodes',
     note: `after ${seconds.toFixed(0)} s; the logits differ from PyTorch’s by at most ${Math.max(...errors).toExponential(0)}`,
   })
 }

@@ -20,12 +20,17 @@ report({
   rows: [
     row({
       name: 'agent kills',
-      ...{ value: points.length, goal: 200, unit: 'points' },
+      value: points.length,
+      goal: 200,
+      unit: 'points',
       note: `afterwards the old version served ${old} times, the new one ${points.length - old} times`,
     }),
     row({
       name: 'no intact version after restart, or the wrong version after a retry',
-      ...{ value: points.filter(describeFailure).length, goal: 0, unit: 'findings', direction: 'atMost' },
+      value: points.filter(describeFailure).length,
+      goal: 0,
+      unit: 'findings',
+      direction: 'atMost',
     }),
   ],
 })

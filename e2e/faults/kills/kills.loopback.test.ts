@@ -7,7 +7,11 @@ import { killAtPoints } from './kills.ts'
 /** Allows for a dozen process starts on a busy machine. */
 const TIMEOUT_MS = 10 * 60_000
 const settings: KillSettings = {
-  ...{ seed: 'short', participants: 4, controllers: 0, victim: 'hub', points: 4 },
+  seed: 'short',
+  participants: 4,
+  controllers: 0,
+  victim: 'hub',
+  points: 4,
   backoff: { initialMs: 20, maximumMs: 200 },
 }
 

@@ -43,7 +43,10 @@ export async function killAtPoints(
   const { participants, controllers, backoff } = settings
   const preloads = [...(settings.preloads ?? []), crashHookUrl(ordersPath)]
   const topology = await Topology.start({
-    ...{ model: tinyModel(new Float32Array(shape.length)), participants, controllers, backoff },
+    model: tinyModel(new Float32Array(shape.length)),
+    participants,
+    controllers,
+    backoff,
     preloads: {
       hub: settings.victim === 'hub' ? preloads : [],
       controller: (zone) => (settings.victim === 'controller' && zone === 0 ? preloads : []),
@@ -121,8 +124,13 @@ class KillTest {
       this.#nodes.map(async (node, participant) => {
         const rng = this.#rng.fork(`${node}, round ${this.#round}`)
         await runPod({
-          ...{ hub: topology.hubFor(participant), folder: join(folder, node), random: rng.uniform },
-          ...{ nameOf: topology.nameOf.bind(topology), backoff: settings.backoff, clockSpeed: 1, signal },
+          hub: topology.hubFor(participant),
+          folder: join(folder, node),
+          random: rng.uniform,
+          nameOf: topology.nameOf.bind(topology),
+          backoff: settings.backoff,
+          clockSpeed: 1,
+          signal,
           train: async (assignment, way, ended) => {
             const own = rng.fork(`train ${assignment.round}`)
             return this.#train(assignment, { participant, to: way.parent, rng: own, signal: ended })
@@ -145,8 +153,14 @@ class KillTest {
     await pause(delivery.rng, delivery.signal)
     const { settings, shape, folder } = this.#parts
     const context: RoundContext = {
-      ...{ seed: settings.seed, campaign: CAMPAIGN, round, shape, folder },
-      ...{ parameters: parameters?.digest ?? '', ledger: this.#ledger, nameOf: nodeName },
+      seed: settings.seed,
+      campaign: CAMPAIGN,
+      round,
+      shape,
+      folder,
+      parameters: parameters?.digest ?? '',
+      ledger: this.#ledger,
+      nameOf: nodeName,
     }
     await deliver(context, { ...delivery, variant: 0, backoff: settings.backoff })
   }

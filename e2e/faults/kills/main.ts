@@ -68,7 +68,11 @@ function resumeTimeRow(points: readonly KillPoint[], name: string): Row {
   const slowest = Math.max(...points.map(({ resumedMs }) => resumedMs))
   const slowestEnd = Math.max(...points.map(({ endedMs }) => endedMs))
   return row({
-    ...{ name, value: slowest / 1000, goal: 10, unit: 's', direction: 'atMost' },
+    name,
+    value: slowest / 1000,
+    goal: 10,
+    unit: 's',
+    direction: 'atMost',
     note: `round completed within ${formatSeconds(slowestEnd)} s`,
   })
 }
@@ -81,22 +85,34 @@ report({
   rows: [
     row({
       name: 'hub kills',
-      ...{ value: hubPoints.length, goal: 200, unit: 'points', note: formatPhases(hubPoints) },
+      value: hubPoints.length,
+      goal: 200,
+      unit: 'points',
+      note: formatPhases(hubPoints),
     }),
     row({
       name: 'edge controller kills',
-      ...{ value: controllerPoints.length, goal: 100, unit: 'points', note: formatPhases(controllerPoints) },
+      value: controllerPoints.length,
+      goal: 100,
+      unit: 'points',
+      note: formatPhases(controllerPoints),
     }),
     resumeTimeRow(hubPoints, 'longest time for a restarted hub to resume its round'),
     resumeTimeRow(controllerPoints, 'longest time for a restarted edge controller to resume its round'),
     row({
       name: 'accepted updates retrained',
-      ...{ value: retrained, goal: 0, unit: 'updates', direction: 'atMost' },
+      value: retrained,
+      goal: 0,
+      unit: 'updates',
+      direction: 'atMost',
       note: `${accepted} had been accepted before a kill`,
     }),
     row({
       name: 'lost or double-counted updates, inexact sums',
-      ...{ value: findings.length - retrained, goal: 0, unit: 'findings', direction: 'atMost' },
+      value: findings.length - retrained,
+      goal: 0,
+      unit: 'findings',
+      direction: 'atMost',
     }),
   ],
 })

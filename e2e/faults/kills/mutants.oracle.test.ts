@@ -7,7 +7,11 @@ import { killAtPoints } from './kills.ts'
 /** Allows for a dozen process starts on a busy machine. */
 const TIMEOUT_MS = 10 * 60_000
 const settings: KillSettings = {
-  ...{ seed: 'short', participants: 4, controllers: 0, victim: 'hub', points: 4 },
+  seed: 'short',
+  participants: 4,
+  controllers: 0,
+  victim: 'hub',
+  points: 4,
   backoff: { initialMs: 20, maximumMs: 200 },
 }
 
@@ -32,7 +36,8 @@ it(
       ...settings,
       ...controller,
       // Several kills may be needed. If a node misses the acknowledgment, it resends its update, which hides the bug.
-      ...{ points: 30, onceAccepted: true },
+      points: 30,
+      onceAccepted: true,
       preloads: [mutantUrl('amnesiac')],
     })
     const findings = points.flatMap((point) => point.findings)

@@ -44,7 +44,10 @@ export async function runChaos(settings: ChaosSettings): Promise<ChaosResult> {
   ) as [NetworkFaults, NetworkFaults]
   const { hub = [], controller = [] } = preloads
   const topology = await Topology.start({
-    ...{ model: tinyModel(new Float32Array(shape.length)), participants, controllers, hubClockSpeed },
+    model: tinyModel(new Float32Array(shape.length)),
+    participants,
+    controllers,
+    hubClockSpeed,
     preloads: { hub, controller: () => controller },
     networkFaults: { pods: () => podFaults.draw(), controllers: () => controllerFaults.draw() },
     backoff: CHAOS_BACKOFF,
@@ -137,9 +140,13 @@ class ChaosRun {
     const { topology, folder, rng } = this.#context
     const pods = this.#nodes.map((node, participant) =>
       runPod({
-        ...{ hub: topology.hubFor(participant), folder: join(folder, node) },
-        ...{ nameOf: (endpoint) => topology.nameOf(endpoint), random: rng.fork(node).uniform },
-        ...{ backoff: CHAOS_BACKOFF, clockSpeed: CLOCK_SPEED, signal: this.#podsEnd.signal },
+        hub: topology.hubFor(participant),
+        folder: join(folder, node),
+        nameOf: (endpoint) => topology.nameOf(endpoint),
+        random: rng.fork(node).uniform,
+        backoff: CHAOS_BACKOFF,
+        clockSpeed: CLOCK_SPEED,
+        signal: this.#podsEnd.signal,
         train: async (assignment, way, signal) => this.#train(participant, assignment, { way, signal }),
       }),
     )
@@ -153,8 +160,14 @@ class ChaosRun {
     await this.#plan(round)
     const end = new AbortController()
     const processFaults = injectProcessFaults({
-      ...{ topology, round, ledger: open.ledger, rng: rng.fork(`kills ${round}`), end: end.signal },
-      ...{ kills: settings.killsPerRound, counts: this.#counts, plan: async () => this.#plan(round) },
+      topology,
+      round,
+      ledger: open.ledger,
+      rng: rng.fork(`kills ${round}`),
+      end: end.signal,
+      kills: settings.killsPerRound,
+      counts: this.#counts,
+      plan: async () => this.#plan(round),
     })
     processFaults.catch(this.#harnessError.reject)
     const merge = Promise.race([this.#harnessError.promise, this.#awaitMerge(open)])
@@ -196,11 +209,18 @@ class ChaosRun {
     const { settings, shape, folder } = this.#context
     const { behaviors = BEHAVIORS } = settings
     const open: OpenRound = {
-      ...{ seed: settings.seed, campaign: CAMPAIGN, round, shape, folder, nameOf: nodeName },
+      seed: settings.seed,
+      campaign: CAMPAIGN,
+      round,
+      shape,
+      folder,
+      nameOf: nodeName,
       parameters: computeDigest(toBytes(this.#before)),
       ledger: new Ledger(shape.participants),
       behaviors: this.#nodes.map((_, node) => this.#forkRng(round, node).pick(behaviors)),
-      ...{ asked: this.#nodes.map(() => 0), aside: [], over: new AbortController() },
+      asked: this.#nodes.map(() => 0),
+      aside: [],
+      over: new AbortController(),
     }
     this.#open = open
     return open

@@ -45,17 +45,22 @@ export interface ChaosCounts extends KillCounts {
 }
 
 export const ZERO_COUNTS: ChaosCounts = {
-  ...{
-    rounds: 0,
-    updates: 0,
-    acknowledged: 0,
-    unanswered: 0,
-    unansweredCounted: 0,
-    refused: 0,
-    neverSent: 0,
-  },
-  ...{ throughControllers: 0, hubKills: 0, controllerKills: 0, replacements: 0 },
-  ...{ resets: 0, mutes: 0, holds: 0, delays: 0, connections: 0 },
+  rounds: 0,
+  updates: 0,
+  acknowledged: 0,
+  unanswered: 0,
+  unansweredCounted: 0,
+  refused: 0,
+  neverSent: 0,
+  throughControllers: 0,
+  hubKills: 0,
+  controllerKills: 0,
+  replacements: 0,
+  resets: 0,
+  mutes: 0,
+  holds: 0,
+  delays: 0,
+  connections: 0,
 }
 
 /** @param counted participants whose update was merged in this round */

@@ -58,7 +58,12 @@ export async function deliver(context: RoundContext, delivery: Delivery): Promis
   context.ledger.sent(participant, update.digest)
   try {
     const outcome = await uploadUpdate(update, {
-      ...{ http: to.http, signal, random: rng.uniform, backoff, pace: PACE, chunkBytes },
+      http: to.http,
+      signal,
+      random: rng.uniform,
+      backoff,
+      pace: PACE,
+      chunkBytes,
     })
     context.ledger.recordResponse(participant, update.digest, { outcome, by: to.answeredBy })
     return outcome

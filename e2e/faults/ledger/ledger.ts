@@ -33,12 +33,11 @@ export class Ledger {
 
   constructor(participants: number) {
     this.#accounts = Array.from({ length: participants }, () => ({
-      ...{
-        sent: new Set<string>(),
-        acknowledged: new Map<string, Set<string>>(),
-        refused: new Set<string>(),
-      },
-      ...{ doubts: [], gaveUp: false },
+      sent: new Set<string>(),
+      acknowledged: new Map<string, Set<string>>(),
+      refused: new Set<string>(),
+      doubts: [],
+      gaveUp: false,
     }))
   }
 
@@ -141,7 +140,9 @@ function toEntry({ sent, acknowledged, refused, gaveUp }: Account): Entry {
   const isHonest = sent.size === 1 && !gaveUp
   const binding = [...acknowledged].filter(([, by]) => isHonest || by.has(HUB))
   return {
-    ...{ sent, refused, acknowledged: new Set(binding.map(([digest]) => digest)) },
+    sent,
+    refused,
+    acknowledged: new Set(binding.map(([digest]) => digest)),
     owed: acknowledged.size > 0 && !gaveUp,
   }
 }

@@ -74,7 +74,9 @@ report({
   rows: [
     row({
       name: `updates sent, ${PARTICIPANTS} participants, ${controllers} edge controllers`,
-      ...{ value: total('updates'), goal: 10_000, unit: 'updates' },
+      value: total('updates'),
+      goal: 10_000,
+      unit: 'updates',
       note: [
         `${results.size} seeds, ${total('rounds')} rounds, ${total('acknowledged')} acknowledged, ${total('refused')} rejected;`,
         `the hub was killed ${total('hubKills')} times, controllers ${total('controllerKills')} times, and ${total('replacements')} were replaced;`,
@@ -85,17 +87,14 @@ report({
       ].join(' '),
     }),
     row({ name: 'seeds', value: results.size, goal: 100, unit: 'seeds' }),
-    row({
-      name: 'acknowledged updates lost',
-      ...{ value: lost, goal: 0, unit: 'updates', direction: 'atMost' },
-    }),
-    row({
-      name: 'updates counted twice',
-      ...{ value: twice, goal: 0, unit: 'updates', direction: 'atMost' },
-    }),
+    row({ name: 'acknowledged updates lost', value: lost, goal: 0, unit: 'updates', direction: 'atMost' }),
+    row({ name: 'updates counted twice', value: twice, goal: 0, unit: 'updates', direction: 'atMost' }),
     row({
       name: 'inexact sums or invalid responses',
-      ...{ value: found.length - lost - twice, goal: 0, unit: 'findings', direction: 'atMost' },
+      value: found.length - lost - twice,
+      goal: 0,
+      unit: 'findings',
+      direction: 'atMost',
       note: 'conflicting uploads rejected with both digests; commit record matches the sum; every run finished',
     }),
   ],

@@ -148,7 +148,11 @@ export class Topology {
     const pod = `pod-of-${name}-${epoch}`
     const node = `node-of-${name}-${epoch}`
     const zone: TierNode = {
-      ...{ ...tierNode(name, nodes), epoch, node, pod, deadlineSeconds: ZONE_DEADLINE_SECONDS },
+      ...tierNode(name, nodes),
+      epoch,
+      node,
+      pod,
+      deadlineSeconds: ZONE_DEADLINE_SECONDS,
       // In even-numbered zones, the hub accepts updates directly while there is no controller.
       replacedWhenLost: index % 2 === 0,
     }
@@ -157,9 +161,14 @@ export class Topology {
     const link: FaultyLink | undefined = faults && (await FaultyLink.open(port, faults.pods, LINK_ADDRESS))
     const folder = join(this.#folder, `${name}-${epoch}`)
     const settings = {
-      ...{ hub: this.#hubAt(this.#links?.[1]), token: await this.#issuer.token({ node, pod }) },
-      ...{ campaign: CAMPAIGN, zone: name, nodeAddress: link ? LINK_ADDRESS : '127.0.0.1', port: port() },
-      ...{ stateFolder: folder, backoff },
+      hub: this.#hubAt(this.#links?.[1]),
+      token: await this.#issuer.token({ node, pod }),
+      campaign: CAMPAIGN,
+      zone: name,
+      nodeAddress: link ? LINK_ADDRESS : '127.0.0.1',
+      port: port(),
+      stateFolder: folder,
+      backoff,
     }
     const edgeController = new KillableController(settings, preloads?.controller?.(index))
     return { index, zone, folder, edgeController, link }

@@ -42,7 +42,10 @@ const countRow = (name: string, kind: Finding['kind'], unit: string) =>
 report({
   rows: [
     row({
-      ...{ name: 'masked updates merged', value: total('updates'), goal: 2000, unit: 'updates' },
+      name: 'masked updates merged',
+      value: total('updates'),
+      goal: 2000,
+      unit: 'updates',
       note:
         `${total('hubKills')} kills of the hub, ${total('podKills')} of half of the pods, ${total('cuts')} connections set to break; ` +
         `${total('attempts')} attempts, ${total('dissolved')} groups dissolved`,

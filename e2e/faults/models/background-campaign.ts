@@ -26,7 +26,8 @@ export class BackgroundCampaign {
     await this.poll()
     const last = Math.max(...this.#doneAt.keys())
     await waitForRound(this.#cluster, this.#ref, {
-      ...{ what: `round ${String(last + 1)}`, timeoutMs: 5 * MINUTE },
+      what: `round ${String(last + 1)}`,
+      timeoutMs: 5 * MINUTE,
       when: ({ history }) => (history?.[0]?.round ?? 0) > last,
     })
     await this.poll()

@@ -31,7 +31,8 @@ async function runSuite(cluster: Cluster, progress: Progress): Promise<{ rows: R
   })
   await placeTrialData(cluster, NAMESPACE, node)
   await waitForRound(cluster, ref, {
-    ...{ what: 'its first rounds', timeoutMs: 5 * MINUTE },
+    what: 'its first rounds',
+    timeoutMs: 5 * MINUTE,
     when: ({ history }) => (history?.length ?? 0) > 1,
   })
   const starts = await countStarts(cluster)

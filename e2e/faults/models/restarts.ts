@@ -34,8 +34,11 @@ export async function restartsSince(cluster: Cluster, before: Starts): Promise<R
       const now = [...(await countStarts(cluster, components))]
       const restarts = now.reduce((sum, [uid, starts]) => sum + starts - (before.get(uid) ?? 0), 0)
       return row({
-        ...{ name: `restarts of ${name}`, value: restarts, goal: 0 },
-        ...{ direction: 'atMost', unit: 'restarts' },
+        name: `restarts of ${name}`,
+        value: restarts,
+        goal: 0,
+        direction: 'atMost',
+        unit: 'restarts',
       })
     }),
   )

@@ -57,11 +57,16 @@ async function tryAll(): Promise<void> {
   report({
     rows: [
       row({
-        ...{ name: `mutants detected, of ${mutants.length}`, value: mutants.length - alive.length },
-        ...{ goal: mutants.length, unit: 'mutants', note: table.join('; ') },
+        name: `mutants detected, of ${mutants.length}`,
+        value: mutants.length - alive.length,
+        goal: mutants.length,
+        unit: 'mutants',
+        note: table.join('; '),
       }),
       row({
-        ...{ name: 'false alarms on the unmodified operator', goal: 0, unit: 'times' },
+        name: 'false alarms on the unmodified operator',
+        goal: 0,
+        unit: 'times',
         value: baseline.killedBy === undefined ? 0 : 1,
         direction: 'atMost',
         note:
@@ -75,13 +80,11 @@ async function tryAll(): Promise<void> {
 
 async function runTrial(mutant: Mutant, prefix: string, golden: string): Promise<Outcome> {
   const settings: TrialSettings = {
-    ...{
-      mutant: mutant.name,
-      kubeconfig: env.kubeconfig,
-      golden,
-      prefix,
-      plans: Number(values.plans),
-    },
+    mutant: mutant.name,
+    kubeconfig: env.kubeconfig,
+    golden,
+    prefix,
+    plans: Number(values.plans),
     ...TIMEOUTS,
   }
   const entry = join(import.meta.dirname, 'trial/main.ts')

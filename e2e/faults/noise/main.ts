@@ -20,17 +20,17 @@ report({
   rows: [
     row({
       name: 'hub kills during a merge with noise',
-      ...{ value: killed.length, goal: POINTS, unit: 'points' },
+      value: killed.length,
+      goal: POINTS,
+      unit: 'points',
       note: `${distinct} distinct moments; ${stages.join(', ')}`,
     }),
     row({
       name: 'other bits, a second noise key, or a key left on the volume',
-      ...{
-        value: points.flatMap(({ findings }) => findings).length,
-        goal: 0,
-        unit: 'findings',
-        direction: 'atMost',
-      },
+      value: points.flatMap(({ findings }) => findings).length,
+      goal: 0,
+      unit: 'findings',
+      direction: 'atMost',
     }),
   ],
 })

@@ -69,15 +69,14 @@ export class ReferenceCampaign {
           Promise.resolve(void slices.push(Buffer.from(bytes))),
     ) as [Sink, ...Sink[]]
     await mergeUpdates({
-      ...{
-        strategy: createStrategy(StrategyConfiguration.parse(STRATEGY)),
-        updates,
-        base,
-        state,
-        write,
-        writeState,
-      },
-      ...{ parameterCount: PARAMETERS, trainableCount: PARAMETERS },
+      strategy: createStrategy(StrategyConfiguration.parse(STRATEGY)),
+      updates,
+      base,
+      state,
+      write,
+      writeState,
+      parameterCount: PARAMETERS,
+      trainableCount: PARAMETERS,
       context: { round, participants: NODES.length, learningRate: 0.1 },
       perturb: noiseSums(noise, { trainableCount: PARAMETERS, localRanges: [] }),
     })

@@ -40,29 +40,30 @@ function partitionRows({ missed, late, served }: ZonePartitionResult): Row[] {
   return [
     row({
       name: 'updates in the round during the partition (quorum 2)',
-      ...{ value: missed.updates, goal: NODE_COUNT - NODES_PER_ZONE, unit: 'updates' },
+      value: missed.updates,
+      goal: NODE_COUNT - NODES_PER_ZONE,
+      unit: 'updates',
       note: `${String(missed.wanted)} requested`,
     }),
     row({
       name: 'updates in that round beyond those of the connected zone',
-      ...{
-        value: missed.updates - (NODE_COUNT - NODES_PER_ZONE),
-        goal: 0,
-        unit: 'updates',
-        direction: 'atMost',
-      },
+      value: missed.updates - (NODE_COUNT - NODES_PER_ZONE),
+      goal: 0,
+      unit: 'updates',
+      direction: 'atMost',
     }),
     row({
       name: 'late updates from that zone counted under lateUpdates',
-      ...{ value: late.counted, goal: NODES_PER_ZONE, unit: 'updates' },
+      value: late.counted,
+      goal: NODES_PER_ZONE,
+      unit: 'updates',
     }),
-    row({
-      name: 'late updates dropped',
-      ...{ value: late.dropped, goal: 0, unit: 'updates', direction: 'atMost' },
-    }),
+    row({ name: 'late updates dropped', value: late.dropped, goal: 0, unit: 'updates', direction: 'atMost' }),
     row({
       name: 'availability of its agents during the partition',
-      ...{ value: (100 * answered) / served.asked, goal: 100, unit: '%' },
+      value: (100 * answered) / served.asked,
+      goal: 100,
+      unit: '%',
       note: `${String(answered)} of ${String(served.asked)}`,
     }),
   ]
@@ -80,21 +81,26 @@ function controllerLossRows(result: ControllerLossResult): Row[] {
   return [
     row({
       name: 'updates after losing the controller node, from 3 connected nodes',
-      ...{ value: without.updates, goal: NODE_COUNT - 1, unit: 'updates' },
+      value: without.updates,
+      goal: NODE_COUNT - 1,
+      unit: 'updates',
       note: `the controller of ${before.zone} moved from ${before.node} to ${after.node}, epoch ${String(before.epoch)} to ${String(after.epoch)}`,
     }),
-    row({
-      name: 'updates after that node returns',
-      ...{ value: again.updates, goal: NODE_COUNT, unit: 'updates' },
-    }),
+    row({ name: 'updates after that node returns', value: again.updates, goal: NODE_COUNT, unit: 'updates' }),
     row({
       name: 'failed checks of the failover: epoch, node, event, agent readiness, rejoining',
-      ...{ value: missed.length, goal: 0, unit: 'checks', direction: 'atMost' },
+      value: missed.length,
+      goal: 0,
+      unit: 'checks',
+      direction: 'atMost',
       note: missed.map((name) => `expected ${name}`).join(', '),
     }),
     row({
       name: 'updates beyond the requested number',
-      ...{ value: surplus, goal: 0, unit: 'updates', direction: 'atMost' },
+      value: surplus,
+      goal: 0,
+      unit: 'updates',
+      direction: 'atMost',
     }),
   ]
 }

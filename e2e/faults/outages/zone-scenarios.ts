@@ -55,7 +55,9 @@ export async function loseControllerNode(
     hierarchy: { type: 'Zones', zones: { deadlineSeconds: 60, controller: { lostAfterSeconds: 5 } } },
   })
   const begun = await waitForRound(cluster, ref, {
-    ...{ what: 'a round with all nodes and connected controllers', timeoutMs: 5 * MINUTE, onLook },
+    what: 'a round with all nodes and connected controllers',
+    timeoutMs: 5 * MINUTE,
+    onLook,
     when: (status) => hasAllUpdates(status) && (status.tiers ?? []).every(isConnected) && isTraining(status),
   })
   const before = getZoneStatus(begun.status, zone)
@@ -65,7 +67,9 @@ export async function loseControllerNode(
   let serving: boolean
   try {
     const short = await waitForRound(cluster, ref, {
-      ...{ what: `a round without ${before.node}`, timeoutMs: 6 * MINUTE, onLook },
+      what: `a round without ${before.node}`,
+      timeoutMs: 6 * MINUTE,
+      onLook,
       when: ({ history, tiers }) =>
         history?.[0]?.updates === 3 &&
         (tiers ?? []).some((tier) => tier.zone === zone && tier.epoch > before.epoch && isConnected(tier)),
@@ -73,7 +77,9 @@ export async function loseControllerNode(
     without = short.status?.history?.[0]
     after = getZoneStatus(short.status, zone)
     await waitForRound(cluster, ref, {
-      ...{ what: `${before.node} to be reported unreachable`, timeoutMs: 3 * MINUTE, onLook },
+      what: `${before.node} to be reported unreachable`,
+      timeoutMs: 3 * MINUTE,
+      onLook,
       when: ({ participants }) =>
         participants?.some(({ node, reason }) => node === before.node && reason === 'NodeUnreachable') ??
         false,
@@ -84,7 +90,9 @@ export async function loseControllerNode(
     await cluster.reconnectNode(before.node)
   }
   const whole = await waitForRound(cluster, ref, {
-    ...{ what: `${before.node} to participate again`, timeoutMs: 5 * MINUTE, onLook },
+    what: `${before.node} to participate again`,
+    timeoutMs: 5 * MINUTE,
+    onLook,
     when: hasAllUpdates,
   })
   await waitFor({ what: `pod ${before.pod} to be deleted`, timeoutMs: 2 * MINUTE }, async () =>
@@ -122,7 +130,8 @@ export async function partitionZone(cluster: Cluster, ref: Ref, zone: string): P
   })
   await waitForRollout(cluster, ref, 3 * MINUTE, 'v1')
   const begun = await waitForRound(cluster, ref, {
-    ...{ what: 'a new round with connected controllers', timeoutMs: 5 * MINUTE },
+    what: 'a new round with connected controllers',
+    timeoutMs: 5 * MINUTE,
     when: (status) =>
       hasAllUpdates(status) &&
       (status.tiers ?? []).every(isConnected) &&
@@ -143,7 +152,8 @@ export async function partitionZone(cluster: Cluster, ref: Ref, zone: string): P
   )
   const isLate = (done: RoundSummary): boolean => done.round > round && done.late !== undefined
   const back = await waitForRound(cluster, ref, {
-    ...{ what: 'late updates to be counted', timeoutMs: 5 * MINUTE },
+    what: 'late updates to be counted',
+    timeoutMs: 5 * MINUTE,
     when: ({ history }) => history?.some(isLate) ?? false,
   })
   const late = back.status?.history?.findLast(isLate)?.late ?? { counted: 0, dropped: 0 }

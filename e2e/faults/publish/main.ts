@@ -73,7 +73,9 @@ async function install(cluster: Cluster, { host, caFile }: TestRegistry): Promis
   return row({
     name: 'containers of the installation whose image came from the registry',
     value: sources.filter((source) => source.startsWith(`${host}/${PREFIX}/`)).length,
-    ...{ goal: Math.max(1, sources.length), unit: 'containers', note: `of ${sources.length}` },
+    goal: Math.max(1, sources.length),
+    unit: 'containers',
+    note: `of ${sources.length}`,
   })
 }
 

@@ -54,7 +54,9 @@ async function runSuite(): Promise<void> {
   }
   let done = 0
   const verdicts = await runPlans(plans, {
-    ...{ laboratory: env, golden, ...TIMEOUTS },
+    laboratory: env,
+    golden,
+    ...TIMEOUTS,
     onVerdict: (verdict) => {
       done += 1
       const { plan, failure, hit, ms } = verdict
@@ -100,7 +102,10 @@ function toRows(verdicts: readonly Verdict[], minutes: number): Row[] {
     familyRow('stale-read plans that converge', 'staleRead', 200),
     familyRow('hub-error plans that converge', 'hub', 50),
     row({
-      ...{ name: 'plans that diverge', value: failed.length, goal: 0, unit: 'plans' },
+      name: 'plans that diverge',
+      value: failed.length,
+      goal: 0,
+      unit: 'plans',
       direction: 'atMost',
       note: `${verdicts.length} plans in ${minutes.toFixed(0)} minutes${failed
         .slice(0, 5)

@@ -73,7 +73,11 @@ export class OperatorRunner {
     const log = { ...harness.log, error: this.#recordError }
     const options: OperatorOptions = {
       ...harness,
-      ...{ client, hub, log, instance: 'operator', podSettings: POD_SETTINGS },
+      client,
+      hub,
+      log,
+      instance: 'operator',
+      podSettings: POD_SETTINGS,
       installation: { namespace, ownerReferences: [] },
     }
     const ended = new AbortController()

@@ -18,7 +18,10 @@ export function snapshotState(
   const { rounds, models: edgeModels, profiles, pods } = truth
   const objects: KubeObject[] = [rounds, edgeModels, profiles, pods].flatMap((cache) => [...cache.values()])
   const campaigns = [...hub.campaigns.values()].map(({ plan, state }) => ({
-    ...{ state, name: plan.name, training: plan.training, modelUid: plan.modelUid },
+    state,
+    name: plan.name,
+    training: plan.training,
+    modelUid: plan.modelUid,
   }))
   const models = [...hub.models.values()].map(({ plan, state }) => ({ plan, state }))
   const state = {

@@ -91,8 +91,13 @@ export function modelManifest({ namespace }: Fixture, more: object = {}): Applie
 
 export function roundManifest({ namespace }: Fixture, more: object): Applied<FederatedRoundResource> {
   const spec = {
-    ...{ modelRef: { name: NAME }, dataset: NAME, rounds: 1, participants: { profiles: [PROFILE] } },
-    ...{ completion: { minUpdates: 2 }, training: { loss: { type: 'SoftmaxCrossEntropy' } }, ...more },
+    modelRef: { name: NAME },
+    dataset: NAME,
+    rounds: 1,
+    participants: { profiles: [PROFILE] },
+    completion: { minUpdates: 2 },
+    training: { loss: { type: 'SoftmaxCrossEntropy' } },
+    ...more,
   } as unknown as FederatedRoundSpec
   return { apiVersion: API_VERSION, kind: 'FederatedRound', metadata: { name: NAME, namespace }, spec }
 }

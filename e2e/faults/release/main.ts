@@ -42,7 +42,10 @@ async function checkReproducible(progress: Progress): Promise<Row> {
   const differing = second.filter((line) => !first.includes(line))
   return row({
     name: 'files that differ between two builds of one commit',
-    ...{ value: differing.length, goal: 0, direction: 'atMost', unit: 'files' },
+    value: differing.length,
+    goal: 0,
+    direction: 'atMost',
+    unit: 'files',
     note: `of ${second.length}`,
   })
 }
@@ -56,11 +59,9 @@ async function checkArm64Images(): Promise<Row> {
   const processors = programs.flatMap((each) => [...each.values()])
   return row({
     name: 'ARM64 binaries in the ARM64 images',
-    ...{
-      value: processors.filter((name) => name === 'arm64').length,
-      goal: processors.length,
-      unit: 'files',
-    },
+    value: processors.filter((name) => name === 'arm64').length,
+    goal: processors.length,
+    unit: 'files',
   })
 }
 

@@ -49,7 +49,9 @@ export class LocalFleet {
     const { PATH = '' } = process.env
     const campaign = await startLocalCampaign({ ...folder, ...both }, join(root, 'kept'), {
       clock: createClock({ now: () => Date.now(), monotonic: () => performance.now() }),
-      ...{ random: Math.random, log: pino({ level: 'fatal' }), entry: CLI_ENTRY },
+      random: Math.random,
+      log: pino({ level: 'fatal' }),
+      entry: CLI_ENTRY,
       fetch: () => Promise.reject(new Error('fetch is disabled in this test')),
       program: [process.execPath, fileURLToPath(CLI_ENTRY), 'edge'],
       environment: { PATH, ...COMPILE_CACHE_ENV },

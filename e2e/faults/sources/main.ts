@@ -68,7 +68,9 @@ const scenario = await Scenario.start({
   modelSource: createRemoteSource({
     directory: await DownloadDirectory.open(join(directory.path, 'downloads')),
     readSecret: async () => Promise.resolve({ HF_ENDPOINT: btoa(process.env['HF_ENDPOINT'] ?? '') }),
-    ...{ fetch: breakingFetch, allowedSources: ['*'], now: () => Date.now() },
+    fetch: breakingFetch,
+    allowedSources: ['*'],
+    now: () => Date.now(),
   }),
 })
 try {
@@ -78,17 +80,17 @@ try {
     rows: [
       row({
         name: 'models admitted from Hugging Face',
-        ...{ value: Number(phase === ModelState_Phase.READY), goal: 1, unit: 'models' },
+        value: Number(phase === ModelState_Phase.READY),
+        goal: 1,
+        unit: 'models',
         note: version?.origin?.uri ?? message,
       }),
       row({
         name: 'bytes downloaded twice',
-        ...{
-          value: traffic.bytes - (version?.size ?? 0),
-          goal: 1_000_000,
-          unit: 'bytes',
-          direction: 'atMost',
-        },
+        value: traffic.bytes - (version?.size ?? 0),
+        goal: 1_000_000,
+        unit: 'bytes',
+        direction: 'atMost',
         note: `${traffic.bytes} bytes in all, with ${traffic.cuts} broken connections`,
       }),
     ],

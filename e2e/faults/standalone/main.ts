@@ -65,13 +65,16 @@ async function follow(name: string, installation: Installation, size: string): P
   return [
     row({
       name: `${name}: failed requests during three versions, a rollback and a replayed pointer`,
-      ...{ value: load.failures.length, unit: 'requests', ...NONE },
+      value: load.failures.length,
+      unit: 'requests',
+      ...NONE,
       note: `of ${load.requests}; versions ${load.versions.join(', ')}; the archive has ${size}`,
     }),
     row({
       name: `${name}: restarts that serve the right version, with a replayed pointer and with the registry down`,
       value: [offlineVersion, versionAfterReplay].filter((version) => version === 2).length,
-      ...{ goal: 2, unit: 'restarts' },
+      goal: 2,
+      unit: 'restarts',
     }),
   ]
 }

@@ -41,26 +41,36 @@ function toRows(oneRound: Pair, more: Pair): Row[] {
   return [
     row({
       name: `fewest updates merged in a round, ${NODES} nodes`,
-      ...{ value: Math.min(...all.map(({ updates }) => updates)), goal: NODES, unit: 'updates' },
+      value: Math.min(...all.map(({ updates }) => updates)),
+      goal: NODES,
+      unit: 'updates',
     }),
     row({
       name: 'difference between the zoned and flat models after one merge',
-      ...{ value: distance(oneRound), goal: 1e-6, unit: 'of its largest value', direction: 'atMost' },
+      value: distance(oneRound),
+      goal: 1e-6,
+      unit: 'of its largest value',
+      direction: 'atMost',
       note: `${distance(more).toExponential(1)} after ${MAX_ROUNDS} rounds, as rounding differences accumulate`,
     }),
     row({
       name: 'downloads per artifact and zone',
-      ...{ value: zones.traffic.sent / (ZONES.length * bytes), goal: 1, unit: 'times', direction: 'atMost' },
+      value: zones.traffic.sent / (ZONES.length * bytes),
+      goal: 1,
+      unit: 'times',
+      direction: 'atMost',
       note: `the hub sent ${zones.traffic.sent} bytes to ${ZONES.length} zones; its ${count} artifacts total ${bytes} bytes`,
     }),
     row({
       name: 'bytes sent by the hub, zoned against flat',
-      ...{ value: flat.traffic.sent / zones.traffic.sent, goal: NODES_PER_ZONE },
+      value: flat.traffic.sent / zones.traffic.sent,
+      goal: NODES_PER_ZONE,
       note: `${flat.traffic.sent} bytes flat, ${zones.traffic.sent} zoned`,
     }),
     row({
       name: 'update bytes received by the hub, zoned against flat',
-      ...{ value: flat.traffic.received / zones.traffic.received, goal: NODES_PER_ZONE },
+      value: flat.traffic.received / zones.traffic.received,
+      goal: NODES_PER_ZONE,
       note: `${flat.traffic.received} bytes flat, ${zones.traffic.received} zoned`,
     }),
   ]

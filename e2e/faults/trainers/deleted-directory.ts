@@ -36,7 +36,8 @@ export async function runDeletion(cluster: Cluster, { name, suffix }: Deletion):
     spec: { rounds: ROUNDS, completion: { minUpdates: nodes - 1, deadlineSeconds: 180, maxAttempts: 1 } },
   })
   await waitForRound(cluster, ref, {
-    ...{ what: 'the second round', timeoutMs: TIMEOUT_MS },
+    what: 'the second round',
+    timeoutMs: TIMEOUT_MS,
     when: ({ round = 0 }) => round > 1,
   })
   const query = ['get', 'federatedround', ref.name, `--namespace=${ref.namespace}`]

@@ -85,7 +85,9 @@ export async function runFailure(
   })
   const seen: FederatedRoundStatus[] = []
   const { status = {} } = await waitForRound(cluster, ref, {
-    ...{ what: 'its end', timeoutMs: 10 * 60_000, onLook: (each) => seen.push(each) },
+    what: 'its end',
+    timeoutMs: 10 * 60_000,
+    onLook: (each) => seen.push(each),
     when: ({ phase }) => phase === 'Completed' || phase === 'Failed',
   })
   await deleteNamespace(cluster, ref.namespace)

@@ -57,7 +57,8 @@ async function start(cluster: Cluster, ref: Ref, rounds: number, pauseSeconds: s
   const completion = { minUpdates: 1, deadlineSeconds: 300 }
   await startTrainerCampaign(cluster, ref, { spec: { rounds, completion }, config: { pauseSeconds } })
   await waitForRound(cluster, ref, {
-    ...{ what: 'the first round', timeoutMs: 10 * MINUTE },
+    what: 'the first round',
+    timeoutMs: 10 * MINUTE,
     when: ({ round = 0 }) => round > 0,
   })
 }

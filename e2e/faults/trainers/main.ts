@@ -17,17 +17,24 @@ function toKillRows({ kills, rounds, ledgerErrors, digest, baselineDigest }: Kil
   const count = (name: string): number => kills.filter((each) => each === name).length
   return [
     row({
-      ...{ name: 'kills', value: kills.length, goal: 100, unit: 'kills' },
+      name: 'kills',
+      value: kills.length,
+      goal: 100,
+      unit: 'kills',
       note: `${count('trainer')} of a trainer, ${count('train')} of Tributary’s container, ${count('hub')} of the hub`,
     }),
     row({
       name: 'updates lost, counted twice or made from a wrong local state',
-      ...{ value: ledgerErrors.length, unit: 'updates', ...NONE },
+      value: ledgerErrors.length,
+      unit: 'updates',
+      ...NONE,
       note: [`${rounds} rounds on four nodes`, ...ledgerErrors.slice(0, 8)].join('; '),
     }),
     row({
       name: 'published files that differ from those of a run without kills',
-      ...{ value: digest === baselineDigest ? 0 : 1, unit: 'files', ...NONE },
+      value: digest === baselineDigest ? 0 : 1,
+      unit: 'files',
+      ...NONE,
     }),
   ]
 }
@@ -37,7 +44,9 @@ function toFailureRow(failure: Failure, { updates, reasons, outcome }: FailureRe
   const checks = [explained, updates.join() === failure.updates.join()]
   return row({
     name: `${failure.name}: wrong update counts or missing reason`,
-    ...{ value: checks.filter((passed) => !passed).length, unit: 'checks', ...NONE },
+    value: checks.filter((passed) => !passed).length,
+    unit: 'checks',
+    ...NONE,
     note: `${updates.join(' and ') || 'no'} updates, ${outcome}, node reported as ${[...reasons.keys()].join(', ')}`,
   })
 }
@@ -46,7 +55,9 @@ function toDeletionRow({ name }: Deletion, { missingUpdates, warning }: Deletion
   const checks = [missingUpdates === 0, warning?.startsWith(`node ${FAULTY_NODE}:`)]
   return row({
     name: `${name}: missing updates or missing warning`,
-    ...{ value: checks.filter((passed) => !passed).length, unit: 'checks', ...NONE },
+    value: checks.filter((passed) => !passed).length,
+    unit: 'checks',
+    ...NONE,
     note: `${missingUpdates} updates missing, ${warning === undefined ? 'no warning' : 'LocalStateLost reported'}`,
   })
 }

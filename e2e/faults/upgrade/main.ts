@@ -48,7 +48,8 @@ await runOnCluster(
 
 async function waitUntilTraining(cluster: Cluster, round: number): Promise<void> {
   await waitForRound(cluster, REF, {
-    ...{ what: `trains in round ${round}`, timeoutMs: 10 * MINUTE },
+    what: `trains in round ${round}`,
+    timeoutMs: 10 * MINUTE,
     when: (status) => (status.round ?? 0) >= round && status.phase === 'Training',
   })
 }

@@ -26,8 +26,17 @@ export const TEST_TRAINER: TrainerImage = { tag: 'dev', pip: [], files: [] }
 
 /** What the standard library and manylinux wheels link against. */
 const LIBRARIES = [
-  ...['libc6', 'libgcc-s1', 'libstdc++6', 'zlib1g', 'libexpat1', 'libssl3'],
-  ...['libffi8', 'libbz2-1.0', 'liblzma5', 'libsqlite3-0', 'libuuid1'],
+  'libc6',
+  'libgcc-s1',
+  'libstdc++6',
+  'zlib1g',
+  'libexpat1',
+  'libssl3',
+  'libffi8',
+  'libbz2-1.0',
+  'liblzma5',
+  'libsqlite3-0',
+  'libuuid1',
 ]
 const PIP_OPTIONS = ['--no-compile', '--only-binary=:all:']
 const TIMEOUT_MS = 10 * 60_000

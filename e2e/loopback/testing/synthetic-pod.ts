@@ -52,8 +52,13 @@ export async function certifyNodes(
 export async function runSyntheticPod({ folder, train, ...options }: SyntheticPod): Promise<void> {
   await runTraining({
     ...options,
-    ...{ campaign: CAMPAIGN, workFolder: join(folder, options.node), engine: createEngine(train) },
-    ...{ dataset: '', dataFolder: folder, threadEntry: new URL(import.meta.url), softwareVersion: 'test' },
+    campaign: CAMPAIGN,
+    workFolder: join(folder, options.node),
+    engine: createEngine(train),
+    dataset: '',
+    dataFolder: folder,
+    threadEntry: new URL(import.meta.url),
+    softwareVersion: 'test',
     log: pino({ level: process.env['EDGE_TEST_LOG'] ?? 'silent' }, process.stderr).child({
       node: options.node,
     }),

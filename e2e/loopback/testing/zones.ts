@@ -54,10 +54,18 @@ export class Zone {
   async launch(): Promise<void> {
     const { campaign } = this.#zones
     const running = runAggregation({
-      ...{ hub: await this.#endpoint(), campaign: CAMPAIGN, zone: this.node.name },
-      ...{ nodeAddress: '127.0.0.1', host: '127.0.0.1', port: 0, stateFolder: this.folder },
-      ...{ softwareVersion: 'test', kernels: loadKernels().kernels, log: campaign.log },
-      ...{ clock: { now: () => Date.now() + this.clockAheadMs }, random: Math.random },
+      hub: await this.#endpoint(),
+      campaign: CAMPAIGN,
+      zone: this.node.name,
+      nodeAddress: '127.0.0.1',
+      host: '127.0.0.1',
+      port: 0,
+      stateFolder: this.folder,
+      softwareVersion: 'test',
+      kernels: loadKernels().kernels,
+      log: campaign.log,
+      clock: { now: () => Date.now() + this.clockAheadMs },
+      random: Math.random,
       signal: this.#stop.signal,
     })
     this.#ended = running.catch((error: unknown) => {

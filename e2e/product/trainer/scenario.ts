@@ -55,7 +55,9 @@ export async function trainInContainers(cluster: Cluster, ref: Ref): Promise<Tra
   const kill = { ...ref, after: `round ${FAULTY.round} train begins`, lines: 'all', delayMs: 0 } as const
   const [{ status }, sandbox, terminationMessages] = await Promise.all([
     waitForRound(cluster, ref, {
-      ...{ what: 'Completed', timeoutMs: 10 * MINUTE, intervalMs: 1000 },
+      what: 'Completed',
+      timeoutMs: 10 * MINUTE,
+      intervalMs: 1000,
       onLook: (each) => seen.add(JSON.stringify(each)),
       when: ({ phase }) => phase === 'Completed',
     }),
@@ -69,7 +71,9 @@ export async function trainInContainers(cluster: Cluster, ref: Ref): Promise<Tra
   const files = await Promise.all(nodes.map((node) => readVersionOnNode(cluster, node, ref)))
   const events = await cluster.kubectl(['get', 'events', `--namespace=${ref.namespace}`, '--output=json'])
   return {
-    ...{ status, sandbox, terminationMessages },
+    status,
+    sandbox,
+    terminationMessages,
     publishedDigest: model.status?.versions?.[0]?.digest,
     digests: files.map((file) => `sha256:${createHash('sha256').update(file).digest('hex')}`),
     ledgerErrors: files.flatMap((file) => auditLedger(file, { nodes, rounds: ROUNDS, absent: FAULTY })),

@@ -68,7 +68,9 @@ async function start(agent?: object, sensorName = 'gauges', afterSeconds = 3): P
   const actuator = {
     name: 'valves',
     mqtt: { address, topic: 'press/{device}/valve' },
-    ...{ model: 'city.traffic', sensor: sensorName, input: { columns: ['pressure'] } },
+    model: 'city.traffic',
+    sensor: sensorName,
+    input: { columns: ['pressure'] },
     on: { level: 8, payload: 'open' },
     off: { level: 6, payload: 'close' },
     failSafe: { afterSeconds, payload: 'safe' },

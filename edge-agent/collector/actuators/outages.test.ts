@@ -74,13 +74,22 @@ class Plant {
   #start(): TestLoop {
     const { holdSeconds, repeatSeconds } = this.#history
     const actuator = Actuator.parse({
-      ...{ name: 'valve', model: 'a.b', sensor: sensor.name, input: { columns: ['speed'] } },
-      ...{ on: { level: 8, payload: 'on' }, off: { level: 2, payload: 'off' }, holdSeconds, repeatSeconds },
+      name: 'valve',
+      model: 'a.b',
+      sensor: sensor.name,
+      input: { columns: ['speed'] },
+      on: { level: 8, payload: 'on' },
+      off: { level: 2, payload: 'off' },
+      holdSeconds,
+      repeatSeconds,
       failSafe: { afterSeconds: FAIL_SAFE_SECONDS, payload: 'safe' },
     })
     const connection = () => this.#connection
     const loop = createTestLoop({
-      ...{ actuator, sensor, clock: () => this.#nowMs, isRestart: this.#nowMs > 0 },
+      actuator,
+      sensor,
+      clock: () => this.#nowMs,
+      isRestart: this.#nowMs > 0,
       agent: {
         predict: async ({ sample }) =>
           this.#outage === 'agent'

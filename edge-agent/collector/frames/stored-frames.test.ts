@@ -48,13 +48,21 @@ function frame(
 }
 
 const reading = (seconds: number, state: number, device = 'secret-door'): Row => ({
-  ...{ sensor: 'plc', device, timeMs: seconds * 1000, values: [state] },
+  sensor: 'plc',
+  device,
+  timeMs: seconds * 1000,
+  values: [state],
 })
 
 async function list(fields: object, ends?: EncodedFiles['ends']): Promise<EncodedFiles> {
   const collected = {
-    ...{ path: file, labelColumns: [], frames: true, collected: true, sqlite: { table: 'readings' } },
-    ...{ time: { column: 'time', format: 'Milliseconds' }, groupBy: ['device'] },
+    path: file,
+    labelColumns: [],
+    frames: true,
+    collected: true,
+    sqlite: { table: 'readings' },
+    time: { column: 'time', format: 'Milliseconds' },
+    groupBy: ['device'],
   }
   return await listFrames(DatasetConfiguration.parse({ ...collected, ...fields }), ends)
 }

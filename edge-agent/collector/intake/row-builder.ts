@@ -80,7 +80,9 @@ export class RowBuilder {
     const values = applyMedians(device, reading.values)
     this.#recordCarried(device, { timeMs, values }, nowMs)
     this.#onRow({
-      ...{ sensor: this.#sensor.name, device: device.name, timeMs },
+      sensor: this.#sensor.name,
+      device: device.name,
+      timeMs,
       values: this.#sensor.properties.map((_, index) => values[index] ?? this.#fill(device, index, timeMs)),
       ...(queuedSinceMs !== undefined && { isQueued: true }),
     })
@@ -227,7 +229,10 @@ export class RowBuilder {
     if (this.#devices.size >= MAX_DEVICES && !this.#evictIdleDevice(nowMs)) return undefined
     const { properties } = this.#sensor
     const device = {
-      ...{ name, heardMs: -Infinity, carried: undefined, steps: [] },
+      name,
+      heardMs: -Infinity,
+      carried: undefined,
+      steps: [],
       medians: properties.map(({ median }) => (median === undefined ? undefined : new RunningMedian(median))),
     }
     this.#devices.set(name, device)

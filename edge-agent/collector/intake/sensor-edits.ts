@@ -21,7 +21,8 @@ export function findEdits({ stepSeconds = 0, properties }: Sensor, state: Sensor
   const current: Saved = {
     stepSeconds,
     properties: properties.map(({ name, field = name, index, scale, offset, values, aggregate }) => ({
-      ...{ name, aggregate },
+      name,
+      aggregate,
       source: JSON.stringify([field, index, scale, offset, values]),
     })),
   }

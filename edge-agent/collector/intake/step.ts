@@ -104,7 +104,13 @@ export class Step {
       Object.fromEntries(this.#properties.map(({ name }, index) => [name, values[index]]))
     const { beginMs, dueMs, heardMs, isQueued } = this
     return {
-      ...{ device, beginMs, stepMs, dueMs, heardMs, isQueued, readings: this.#readings },
+      device,
+      beginMs,
+      stepMs,
+      dueMs,
+      heardMs,
+      isQueued,
+      readings: this.#readings,
       totals: byName(this.#aggregates.map((aggregate) => aggregate?.totals)),
       closed: this.#closed && byName(this.#closed),
     }

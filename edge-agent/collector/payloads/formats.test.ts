@@ -36,7 +36,9 @@ describe('JSON', () => {
       { payload: [{ kind: 'car' }, { kind: 'bus' }], length: 2 },
     ].map(({ payload, length }) => ({
       name: `the length in ${JSON.stringify(payload)}`,
-      ...{ payload, fields: { properties: [{ name: 'length' }] }, want: [['edge-a', 0, length]] },
+      payload,
+      fields: { properties: [{ name: 'length' }] },
+      want: [['edge-a', 0, length]],
     })),
     ...['nan', 'NaN', '-nan', 'inf', '-Infinity', '"nan"', '""', '"unavailable"', '{}', '1e999'].map((h) => ({
       name: `${h} as one missing value`,
@@ -211,7 +213,10 @@ describe('single values', () => {
     },
     ...['nan', '', 'unavailable'].map((payload) => ({
       name: `nothing from "${payload}"`,
-      ...{ payload, fields: one, want: [], reasons: ['invalidValue'] },
+      payload,
+      fields: one,
+      want: [],
+      reasons: ['invalidValue'],
     })),
     { name: 'nothing from Offline', payload: 'Offline', want: [], reasons: ['unrelatedMessage'] },
   ])('reads $name', check)
@@ -289,7 +294,9 @@ describe('SenML', () => {
     },
     ...[{ bver: 11 }, { scale_: 2 }, { bt: 'now' }].map((more) => ({
       name: `nothing from a pack with ${JSON.stringify(more)}`,
-      ...{ payload: [{ n: 't', v: 1, ...more }], want: [], reasons: ['invalidPayload'] },
+      payload: [{ n: 't', v: 1, ...more }],
+      want: [],
+      reasons: ['invalidPayload'],
     })),
     {
       name: 'nothing from a JSON object',

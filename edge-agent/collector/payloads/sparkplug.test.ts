@@ -87,7 +87,9 @@ describe('values', () => {
   it('reads members of template instances, but not of definitions', () => {
     const { values } = host()
     const oil = (isDefinition: boolean): UMetric => ({
-      ...{ name: 'Oil', alias: 4, type: 'Template' },
+      name: 'Oil',
+      alias: 4,
+      type: 'Template',
       value: { isDefinition, metrics: [{ name: 'Temperature', type: 'Int8', value: -1 }] },
     })
     expect(values(topic('NBIRTH', 'gw'), encode([oil(true)]))).toEqual([])

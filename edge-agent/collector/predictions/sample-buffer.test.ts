@@ -130,8 +130,12 @@ describe('inference input', () => {
     const served = collectInputs(samples, rows)
     const configuration = {
       path: store(rows),
-      ...{ labelColumns: ['other'], featureColumns: columns, optionalColumns: columns, window },
-      ...{ time: { column: 'time', format: 'Milliseconds' }, groupBy: ['device'] },
+      labelColumns: ['other'],
+      featureColumns: columns,
+      optionalColumns: columns,
+      window,
+      time: { column: 'time', format: 'Milliseconds' },
+      groupBy: ['device'],
     }
     const table = await readDataset(DatasetConfiguration.parse(configuration))
     const width = columns.length * window.rows

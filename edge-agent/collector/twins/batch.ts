@@ -37,7 +37,9 @@ function add(group: DatasetTwins, change: Outgoing): number {
     device: change.device,
     prediction: change.prediction && toWirePrediction(change.prediction, group.classes),
     actuators: change.actuators.map(({ desired, delivered, ...others }) => ({
-      ...{ ...others, desired: desired && shorten(desired), delivered: delivered && shorten(delivered) },
+      ...others,
+      desired: desired && shorten(desired),
+      delivered: delivered && shorten(delivered),
     })),
   }
   group.updates.push(update)

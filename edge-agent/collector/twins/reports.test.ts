@@ -29,7 +29,9 @@ let connection: object | undefined
 beforeEach(() => {
   ;[nowMs, requests, isAgentDown, batches, actuator, connection] = [0, [], false, [], undefined, {}]
   predictors = new Predictors({
-    ...{ sensors: [sensor], clock: () => nowMs, now: () => EPOCH_MS + nowMs },
+    sensors: [sensor],
+    clock: () => nowMs,
+    now: () => EPOCH_MS + nowMs,
     agent: {
       predict: async (request) => {
         requests.push(request)
@@ -52,7 +54,10 @@ function start(report: object = {}, bytesPerSecond?: number): void {
 function startWithActuator(): void {
   const predictor = predictors.open(USE)
   const settings = Actuator.parse({
-    ...{ name: 'signal', ...USE, on: { level: 10, payload: 'on' }, off: { level: 5, payload: 'off' } },
+    name: 'signal',
+    ...USE,
+    on: { level: 10, payload: 'on' },
+    off: { level: 5, payload: 'off' },
     failSafe: { afterSeconds: 60, payload: 'safe'.repeat(100) },
   })
   const target = {
@@ -67,7 +72,10 @@ function startWithActuator(): void {
 }
 
 const makeRow = (device: string, speed: number, ageMs = 0) => ({
-  ...{ sensor: sensor.name, device, timeMs: EPOCH_MS + nowMs - ageMs, values: [speed] },
+  sensor: sensor.name,
+  device,
+  timeMs: EPOCH_MS + nowMs - ageMs,
+  values: [speed],
 })
 
 async function take(...row: Parameters<typeof makeRow>): Promise<void> {
@@ -101,7 +109,8 @@ it('sends nothing without a credit, as to an older hub, and then only the latest
   }
   expect(batches).toEqual([])
   expect(await exchange()).toMatchObject({
-    ...{ session: 1, complete: true },
+    session: 1,
+    complete: true,
     datasets: [
       {
         name: 'traffic',

@@ -76,18 +76,21 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
   {
     name: 'deep nesting',
     init: { body: `{"inputs":[],"parameters":{"binary_data_output":${'['.repeat(2e4)}${']'.repeat(2e4)}}}` },
-    ...{ status: 400, text: 'nested 20002 levels deep' },
+    status: 400,
+    text: 'nested 20002 levels deep',
   },
   {
     name: 'JSON that is too large once parsed',
     init: { body: gzipSync(`{"inputs":[${'{},'.repeat(3e5)}{}]}`), headers: { 'Content-Encoding': 'gzip' } },
-    ...{ status: 413, text: 'raise agent.resources.limits.memory' },
+    status: 413,
+    text: 'raise agent.resources.limits.memory',
   },
   {
     name: 'a batch that needs too much working memory',
     model: 'digits',
     init: { body: Buffer.alloc(800 * 784 * 4), headers: { 'Inference-Header-Content-Length': '0' } },
-    ...{ status: 413, text: 'send a smaller batch' },
+    status: 413,
+    text: 'send a smaller batch',
   },
   { name: 'NaN', init: binary([1, NaN, 1]), status: 400, text: 'input x: element 1 is NaN' },
   {
@@ -96,7 +99,8 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     init: {
       body: JSON.stringify({ inputs: ['x', 'z'].map((name) => ({ ...zeros(name, 1), data: [3e38] })) }),
     },
-    ...{ status: 400, text: 'expected a finite number within' },
+    status: 400,
+    text: 'expected a finite number within',
   },
   {
     name: 'infinity with binary output',
@@ -108,13 +112,15 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     name: 'inputs of different batch sizes',
     model: 'sum',
     init: { body: JSON.stringify({ inputs: [zeros('x', 2), zeros('z', 3)] }) },
-    ...{ status: 400, text: 'different batch sizes: 2, 3' },
+    status: 400,
+    text: 'different batch sizes: 2, 3',
   },
   {
     name: 'a batch size other than the fixed one in the graph',
     model: 'fixed',
     init: { body: JSON.stringify({ inputs: [zeros('x', 1)] }) },
-    ...{ status: 400, text: '[32]' },
+    status: 400,
+    text: '[32]',
   },
   {
     name: 'a disconnected client',

@@ -71,7 +71,10 @@ describe('missing values in a window', () => {
 
 describe('table requests', () => {
   const column = (name: string, data: unknown[], changes: object = {}) => ({
-    ...{ name, shape: [data.length, 1], datatype: 'FP64', data },
+    name,
+    shape: [data.length, 1],
+    datatype: 'FP64',
+    data,
     ...changes,
   })
   const sky = (data: unknown[], changes: object = {}) =>
@@ -183,7 +186,9 @@ describe('table requests', () => {
     expect(described).toMatchObject({
       inputs: [
         {
-          ...{ name: 'x', datatype: 'FP32', shape: [-1, 2] },
+          name: 'x',
+          datatype: 'FP32',
+          shape: [-1, 2],
           parameters: { columns: [{ name: 'rain' }, { name: 'sky', optional: true, categories }] },
         },
       ],
@@ -195,9 +200,7 @@ describe('the predict output', () => {
   const given = (...rows: number[][]) => ({
     inputs: [{ name: 'x', shape: [rows.length, rows[0]?.length], datatype: 'FP32', data: rows }],
   })
-  const named = (data: string[]) => ({
-    ...{ name: 'predict', datatype: 'BYTES', shape: [data.length, 1], data },
-  })
+  const named = (data: string[]) => ({ name: 'predict', datatype: 'BYTES', shape: [data.length, 1], data })
 
   it('returns class names only on request, and also returns the other requested outputs', async () => {
     const request = given([1, 3, 2], [5, 4, 3])

@@ -71,20 +71,16 @@ it('requires tokens on the model routes and reloads the Secrets without a restar
   await write({ ...toTlsFiles(first), inference: 'ask\n', feedback: 'label\n' })
   let port = 0
   const options = {
-    ...{
-      stateFolder: join(folder, 'state'),
-      tlsFolder: folder,
-      tokensFolder: folder,
-      host,
-      port,
-      log,
-      keys: [],
-    },
-    ...{
-      threadEntry: ENTRY,
-      softwareVersion: '',
-      signal: new AbortController().signal,
-    },
+    stateFolder: join(folder, 'state'),
+    tlsFolder: folder,
+    tokensFolder: folder,
+    host,
+    port,
+    log,
+    keys: [],
+    threadEntry: ENTRY,
+    softwareVersion: '',
+    signal: new AbortController().signal,
     onListening: (number: number) => (port = number),
   }
   await withServer(options, async () => {

@@ -42,8 +42,14 @@ afterEach(async () => {
 
 async function withAgent(work: (agent: ServerContext) => Promise<void> | void, keys = [KEYS.publicKey]) {
   const options = {
-    ...{ stateFolder, keys, host: '127.0.0.1', port: 0, softwareVersion: 'test', signal: never },
-    ...{ threadEntry: ENTRY, log: pino({ level: 'silent' }) },
+    stateFolder,
+    keys,
+    host: '127.0.0.1',
+    port: 0,
+    softwareVersion: 'test',
+    signal: never,
+    threadEntry: ENTRY,
+    log: pino({ level: 'silent' }),
     onListening: (port: number) => (address = `http://127.0.0.1:${port}`),
   }
   await withServer(options, async (agent) => await work(agent))
@@ -232,7 +238,11 @@ describe('after a restart without the hub', () => {
       for (const route of ['health/ready', 'models/traffic/ready'])
         expect((await fetch(`${address}/v2/${route}`)).status).toBe(200)
       expect(await (await fetch(`${address}/v2/models/traffic`)).json()).toEqual({
-        ...{ name: 'traffic', versions: ['2'], platform: 'safetensors', inputs: [], outputs: [] },
+        name: 'traffic',
+        versions: ['2'],
+        platform: 'safetensors',
+        inputs: [],
+        outputs: [],
         parameters: { path, digest: V2.manifest.model.digest },
       })
       for (const route of ['infer', 'feedback']) {

@@ -46,7 +46,11 @@ function start(): InstallerContext {
     return thread
   }
   return {
-    ...{ store, catalog, keys: [KEYS.publicKey], downloadFolder: downloads, log: pino({ enabled: false }) },
+    store,
+    catalog,
+    keys: [KEYS.publicKey],
+    downloadFolder: downloads,
+    log: pino({ enabled: false }),
     crashGuard: new CrashLoopGuard({ store, circumstances: 'test' }),
     trials: new ShadowTrials({ store, circumstances: 'test', counts: catalog.counts }),
     download: async ({ digest }) => {

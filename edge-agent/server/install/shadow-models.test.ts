@@ -215,7 +215,9 @@ it('repeats a failed shadow trial when the attempt number increases', async () =
 
 describe('local canary rollback', () => {
   const ROLLED_BACK = {
-    ...{ version: 1, failedVersion: 2, failureReason: 'ModelFailing' },
+    version: 1,
+    failedVersion: 2,
+    failureReason: 'ModelFailing',
     failureMessage: expect.stringContaining('failed 11 of its last 20 requests') as string,
   }
 

@@ -16,7 +16,10 @@ import { findMediaInput, type MediaInput } from './media-input.ts'
 const ENTRY = new URL('../runtime/worker.ts', import.meta.url)
 const MIB = 2 ** 20
 const INPUT: MediaInput = {
-  ...{ name: 'x', type: 'uint8', batchSize: -1, sampleShape: [1, 1, 3] },
+  name: 'x',
+  type: 'uint8',
+  batchSize: -1,
+  sampleShape: [1, 1, 3],
   media: {
     image: {
       height: 1,

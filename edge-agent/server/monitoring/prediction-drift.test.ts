@@ -34,13 +34,23 @@ beforeEach(async () => {
 afterEach(async () => rm(folder, { recursive: true }))
 
 const version = (number: number): ModelVersionManifest => ({
-  ...{ namespace: 'city', name: 'traffic', uid: 'uid', version: number, created: '2026-01-01T00:00:00Z' },
-  ...{ model: { digest: `sha256:${number}`, size: 1 }, metrics: {}, participants: 0, samples: 0 },
+  namespace: 'city',
+  name: 'traffic',
+  uid: 'uid',
+  version: number,
+  created: '2026-01-01T00:00:00Z',
+  model: { digest: `sha256:${number}`, size: 1 },
+  metrics: {},
+  participants: 0,
+  samples: 0,
 })
 const V1 = version(1)
 
 const output = (kind: Prediction['kind'], values: number[], name = 'y'): Prediction => ({
-  ...{ name, kind, width: 1, values: Float64Array.from(values) },
+  name,
+  kind,
+  width: 1,
+  values: Float64Array.from(values),
 })
 
 /** Builds predictions of classes 0 and 1. In every group of ten, the first `zeros` predictions are class 0. */

@@ -115,8 +115,14 @@ export class PredictionDrift {
       predictions.find(({ name }) => name === classOutput) ?? predictions[0]
     if (!output) return undefined
     const created: DriftState = {
-      ...{ digest, output: output.name, isOrdered: output.kind === 'number' },
-      ...{ sinceMs: this.#options.now(), total: 0, sample: [], reference: [], counts: [] },
+      digest,
+      output: output.name,
+      isOrdered: output.kind === 'number',
+      sinceMs: this.#options.now(),
+      total: 0,
+      sample: [],
+      reference: [],
+      counts: [],
     }
     this.#states.set(modelKey(manifest), created)
     return created

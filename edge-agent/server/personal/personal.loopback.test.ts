@@ -102,12 +102,15 @@ class Agent {
 async function withAgent(work: (agent: Agent) => Promise<void>): Promise<void> {
   let port = 0
   const options = {
-    ...{ stateFolder, host: '127.0.0.1', port: 0, keys: [KEYS.publicKey], threadEntry: ENTRY, signal },
-    ...{
-      softwareVersion: 'test',
-      log: pino({ level: 'silent' }),
-      onListening: (each: number) => (port = each),
-    },
+    stateFolder,
+    host: '127.0.0.1',
+    port: 0,
+    keys: [KEYS.publicKey],
+    threadEntry: ENTRY,
+    signal,
+    softwareVersion: 'test',
+    log: pino({ level: 'silent' }),
+    onListening: (each: number) => (port = each),
   }
   await withServer(options, async (context) => await work(new Agent(context, port)))
 }

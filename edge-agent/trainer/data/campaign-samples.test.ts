@@ -27,8 +27,12 @@ const manifest = {
   label: { name: 'y', shape: [8, 1], type: 'float32' },
 } as unknown as TrainingManifest
 const evaluation: GraphJob = {
-  ...{ holdoutFraction: 0.3, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 1 },
-  ...{ graphs: { manifest: 'm', trainingStep: 't', evaluation: 'e' }, parameters: 'p', state: {} },
+  holdoutFraction: 0.3,
+  holdoutSplit: HoldoutSplit.TAIL,
+  campaignSeed: 1,
+  graphs: { manifest: 'm', trainingStep: 't', evaluation: 'e' },
+  parameters: 'p',
+  state: {},
 }
 
 let folder: string
@@ -56,13 +60,15 @@ class Node {
     this.rows = new Readings(`${path}.sqlite`, ['number'])
     this.labels = new Readings(`${path}-labels.sqlite`, ['label'])
     this.#configuration = DatasetConfiguration.parse({
-      ...{ path: `${path}.sqlite`, sqlite: { table: 'readings' }, collected: true, reread: 'EachRound' },
-      ...{ time: { column: 'time', format: 'Seconds' }, groupBy: ['device'] },
-      ...{
-        featureColumns: ['number'],
-        labelColumns: ['label'],
-        window: { rows: WINDOW, order: 'RowsFirst' },
-      },
+      path: `${path}.sqlite`,
+      sqlite: { table: 'readings' },
+      collected: true,
+      reread: 'EachRound',
+      time: { column: 'time', format: 'Seconds' },
+      groupBy: ['device'],
+      featureColumns: ['number'],
+      labelColumns: ['label'],
+      window: { rows: WINDOW, order: 'RowsFirst' },
       labelsFrom: { file: `${basename(path)}-labels.sqlite`, withinSeconds: 10, otherwise },
     })
     this.samples = this.createSamples()
@@ -133,7 +139,8 @@ describe('CampaignSamples', () => {
     for (let time = 0; time < 20; time++) node.addRow(0, time)
     await node.train(3)
     expect(JSON.parse(await readFile(join(folder, 'node.json'), 'utf8'))).toMatchObject({
-      ...{ round: 3, border: 6000 },
+      round: 3,
+      border: 6000,
       extent: { ends: { rows: 20, labels: 0 } },
     })
     const table = {
@@ -211,7 +218,9 @@ describe('a data set that is not a table', () => {
       prepare: async ({ round }) => await Promise.resolve(void calls.push(`prepare ${round}`)),
       divide: () => ({
         source: { count: 3, labels: Int32Array.of(5, 6, 7), fill: () => undefined },
-        ...{ training: Uint32Array.of(0, 2), heldOut: Uint32Array.of(1), columns: 'layout' },
+        training: Uint32Array.of(0, 2),
+        heldOut: Uint32Array.of(1),
+        columns: 'layout',
       }),
       summarize: () => ({ samples: 2, columns: [], classes: [] }),
       getReport: () => ({ rows: 3, samples: 3, skipped: {}, notes: [...notes] }),

@@ -106,7 +106,8 @@ export class CampaignSamples {
       ...getRowsOptions(job.rows?.guarantee),
     })
     await this.#records.save(job.device, {
-      ...{ extent: data.extent, border: division.border ?? border },
+      extent: data.extent,
+      border: division.border ?? border,
       round: data.grows ? job.round : undefined,
     })
     const { source, columns, training, countForMinRows = training.length } = division

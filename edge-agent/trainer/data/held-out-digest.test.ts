@@ -15,7 +15,8 @@ const table = (x: number[], y: number[]): SampleSource =>
   toSource({ x: Float32Array.from(x), y: Int32Array.from(y), count: y.length })
 
 const folder = (files: number[], y: number[]): SampleSource => ({
-  ...{ count: y.length, labels: Int32Array.from(y) },
+  count: y.length,
+  labels: Int32Array.from(y),
   fill: () => Promise.reject(new Error('a file was decoded')),
   content: {
     getDigest: (index: number): Uint8Array => Uint8Array.of(files[index]!),

@@ -40,12 +40,16 @@ const TIME = { time: { column: 't', format: 'Auto', timeZone: 'Europe/Berlin' } 
 function aJob(split: Split, revision?: number): GraphJob {
   const rows = { minRows: 12, maximumNorm: 1 }
   const spec = {
-    ...{ dataset: 'd', aggregation: {}, training: { batchSize: 2, epochs: 1, seed: 1 } },
+    dataset: 'd',
+    aggregation: {},
+    training: { batchSize: 2, epochs: 1, seed: 1 },
     privacy: { guarantee: { type: 'Rows', epsilon: 4, delta: 1e-5, maxRounds: 1, rows } as const },
     evaluation: { holdoutFraction: 0.25, split },
   }
   return {
-    ...{ holdoutFraction: 0.25, campaignSeed: 1, graphs: { manifest: '' } },
+    holdoutFraction: 0.25,
+    campaignSeed: 1,
+    graphs: { manifest: '' },
     holdoutSplit: split === 'Tail' ? HoldoutSplit.TAIL : HoldoutSplit.RANDOM,
     rows: { guarantee: resolveProtection(spec, revision)?.guarantee },
   } as GraphJob
@@ -205,7 +209,10 @@ describe('untidy text', () => {
     },
     { name: 'a header in a comment', header: '% n,a,b,y\n', usual: 'x,#,#,#', odd: ['%x,#,#,#'] },
     {
-      ...{ name: 'a declared header', header: '', usual: 'x,#,#,#', odd: ['5",#,#,#'] },
+      name: 'a declared header',
+      header: '',
+      usual: 'x,#,#,#',
+      odd: ['5",#,#,#'],
       settings: { ...NAMED, csv: { header: ['n', 'a', 'b', 'y'] } },
     },
   ])('changes by one line with $name', async ({ header, usual, odd, settings = NAMED }) => {

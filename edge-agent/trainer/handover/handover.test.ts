@@ -49,8 +49,13 @@ afterEach(async () => {
 
 const openState = () =>
   new HandoverState({
-    ...{ folder: path('handover'), stateFolder: path('state'), blobFolder: path('blobs') },
-    ...{ modelUid: 'model', campaign: 'campaign', everyRound: false, log: pino({ level: 'silent' }) },
+    folder: path('handover'),
+    stateFolder: path('state'),
+    blobFolder: path('blobs'),
+    modelUid: 'model',
+    campaign: 'campaign',
+    everyRound: false,
+    log: pino({ level: 'silent' }),
   })
 
 async function assign(manifest: TrainingManifest, bestRound?: number): Promise<void> {

@@ -48,10 +48,20 @@ async function setUp() {
     await kill()
     const stop = new AbortController()
     const pod = runTraining({
-      ...{ hub: campaign.hub.endpoint, campaign: CAMPAIGN, node: 'a', protection, operatorKey: operator.key },
+      hub: campaign.hub.endpoint,
+      campaign: CAMPAIGN,
+      node: 'a',
+      protection,
+      operatorKey: operator.key,
       dataset: JSON.stringify({ path: join(folder, 'rows.csv'), labelColumns: ['target', 'other'] }),
-      ...{ dataFolder: folder, workFolder, threadEntry: ENTRY, shardEntry: ENTRY, softwareVersion: '1' },
-      ...{ log: pino({ level: 'silent' }), random: () => 0, signal: stop.signal },
+      dataFolder: folder,
+      workFolder,
+      threadEntry: ENTRY,
+      shardEntry: ENTRY,
+      softwareVersion: '1',
+      log: pino({ level: 'silent' }),
+      random: () => 0,
+      signal: stop.signal,
     }).catch(() => {})
     kill = async () => {
       stop.abort(new Error('the pod is killed'))

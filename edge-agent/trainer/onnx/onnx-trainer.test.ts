@@ -45,10 +45,23 @@ async function writeJob(dir: string): Promise<TrainJob> {
     base: await write('base', joinFrozenFile(shared)),
   }
   return {
-    ...{ kind: 'train', round: 1, epochs: 2, learningRate: 0.1, seed: 1, measureInitialLoss: false },
-    ...{ graphs, parameters: await write('parameters', shared.initialParameters), state: {} },
-    ...{ holdoutFraction: 0.2, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, serverControl: undefined },
-    ...{ encoding: { transfer: '{}', seed: 0 }, stateFolder: dir, outputFolder: dir, outputName: 'update' },
+    kind: 'train',
+    round: 1,
+    epochs: 2,
+    learningRate: 0.1,
+    seed: 1,
+    measureInitialLoss: false,
+    graphs,
+    parameters: await write('parameters', shared.initialParameters),
+    state: {},
+    holdoutFraction: 0.2,
+    holdoutSplit: HoldoutSplit.TAIL,
+    campaignSeed: 0,
+    serverControl: undefined,
+    encoding: { transfer: '{}', seed: 0 },
+    stateFolder: dir,
+    outputFolder: dir,
+    outputName: 'update',
   }
 }
 

@@ -111,7 +111,11 @@ export class OnnxTrainer {
     await assertFiniteMetrics(result.metrics, samples.heldOut, manifest)
     const data = this.#updateReport()
     return {
-      ...{ ...result, columns: samples.columns, device, data, ...countSamples(job, samples) },
+      ...result,
+      columns: samples.columns,
+      device,
+      data,
+      ...countSamples(job, samples),
       ...(job.digestsHeldOut && { heldOutDigest: await digestHeldOut(samples.heldOut, manifest) }),
       ...(samples.grows && { isReread: true }),
     }

@@ -16,7 +16,10 @@ const ROWS = {
 const NODES = { type: 'Nodes', metric: { name: 'dice' } } as Protection['guarantee']
 
 const RESULT: EvaluationResult = {
-  ...{ round: 1, parametersDigest: 'd', samples: 41, metrics: { accuracy: 37 / 41, loss: 1234.5 } },
+  round: 1,
+  parametersDigest: 'd',
+  samples: 41,
+  metrics: { accuracy: 37 / 41, loss: 1234.5 },
   device: { device: 'CPU', reason: 'Faster', message: '12 ms for 164 samples' },
   data: { rows: 205, samples: 205, skipped: {}, notes: ['a note'] },
   statistics: { values: {}, withheld: '', ratios: { values: { accuracy: { sum: 37, count: 41 } } } },
@@ -38,9 +41,7 @@ describe('what a pod discloses', () => {
     const device = { device: 'CPU', reason: 'Faster', message: '' }
     expect(
       discloseMessage({ kind: { $case: 'evaluation', value: RESULT } }, protection)?.kind?.value,
-    ).toStrictEqual({
-      ...{ round: 1, parametersDigest: 'd', samples, metrics, device },
-    })
+    ).toStrictEqual({ round: 1, parametersDigest: 'd', samples, metrics, device })
   })
 
   it.each([MASKS, { guarantee: NODES }])(

@@ -18,14 +18,17 @@ import { runTraining } from '../trainer.ts'
 
 const CLAIM = { dataset: 'rows', epsilon: 4, delta: 1e-6, maxRounds: 5, metric: { name: 'loss', maximum: 2 } }
 const ROWS: RowsGuarantee = {
-  ...{ type: 'Rows', ...CLAIM, noiseMultiplier: 1.5, metricNoiseMultiplier: 3, maximumNorm: 1, minRows: 100 },
-  ...{
-    batchSize: 8,
-    epochs: LOCAL.epochs,
-    holdoutFraction: LOCAL.holdoutFraction,
-    split: 'Tail',
-    seed: LOCAL.seed,
-  },
+  type: 'Rows',
+  ...CLAIM,
+  noiseMultiplier: 1.5,
+  metricNoiseMultiplier: 3,
+  maximumNorm: 1,
+  minRows: 100,
+  batchSize: 8,
+  epochs: LOCAL.epochs,
+  holdoutFraction: LOCAL.holdoutFraction,
+  split: 'Tail',
+  seed: LOCAL.seed,
 }
 const MODEL = readModel(readFileSync(new URL('../../../training/testdata/regression.onnx', import.meta.url)))
 const WAIT = { interval: 5, timeout: 120_000 }
@@ -82,24 +85,18 @@ class Pod {
     this.campaign.messages.length = 0
     this.#stop = new AbortController()
     this.#running = runTraining({
-      ...{
-        hub: this.campaign.hub.endpoint,
-        campaign: 'f0000000-0000-4000-8000-00000000000b',
-        node: 'edge-a',
-      },
+      hub: this.campaign.hub.endpoint,
+      campaign: 'f0000000-0000-4000-8000-00000000000b',
+      node: 'edge-a',
       dataset: JSON.stringify({ path, labelColumns: ['target', 'other'], ...dataset }),
-      ...{
-        dataFolder: this.folder,
-        workFolder: join(this.folder, 'work'),
-        threadEntry: ENTRY,
-        shardEntry: ENTRY,
-      },
-      ...{
-        softwareVersion: '1.2.3',
-        random: () => 0,
-        signal: this.#stop.signal,
-        protection: this.#protection,
-      },
+      dataFolder: this.folder,
+      workFolder: join(this.folder, 'work'),
+      threadEntry: ENTRY,
+      shardEntry: ENTRY,
+      softwareVersion: '1.2.3',
+      random: () => 0,
+      signal: this.#stop.signal,
+      protection: this.#protection,
       log: pino({ base: null, timestamp: false }, { write: (line: string) => this.log.push(line) }),
     }).catch(() => undefined)
     await vi.waitUntil(() => this.campaign.received('hello').length > 0, WAIT)

@@ -15,9 +15,21 @@ import { LOCAL, rowsAsCsv, ScriptedCampaign } from '../../testing/scripted-campa
 const { epochs, holdoutFraction, seed } = LOCAL
 const PROTECTION = serializeProtection({
   guarantee: {
-    ...{ type: 'Rows', dataset: 'rows', epsilon: 4, delta: 1e-6, maxRounds: 1, split: 'Tail' },
-    ...{ metric: { name: 'loss', maximum: 2 }, noiseMultiplier: 1.5, metricNoiseMultiplier: 3 },
-    ...{ maximumNorm: 1, minRows: 16, batchSize: 8, epochs, holdoutFraction, seed },
+    type: 'Rows',
+    dataset: 'rows',
+    epsilon: 4,
+    delta: 1e-6,
+    maxRounds: 1,
+    split: 'Tail',
+    metric: { name: 'loss', maximum: 2 },
+    noiseMultiplier: 1.5,
+    metricNoiseMultiplier: 3,
+    maximumNorm: 1,
+    minRows: 16,
+    batchSize: 8,
+    epochs,
+    holdoutFraction,
+    seed,
   },
 } satisfies Protection)
 
@@ -33,7 +45,9 @@ async function setUp() {
   await writeFile(path, rowsAsCsv(40))
   const model = await readFile(new URL('../../../training/testdata/regression.onnx', import.meta.url))
   const { manifest, trainingStep, evaluation } = await compileTraining(readModel(model), {
-    ...{ loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 8 },
+    loss: { type: 'MeanSquaredError' },
+    optimizer: { type: 'SGD' },
+    batchSize: 8,
     privacy: { clippingNorm: 1, noiseMultiplier: 1.5 },
   })
   const graphs = {

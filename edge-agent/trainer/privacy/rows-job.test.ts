@@ -13,7 +13,9 @@ const COUNT = 4
 const compiled = await compileTraining(
   readModel(readFileSync(new URL('../../../training/testdata/regression.onnx', import.meta.url))),
   {
-    ...{ loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 2 },
+    loss: { type: 'MeanSquaredError' },
+    optimizer: { type: 'SGD' },
+    batchSize: 2,
     privacy: { clippingNorm: 1, noiseMultiplier: 1 },
   },
 )

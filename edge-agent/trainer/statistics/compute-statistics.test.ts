@@ -17,8 +17,14 @@ async function countWards(settings: object): Promise<number[] | undefined> {
   const wards = [...new Array<string>(30).fill('surgery'), 'cardiology', 'oncology', 'oncology', '']
   writeFileSync(path, ['name,ward', ...wards.map((ward, row) => `patient ${row},${ward}`), ''].join('\n'))
   const configuration = DatasetConfiguration.parse({
-    ...{ path, labelColumns: [], unlabeled: true, otherCategory: true, ...settings },
-    ...{ featureColumns: ['ward'], optionalColumns: ['ward'], featureCategories: { ward: WARDS } },
+    path,
+    labelColumns: [],
+    unlabeled: true,
+    otherCategory: true,
+    ...settings,
+    featureColumns: ['ward'],
+    optionalColumns: ['ward'],
+    featureCategories: { ward: WARDS },
   })
   return computeStatistics(await readDataset(configuration), REQUEST).statistics.values['0.0']?.values
 }

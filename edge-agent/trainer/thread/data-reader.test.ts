@@ -18,8 +18,13 @@ it.each<[string, Contents, object, boolean]>([
 ])('%s', async (_, contents, changes, isKept) => {
   const [dataFolder, workFolder] = [createFolder(contents), createFolder({ [RECORD]: 'pixels' })]
   const dataset = JSON.stringify({
-    ...{ path: `${dataFolder}/**/*`, files: '**/*', labels: { type: 'Folder' }, image: {} },
-    ...{ labelColumns: [], labelClasses: ['red', 'green'], ...changes },
+    path: `${dataFolder}/**/*`,
+    files: '**/*',
+    labels: { type: 'Folder' },
+    image: {},
+    labelColumns: [],
+    labelClasses: ['red', 'green'],
+    ...changes,
   })
   const read = createDataReader(
     { dataset, dataFolder, samplesFile: join(workFolder, 'samples.json') },

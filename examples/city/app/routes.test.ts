@@ -14,7 +14,11 @@ const FREE_FLOW = planRoute(MAP, [], TRIP).seconds
 /** Forecasts free flow, except for the changes. */
 const forecast = (changes: Record<string, Partial<Prediction>> = {}): Prediction[] =>
   MAP.segments.map(({ name }) => ({
-    ...{ device: name, value: 1, timeMs: 0, modelVersion: 2, isStale: false },
+    device: name,
+    value: 1,
+    timeMs: 0,
+    modelVersion: 2,
+    isStale: false,
     ...changes[name],
   }))
 

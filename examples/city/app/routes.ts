@@ -69,7 +69,9 @@ function plan(
   const path = findCheapestPath(map, { from, to }, getCost)
   const segments = path.map(({ name }) => name)
   return {
-    ...{ from, to, segments },
+    from,
+    to,
+    segments,
     junctions: [from, ...path.map((segment) => segment.to)],
     seconds: path.reduce((sum, segment) => sum + getSeconds(segment), 0),
     withoutForecast: segments.filter((name) => !slowdowns.has(name)),

@@ -41,7 +41,9 @@ export function storeMessages(
     const database = new SensorDatabase({
       file: join(folder, getSensorFile(sensor.name)),
       columns: sensor.properties.map(({ name }) => name),
-      ...{ isStepped: false, retentionMs: Infinity, maximumBytes: MAXIMUM_BYTES },
+      isStepped: false,
+      retentionMs: Infinity,
+      maximumBytes: MAXIMUM_BYTES,
     })
     database.append(rows)
     database.close()

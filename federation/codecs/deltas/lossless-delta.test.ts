@@ -135,7 +135,12 @@ describe('quantized parameter deltas', () => {
     for (const [seed, value] of variance.entries()) {
       const target = Float32Array.of(2, 3, 5, value)
       const made = await encodeQuantizedDelta({
-        ...{ base: published, next: target, layout: own, quantization, seed, carry },
+        base: published,
+        next: target,
+        layout: own,
+        quantization,
+        seed,
+        carry,
       })
       published = made.published
       carry = made.carry

@@ -175,8 +175,11 @@ describe('referencedBlobs', () => {
   const blob = (name: string) => ({ digest: name, size: 16 })
   const over = { round: undefined, finished: true, finishedReason: 'Completed' }
   const merged = (number: number) => ({
-    ...{ parameters: blob(`parameters ${number}`), state: { moment: blob(`moment ${number}`) } },
-    ...{ mergedMs: 0, evaluationDeadlineMs: 0, evaluators: [] },
+    parameters: blob(`parameters ${number}`),
+    state: { moment: blob(`moment ${number}`) },
+    mergedMs: 0,
+    evaluationDeadlineMs: 0,
+    evaluators: [],
     deltas: [{ baseDigest: `parameters ${number - 1}`, blob: blob(`delta ${number}`) }],
   })
 
@@ -190,7 +193,11 @@ describe('referencedBlobs', () => {
 
   it('keeps the parameters of every round, but only the newest strategy state', async () => {
     expect(campaign.referencedBlobs()).toEqual([
-      ...[base.digest, 'parameters 1', 'delta 1', 'parameters 1', 'moment 1'],
+      base.digest,
+      'parameters 1',
+      'delta 1',
+      'parameters 1',
+      'moment 1',
     ])
     await campaign.current?.save('result', merged(2))
     const parameters = [base.digest, 'parameters 1', 'delta 1', 'parameters 1', 'parameters 2', 'delta 2']

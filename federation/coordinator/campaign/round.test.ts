@@ -17,8 +17,16 @@ beforeEach(async () => {
   spares = new SpareFiles(directory)
   await spares.open()
   round = await Round.create(join(directory, 'round'), {
-    ...{ round: 1, attempt: 1, participants: ['a', 'b'], minimumUpdates: 1, openedMs: 0, deadlineMs: 1 },
-    ...{ base: { digest: DIGEST, size: 4 }, state: {}, learningRate: 0.1, population: 2 },
+    round: 1,
+    attempt: 1,
+    participants: ['a', 'b'],
+    minimumUpdates: 1,
+    openedMs: 0,
+    deadlineMs: 1,
+    base: { digest: DIGEST, size: 4 },
+    state: {},
+    learningRate: 0.1,
+    population: 2,
   })
   for (const node of ['a', 'b']) {
     const path = round.uploadPath(node, DIGEST)

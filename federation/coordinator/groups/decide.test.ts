@@ -3,8 +3,17 @@ import { decideMasking, type GroupFacts, type MaskingFacts, type MemberFacts } f
 
 /** An attempt from 0 to 800: a member has 200 to send, and 30 to reconnect. */
 const FACTS: MaskingFacts = {
-  ...{ minMembers: 5, maxMembers: 32, minimumUpdates: 5, secured: 0, groups: [], ready: [], awaited: [] },
-  ...{ attemptMs: 800, deadlineMs: 800, availableMs: 0, graceMs: 30 },
+  minMembers: 5,
+  maxMembers: 32,
+  minimumUpdates: 5,
+  secured: 0,
+  groups: [],
+  ready: [],
+  awaited: [],
+  attemptMs: 800,
+  deadlineMs: 800,
+  availableMs: 0,
+  graceMs: 30,
 }
 
 const ready = (count: number, sinceMs = 0) =>

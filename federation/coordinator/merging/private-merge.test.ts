@@ -57,12 +57,26 @@ async function commit(
   const campaign = await Campaign.create(join(folder, `campaign-${campaigns++}`), plan)
   const base = await blobs.hold(() => blobs.put(Buffer.alloc(4 * LENGTH)))
   await campaign.saveStart({
-    ...{ baseVersion: 1, baseDigest: base.digest, graphs: { manifest: base }, parameters: base },
-    ...{ trainableCount: LENGTH, tensors: [{ shape: [LENGTH], trainable: true }], localRanges: [LOCAL] },
+    baseVersion: 1,
+    baseDigest: base.digest,
+    graphs: { manifest: base },
+    parameters: base,
+    trainableCount: LENGTH,
+    tensors: [{ shape: [LENGTH], trainable: true }],
+    localRanges: [LOCAL],
   })
   const round = await Round.create(campaign.roundDirectory(1), {
-    ...{ round: 1, attempt: 1, participants: [], minimumUpdates: 1, openedMs: 0, deadlineMs: 1 },
-    ...{ base, state: {}, learningRate: 0.1, population: 2, clippingNorm: NORM },
+    round: 1,
+    attempt: 1,
+    participants: [],
+    minimumUpdates: 1,
+    openedMs: 0,
+    deadlineMs: 1,
+    base,
+    state: {},
+    learningRate: 0.1,
+    population: 2,
+    clippingNorm: NORM,
   })
   campaign.add(round)
   const records = []

@@ -28,8 +28,12 @@ describe('blob response headers', () => {
     { asks: 'HEAD', headers: { range: 'bytes=4-' }, status: 200, length: 10 },
     { asks: 'GET', headers: { range: 'bytes=4-', 'if-range': '"other"' }, start: 0, status: 200, length: 10 },
     {
-      ...{ asks: 'GET', headers: { range: 'bytes=4-', 'if-range': `"${DIGEST}"` } },
-      ...{ start: 4, status: 206, length: 6, range: 'bytes 4-9/10' },
+      asks: 'GET',
+      headers: { range: 'bytes=4-', 'if-range': `"${DIGEST}"` },
+      start: 4,
+      status: 206,
+      length: 6,
+      range: 'bytes 4-9/10',
     },
     { asks: 'GET', headers: { 'if-none-match': `"x", W/"${DIGEST}"` }, status: 304 },
   ])(

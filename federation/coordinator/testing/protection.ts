@@ -15,8 +15,17 @@ const CLAIM = {
 export const NODES_GUARANTEE: NodesGuarantee = { type: 'Nodes', ...CLAIM, noiseMultiplier: 2 }
 
 export const ROWS_GUARANTEE: RowsGuarantee = {
-  ...{ type: 'Rows', ...CLAIM, noiseMultiplier: 2, metricNoiseMultiplier: 3, maximumNorm: 1, minRows: 400 },
-  ...{ batchSize: 8, epochs: 1, holdoutFraction: 0.2, split: 'Tail', seed: 1 },
+  type: 'Rows',
+  ...CLAIM,
+  noiseMultiplier: 2,
+  metricNoiseMultiplier: 3,
+  maximumNorm: 1,
+  minRows: 400,
+  batchSize: 8,
+  epochs: 1,
+  holdoutFraction: 0.2,
+  split: 'Tail',
+  seed: 1,
 }
 
 export const fixedClipping = (maximumNorm: number): Protection => ({

@@ -83,7 +83,9 @@ describe('a late update at the hub', () => {
       { participant: 'b', trainedFrom: 1, countsIn: 2 },
     ])
     expect(buildCampaignState(again, undefined).current).toMatchObject({
-      ...{ round: 2, received: 1, wanted: 2 },
+      round: 2,
+      received: 1,
+      wanted: 2,
       late: { counted: 1, dropped: 0 },
     })
   })
@@ -108,12 +110,16 @@ describe('a late update at an edge controller', () => {
     { name: 'stays in its own round for the hub to place', parent, rounds: 2, want: { round: 1 } },
     { name: 'is accepted before the next round opens', parent, rounds: 1, want: { round: 1 } },
     {
-      ...{ name: 'is rejected if the hub drops late updates', rounds: 2 },
-      ...{ parent: { ...parent, takesLate: false }, want: { refusal: 'round 1 no longer accepts updates' } },
+      name: 'is rejected if the hub drops late updates',
+      rounds: 2,
+      parent: { ...parent, takesLate: false },
+      want: { refusal: 'round 1 no longer accepts updates' },
     },
     {
-      ...{ name: 'is rejected if the hub has finalized its round', rounds: 2 },
-      ...{ parent: { ...parent, settledRound: 1 }, want: { refusal: 'round 1 no longer accepts updates' } },
+      name: 'is rejected if the hub has finalized its round',
+      rounds: 2,
+      parent: { ...parent, settledRound: 1 },
+      want: { refusal: 'round 1 no longer accepts updates' },
     },
   ])('$name', async ({ parent: rules, rounds, want }) => {
     const campaign = await withFirstRoundClosed(DROP, { rounds })
@@ -168,7 +174,11 @@ describe('a late update at an edge controller', () => {
     const { participants } = buildCampaignState(campaign, undefined)
     const states = participants.map((state) => ({ ...state, trainsFrom: state.node === 'b' ? 1 : 0 }))
     campaign.presence.controllers.report('east', {
-      ...{ round: 2, attempt: 1, problemReason: '', problemMessage: '', givenUp: [] },
+      round: 2,
+      attempt: 1,
+      problemReason: '',
+      problemMessage: '',
+      givenUp: [],
       participants: new Map(states.map((state) => [state.node, state])),
     })
     expect(findTrainingRound(campaign, 'b')?.number).toBe(1)
@@ -242,12 +252,18 @@ describe('recovery of updates lost with an edge controller', () => {
       want: undefined,
     },
     {
-      ...{ name: 'and delays the redirect while the controller lags behind', kept: keeps(by(1), by(1)) },
-      ...{ collects: 0, kind: 'idle', want: [1] },
+      name: 'and delays the redirect while the controller lags behind',
+      kept: keeps(by(1), by(1)),
+      collects: 0,
+      kind: 'idle',
+      want: [1],
     },
     {
-      ...{ name: 'except the newest, which the controller will request', kept: keeps(by(1), by(1)) },
-      ...{ collects: 2, kind: 'parent', want: [1] },
+      name: 'except the newest, which the controller will request',
+      kept: keeps(by(1), by(1)),
+      collects: 2,
+      kind: 'parent',
+      want: [1],
     },
   ])('requests the expected updates ($name)', async ({ kept, collects, kind, want }) => {
     const campaign = await inZone(collects)

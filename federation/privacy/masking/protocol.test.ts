@@ -159,6 +159,8 @@ it('reads a key only from an exact report', () => {
   const report = formatKeyReport(operator.key)
   expect([report, `log\n${report}`, report.slice(0, -1), ''].map(parseKeyReport)).toEqual([
     operator.key,
-    ...[undefined, undefined, undefined],
+    undefined,
+    undefined,
+    undefined,
   ])
 })

@@ -140,7 +140,11 @@ export class S3Bucket {
     const isPresigned = new URL(url).searchParams.has('X-Amz-Signature')
     if (!keys || isPresigned || !isBucketServer(this.#settings, this.#options.name, url)) return headers
     const signer = new AwsV4Signer({
-      ...{ ...keys, region, service: 's3', method, url },
+      ...keys,
+      region,
+      service: 's3',
+      method,
+      url,
       headers: { 'x-amz-content-sha256': EMPTY_SHA256, ...headers },
       datetime: new Date(this.#options.now()).toISOString().replace(/[:-]|\.\d{3}/g, ''),
     })

@@ -14,7 +14,9 @@ const WHOLE = { digest: computeDigest(FILE), size: FILE.length }
 let test: TestHub
 
 const endpoint = (token: string) => ({
-  ...{ host: '127.0.0.1', port: test.hub.port, authority: test.authority },
+  host: '127.0.0.1',
+  port: test.hub.port,
+  authority: test.authority,
   readToken: () => Promise.resolve(token),
 })
 

@@ -12,7 +12,11 @@ let spool: Spool
 const createSpool = (): Spool =>
   new Spool(root, { clock: { now: () => nowMs }, freeBytes: () => Promise.resolve(free) })
 const key = (changes: Partial<UploadKey> = {}): UploadKey => ({
-  ...{ namespace: 'plant', modelUid: 'uid', user: 'ada', digest: 'sha256:0', size: 100 },
+  namespace: 'plant',
+  modelUid: 'uid',
+  user: 'ada',
+  digest: 'sha256:0',
+  size: 100,
   ...changes,
 })
 const listFiles = (): Promise<string[]> => readdir(join(root, 'pushes'))

@@ -36,7 +36,9 @@ export function listVersions(
     const nodes = (agents.get(`${version}/${digest}`) ?? []).map(({ node }) => node).sort()
     const parent = byDigest.get(record?.parentDigest ?? '')?.findLast((each) => each.version < version)
     return {
-      ...{ version, digest, created: new Date(createdMs).toISOString() },
+      version,
+      digest,
+      created: new Date(createdMs).toISOString(),
       states: [...states].flatMap(([state, versions]) => (versions.has(version) ? [state] : [])),
       nodes: { count: nodes.length, names: nodes.slice(0, MAX_NODE_NAMES) },
       ...(record && describe(record, parent, findCampaign)),
@@ -63,7 +65,11 @@ function describe(
 ): Partial<VersionSummary> {
   const { size, format = 'onnx', tflite, parentDigest, metrics, participants, samples } = record
   return {
-    ...{ size, formats: tflite ? [format, 'tflite'] : [format], metrics, participants, samples },
+    size,
+    formats: tflite ? [format, 'tflite'] : [format],
+    metrics,
+    participants,
+    samples,
     warning: record.warning,
     privacy: record.privacy && summarizePrivacy(record.privacy),
     origin: getOrigin(record, findCampaign),

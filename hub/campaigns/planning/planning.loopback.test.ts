@@ -38,7 +38,9 @@ async function plan(round: Partial<RoundPlan>, changes: Partial<CampaignPlan> = 
   await scenario.applyCampaign({
     participants: NODES.map((node) => ({ node, pod: `pod-${node}` })),
     round: { ...campaignPlan().round!, participants: NODES, minimumUpdates: 1, rounds: 9, ...round },
-    ...{ tracksNodes: true, evaluationDeadlineSeconds: 60 + (plans += 1), ...changes },
+    tracksNodes: true,
+    evaluationDeadlineSeconds: 60 + (plans += 1),
+    ...changes,
   })
   await until(async () => {
     const { current } = await scenario.campaign()

@@ -62,8 +62,16 @@ it('keeps every round after its directory is gone, with counts, metrics, bytes a
   const rounds = await readRounds()
   expect(rounds.map(({ round }) => round)).toEqual(range(1, 13))
   expect(rounds[2]).toMatchObject({
-    ...{ updates: 1, wanted: 1, samples: 7, evaluations: 1, metrics: { loss: 0.333333 }, trainingLoss: 0.5 },
-    ...{ bytesUp: 16, bytesDown: 16, totalBytesUp: 48, totalBytesDown: 48 },
+    updates: 1,
+    wanted: 1,
+    samples: 7,
+    evaluations: 1,
+    metrics: { loss: 0.333333 },
+    trainingLoss: 0.5,
+    bytesUp: 16,
+    bytesDown: 16,
+    totalBytesUp: 48,
+    totalBytesDown: 48,
   })
   const durations = rounds.map(
     ({ startedAt = '', completedAt }) => Date.parse(completedAt) - Date.parse(startedAt),

@@ -55,14 +55,20 @@ describe('a safetensors model', () => {
   it('splits into trainable tensors, running state and constants', () => {
     const { descriptor, parameters, constants, warnings } = describeFile(mixed)
     expect(descriptor).toEqual({
-      ...{ format: 'tributary.tensor-descriptor', version: 1, source: 'safetensors', names, ordered: true },
+      format: 'tributary.tensor-descriptor',
+      version: 1,
+      source: 'safetensors',
+      names,
+      ordered: true,
       parameters: [
         { name: '__proto__', shape: [2], offset: 0, trainable: true, dtype: 'BF16' },
         { name: 'scale', shape: [], offset: 2, trainable: true, dtype: 'F16' },
         { name: 'bn.running_var', shape: [1], offset: 3, trainable: false, dtype: 'F32' },
         { name: 'anchors', shape: [1], offset: 4, trainable: false, dtype: 'F32' },
       ],
-      ...{ parameterCount: 5, trainableCount: 3, tied: [{ name: 'head', to: '__proto__' }] },
+      parameterCount: 5,
+      trainableCount: 3,
+      tied: [{ name: 'head', to: '__proto__' }],
       constants: [
         { name: 'base', shape: [1], dtype: 'F32', frozen: true },
         { name: 'mask', shape: [2], dtype: 'F32', frozen: false },

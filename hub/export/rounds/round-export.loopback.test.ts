@@ -74,7 +74,11 @@ it('gives DuckDB one table of all campaigns, days and metrics', async () => {
   const unknown = { baseline: null, worst: null, median: null, best: null }
   expect(await query(uri, "FROM rounds WHERE campaign_uid <> 'first' ORDER BY campaign_uid")).toMatchObject([
     {
-      ...{ namespace: 'city', dt: '2026-03-01', format_version: 1, model: 'forecast', baseline_type: 'Mean' },
+      namespace: 'city',
+      dt: '2026-03-01',
+      format_version: 1,
+      model: 'forecast',
+      baseline_type: 'Mean',
       metrics: [
         { ...unknown, name: 'loss', value: 0.5, baseline: 2 },
         { name: 'Recall@5', value: 1, baseline: null, worst: 0.5, median: 0.75, best: 1 },
@@ -154,15 +158,15 @@ it('lets a hub train and delete a campaign while the bucket hangs, and exports i
   await until(async () => (await (await fetch(metrics)).text()).includes('{outcome="exported"} 1'))
   expect(await query(uri, 'FROM rounds')).toMatchObject([
     {
-      ...{
-        namespace: 'city',
-        campaign_uid: CAMPAIGN,
-        task: 'Training',
-        model: 'traffic',
-        round: 1,
-        updates: 2,
-      },
-      ...{ bytes_up: 32, training_loss: 0.5, metrics: [{ name: 'loss', value: 1 }] },
+      namespace: 'city',
+      campaign_uid: CAMPAIGN,
+      task: 'Training',
+      model: 'traffic',
+      round: 1,
+      updates: 2,
+      bytes_up: 32,
+      training_loss: 0.5,
+      metrics: [{ name: 'loss', value: 1 }],
     },
   ])
 })

@@ -50,10 +50,16 @@ async function open(volume = 'volume', changes: Partial<ModelsContext> = {}) {
   const blobs = new BlobStore(join(root, volume))
   await blobs.open()
   const models = new Models(join(root, volume), {
-    ...{ blobs, signingKey, compiler: tinyCompiler, source: memorySource(files), fleet: createFleet() },
+    blobs,
+    signingKey,
+    compiler: tinyCompiler,
+    source: memorySource(files),
+    fleet: createFleet(),
     clock: { now: () => 0 },
     logger: pino({ level: 'silent' }),
-    ...{ onChange: () => undefined, sweep: () => undefined, updateNodes: () => undefined },
+    onChange: () => undefined,
+    sweep: () => undefined,
+    updateNodes: () => undefined,
     ...changes,
   })
   opened.push(models)

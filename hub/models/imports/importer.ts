@@ -169,7 +169,13 @@ async function commit(
 ): Promise<ImportResult> {
   const { parentDigest: parent, ...results } = request.provenance ?? NO_PROVENANCE
   const version = await addVersion(context, model, file, {
-    ...{ ...results, parent, campaign: '', round: 0, parameterCount, warning, form },
+    ...results,
+    parent,
+    campaign: '',
+    round: 0,
+    parameterCount,
+    warning,
+    form,
     origin: { ...request.origin, digest: request.file.digest },
     privacy: results.privacy ?? findKnownPrivacy(context, model, request.file),
     onAgents: listUnknownVersions(model, context.deletions),

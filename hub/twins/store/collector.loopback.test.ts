@@ -64,8 +64,12 @@ let collector: EdgeProcess
 function buildProfile(reports = true) {
   const address = `mqtt://127.0.0.1:${broker.port}`
   const actuator = {
-    ...{ name: 'signal', model: 'traffic', dataset: 'traffic', mqtt: { address, topic: 'signals/{device}' } },
-    ...{ switchOn: { class: 'jammed', payload: 'relief' }, switchOff: { class: 'free', payload: 'normal' } },
+    name: 'signal',
+    model: 'traffic',
+    dataset: 'traffic',
+    mqtt: { address, topic: 'signals/{device}' },
+    switchOn: { class: 'jammed', payload: 'relief' },
+    switchOff: { class: 'free', payload: 'normal' },
     failSafe: { afterSeconds: 3600, payload: 'safe' },
   }
   const spec = {
@@ -177,11 +181,9 @@ it("serves two models' predictions for one device, with its actuator's state", a
       prediction: { modelVersion: 1, class: 'anomaly', score: expect.closeTo(SCORE, 3) as number },
     },
     {
-      ...{
-        ...common,
-        model: 'traffic',
-        prediction: { class: 'jammed', probabilities: { jammed: 1, slow: 0, free: 0 } },
-      },
+      ...common,
+      model: 'traffic',
+      prediction: { class: 'jammed', probabilities: { jammed: 1, slow: 0, free: 0 } },
       actuators: [{ name: 'signal', desired: 'relief', delivered: 'relief', failSafe: false }],
     },
   ])

@@ -130,7 +130,9 @@ export class ProfileTwins {
   toRoster(): Roster {
     return [...this.#nodes].flatMap(([node, { all }]) =>
       [...Map.groupBy(all.values(), ({ dataset }) => dataset)].map(([dataset, twins]) => ({
-        ...{ node, dataset, devices: twins.map(({ device }) => device) },
+        node,
+        dataset,
+        devices: twins.map(({ device }) => device),
       })),
     )
   }
@@ -151,7 +153,10 @@ export class ProfileTwins {
     const nodes = [...this.#allowedNodes].sort()
     const problems = nodes.map((node) => this.listProblems(node)).filter(({ length }) => length > 0)
     return {
-      ...{ planDigest: this.#plan.digest, total, stale, silentNodes: this.silentNodes },
+      planDigest: this.#plan.digest,
+      total,
+      stale,
+      silentNodes: this.silentNodes,
       predicted: [...predicted.values()].reduce((sum, count) => sum + count, 0),
       silent: nodes.filter((node) => !this.#sessions.has(node)).slice(0, MAX_LISTED),
       dropped: { ...this.dropped },

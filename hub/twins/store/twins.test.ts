@@ -22,8 +22,12 @@ const [SPEED, JAMS] = [
   { name: 'jams', model: 'detector' },
 ]
 const PLAN: ValidPlan = {
-  ...{ ...KEY, name: 'road', digest: 'd1', daemonSet: 'road-collector' },
-  ...{ datasets: [SPEED, JAMS], nodes: ['a', 'b'] },
+  ...KEY,
+  name: 'road',
+  digest: 'd1',
+  daemonSet: 'road-collector',
+  datasets: [SPEED, JAMS],
+  nodes: ['a', 'b'],
 }
 
 let directory: string
@@ -33,8 +37,11 @@ let twins: Twins
 
 async function start(limits: Partial<StoreLimits> = {}): Promise<void> {
   twins = new Twins({
-    ...{ directory, clock: { now: () => nowMs }, logger: pino({ enabled: false }) },
-    ...{ onChange: () => (notified += 1), limits: { ...STORE_LIMITS, ...limits } },
+    directory,
+    clock: { now: () => nowMs },
+    logger: pino({ enabled: false }),
+    onChange: () => (notified += 1),
+    limits: { ...STORE_LIMITS, ...limits },
   })
   await twins.load()
 }

@@ -87,7 +87,11 @@ const TEXT_BYTES = 24
 export function estimateBytes({ device, prediction, actuators }: Twin): number {
   const { classes = [], values = [], probabilities = {} } = prediction ?? {}
   const texts = [
-    ...[device, device, prediction?.class ?? '', ...classes, ...Object.keys(probabilities)],
+    device,
+    device,
+    prediction?.class ?? '',
+    ...classes,
+    ...Object.keys(probabilities),
     ...actuators.flatMap(({ name, desired = '', delivered = '' }) => [name, desired, delivered]),
   ]
   return texts.reduce((sum, { length }) => sum + TEXT_BYTES + 2 * length, TWIN_BYTES + 8 * values.length)

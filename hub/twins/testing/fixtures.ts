@@ -12,7 +12,10 @@ import type { Endpoint } from './client.ts'
 /** A classifier's twin in the namespace `city`. The version tells its states apart. */
 export function makeTwin(index: number, modelVersion = 1, timeMs = 0): Twin {
   return {
-    ...{ namespace: 'city', profile: 'roadside', dataset: 'traffic', model: 'congestion' },
+    namespace: 'city',
+    profile: 'roadside',
+    dataset: 'traffic',
+    model: 'congestion',
     device: `segment-${String(index).padStart(6, '0')}`,
     node: `edge-${Math.floor(index / 100)}`,
     prediction: {

@@ -3,8 +3,18 @@
 /** By kind; a test compares them with the CRDs. */
 export const IMMUTABLE_FIELDS = {
   FederatedRound: [
-    ...['aggregation', 'dataset', 'evaluation', 'lateUpdates', 'modelRef', 'personalization'],
-    ...['privacy', 'survey', 'task', 'trainer', 'training', 'transfer'],
+    'aggregation',
+    'dataset',
+    'evaluation',
+    'lateUpdates',
+    'modelRef',
+    'personalization',
+    'privacy',
+    'survey',
+    'task',
+    'trainer',
+    'training',
+    'transfer',
   ],
   EdgeModel: ['inputs', 'outputs'],
 }

@@ -28,7 +28,9 @@ const aMap = (
   data: Record<string, string> = {},
   metadata: Partial<KubeObject['metadata']> = {},
 ): Applied<ConfigMap> => ({
-  ...{ apiVersion: 'v1', kind: 'ConfigMap', data },
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  data,
   metadata: { name: 'a', namespace, ...metadata },
 })
 
@@ -38,7 +40,9 @@ const aModel = (namespace: string): Applied<EdgeModelResource> => {
 }
 
 const aPod = (namespace: string, nodeName?: string): Applied<Pod> => ({
-  ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a', namespace } },
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'a', namespace },
   spec: { containers: [{ name: 'c', image: 'none' }], ...(nodeName && { nodeName }) },
 })
 
@@ -386,7 +390,9 @@ const READS: Case[] = [
       await change(null, '4')
       await change('edge', '5')
       const stream = await watch(client, configMaps, {
-        ...{ namespace, resourceVersion, labelSelector: 'tier=edge' },
+        namespace,
+        resourceVersion,
+        labelSelector: 'tier=edge',
       })
       const events = await readEvents(stream, 4)
       expect(events).toEqual(['ADDED a 2', 'MODIFIED a 3', 'DELETED a 3', 'ADDED a 5'])

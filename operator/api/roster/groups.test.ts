@@ -28,7 +28,8 @@ it("groups equal nodes, and prefers a node's own problem to its pod's stale stat
 
 it('fits 10,000 different failures into one message, and counts the messages that it omits', () => {
   const nodes = Array.from({ length: 10_000 }, (_, index) => ({
-    ...{ node: aNode(`node-${index}`), startedMs: T0 },
+    node: aNode(`node-${index}`),
+    startedMs: T0,
     cause: { ...CRASHED, message: `${index}`.repeat(1000) },
   }))
   const roster = groupNodes(nodes, 'zone', NOW)

@@ -498,7 +498,8 @@ describe('zone status', () => {
       return observeZones({ ...withSouthZone(running), states })
     }) as [Observation, Observation]
     expect(available(full)).toMatchObject({
-      ...{ status: 'False', reason: 'DiskFull' },
+      status: 'False',
+      reason: 'DiskFull',
       message: '1 of 2 zones have a working edge controller; not working: north (DiskFull)',
     })
     expect(north(full)).toMatchObject({ state: 'DiskFull', message: '0 bytes left' })

@@ -119,7 +119,9 @@ describe('pod rejected by its node', () => {
   it('is reported as PodFailed, and replaced after a minute', () => {
     expect([0, 1, 59, 60].map((seconds) => isReplaced(seconds))).toEqual([false, false, false, true])
     expect(after(1, rejected).status?.participants).toContainEqual({
-      ...{ node: 'a', reason: 'PodFailed', message: 'Pod was rejected: not enough memory' },
+      node: 'a',
+      reason: 'PodFailed',
+      message: 'Pod was rejected: not enough memory',
     })
   })
 

@@ -17,7 +17,10 @@ const { dataset: name, training } = aCampaign().spec
 const TABLE: FileDataset = { name, hostPath: '/srv/rows.csv' }
 const FRAMES: FileDataset = { ...TABLE, collected: true, frames: true }
 const folder = (type: NonNullable<FileDataset['labels']>['type'] = 'Folder'): FileDataset => ({
-  ...{ name, hostPath: '/srv/lights', files: '**/*', labels: { type } },
+  name,
+  hostPath: '/srv/lights',
+  files: '**/*',
+  labels: { type },
 })
 
 const classes = ['red', 'green']
@@ -111,7 +114,9 @@ describe('a campaign on files', () => {
     [folder(), AUDIO, { shiftSeconds: 100 }, 'shiftSeconds is 100, but a sample lasts 1 s'],
   ])('fails if the augmentation does not fit the model (%#)', (dataset, model, augmentation, message) => {
     expect(decideWith(dataset, model, augmentation).getCondition('Failed')).toMatchObject({
-      ...{ status: 'True', reason: 'DataMismatch', message: expect.stringContaining(message) as string },
+      status: 'True',
+      reason: 'DataMismatch',
+      message: expect.stringContaining(message) as string,
     })
   })
 
@@ -129,8 +134,14 @@ describe('a campaign on files', () => {
       dataset: buildNodeDataset({ ...folder(), cacheSize: '1Ki' }, config),
     })
     expect(JSON.parse(variable!.value!)).toEqual({
-      ...{ path: '/data/**/*', files: '**/*', labels: { type: 'Folder' }, cacheBytes: 1024 },
-      ...{ labelColumns: [], labelClasses: classes, image: {}, augmentation: { contrast: 0.1 } },
+      path: '/data/**/*',
+      files: '**/*',
+      labels: { type: 'Folder' },
+      cacheBytes: 1024,
+      labelColumns: [],
+      labelClasses: classes,
+      image: {},
+      augmentation: { contrast: 0.1 },
     })
     expect(() => readDatasetConfiguration(variable!.value!, '/data')).not.toThrow()
   })

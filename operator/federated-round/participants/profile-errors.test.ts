@@ -5,7 +5,9 @@ import { aCampaign, aProfile, anObservation } from '#operator/testing/builders.t
 import { findProfileError } from './profile-errors.ts'
 
 const [vibration, inspections] = ['vibration', 'inspections'].map((name) => ({
-  ...{ name, properties: [{ name: 'value' }], mqtt: { address: 'mqtt://127.0.0.1', topic: `press/${name}` } },
+  name,
+  properties: [{ name: 'value' }],
+  mqtt: { address: 'mqtt://127.0.0.1', topic: `press/${name}` },
 }))
 const bearing = { name: 'bearing', sensor: 'vibration' }
 

@@ -10,9 +10,22 @@ import { toSortedJson } from '#lib/sorted-json.ts'
 
 /** Excludes fields that list nodes or grow with the data, because records have a size limit. */
 export const Result = FederatedRoundStatus.pick({
-  ...{ round: true, roundProgress: true, attempt: true, updates: true, updatesProgress: true },
-  ...{ metric: true, metricName: true, modelVersion: true, baseVersion: true, history: true },
-  ...{ publishedRound: true, best: true, heldOutChangedIn: true, initial: true, record: true, privacy: true },
+  round: true,
+  roundProgress: true,
+  attempt: true,
+  updates: true,
+  updatesProgress: true,
+  metric: true,
+  metricName: true,
+  modelVersion: true,
+  baseVersion: true,
+  history: true,
+  publishedRound: true,
+  best: true,
+  heldOutChangedIn: true,
+  initial: true,
+  record: true,
+  privacy: true,
 } as const)
 export type CampaignResult = z.output<typeof Result>
 

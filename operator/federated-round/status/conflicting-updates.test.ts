@@ -8,7 +8,10 @@ import { deriveEvents } from './events.ts'
 
 const digest = (of: string): string => `sha256:${of.repeat(64)}`
 const conflict = (node: string, roundNumber = 1): Conflict => ({
-  ...{ round: roundNumber, node, acceptedDigest: digest('a'), refusedDigest: digest('b') },
+  round: roundNumber,
+  node,
+  acceptedDigest: digest('a'),
+  refusedDigest: digest('b'),
 })
 
 function statusWith(...conflicts: Conflict[]): FederatedRoundStatus {

@@ -20,7 +20,8 @@ describe.each([Phase.COLLECTING, Phase.MERGING, Phase.EVALUATING])('full hub dis
     const { conditions } = statusIn(phase)
     for (const type of ['Progressing', 'Ready']) {
       expect(conditions?.find((one) => one.type === type)).toMatchObject({
-        ...{ status: 'False', reason: 'DiskFull' },
+        status: 'False',
+        reason: 'DiskFull',
         message: `round 1: ${message}; accepted updates are kept; free up disk space to resume the round`,
       })
     }

@@ -7,9 +7,14 @@ describe('toEvaluationStatus', () => {
   it('names the classes, rounds values and keeps counts exact', () => {
     const node = { node: 'a', value: 1 / 3 }
     const summary = EvaluationSummary.fromPartial({
-      ...{ round: 2, evaluations: 3, metrics: { macroF1: 2 / 3 } },
+      round: 2,
+      evaluations: 3,
+      metrics: { macroF1: 2 / 3 },
       details: {
-        ...{ nodes: 2, samples: 1234576, withheld: { TooFewSamples: 1 }, confusion: [1234567, 0, 9, 0] },
+        nodes: 2,
+        samples: 1234576,
+        withheld: { TooFewSamples: 1 },
+        confusion: [1234567, 0, 9, 0],
         baseline: { type: 'MostFrequentClass', metrics: { macroF1: 0.5 } },
         classes: [
           { index: 0, support: 1234567, precision: 0.99999271, recall: 1 },
@@ -20,7 +25,11 @@ describe('toEvaluationStatus', () => {
     })
     const rounded = { node: 'a', value: 0.333333 }
     expect(toEvaluationStatus(summary, ['honest', 'fraud'])).toStrictEqual({
-      ...{ round: 2, evaluations: 3, metrics: { macroF1: 0.666667 }, nodes: 2, samples: 1234576 },
+      round: 2,
+      evaluations: 3,
+      metrics: { macroF1: 0.666667 },
+      nodes: 2,
+      samples: 1234576,
       withheld: { TooFewSamples: 1 },
       baseline: { type: 'MostFrequentClass', metrics: { macroF1: 0.5 } },
       classes: [

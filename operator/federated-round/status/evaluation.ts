@@ -101,7 +101,11 @@ export function toEvaluationStatus(
   const { nodes, samples, withheld, baseline, anomalyThreshold } = details
   const notes = [...campaignNotes, ...details.notes, ...noteAbsentClasses(details, classNames)]
   return {
-    ...{ round, evaluations, metrics: toStatusMetrics(metrics), nodes, samples },
+    round,
+    evaluations,
+    metrics: toStatusMetrics(metrics),
+    nodes,
+    samples,
     ...toMetricError({ metricError }),
     ...(Object.keys(withheld).length > 0 && { withheld: toStatusMetrics(withheld) }),
     ...(baseline && { baseline: { type: baseline.type, metrics: toStatusMetrics(baseline.metrics) } }),

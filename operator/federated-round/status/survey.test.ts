@@ -5,7 +5,10 @@ import { decide } from '../decide.ts'
 import { buildSurveyStatus } from './survey.ts'
 
 const model = {
-  ...{ uid: 'uid-model', admitted: 'Yes' as const, message: '', agents: [] },
+  uid: 'uid-model',
+  admitted: 'Yes' as const,
+  message: '',
+  agents: [],
   data: {
     featureColumns: ['wind', 'speed'],
     featureCategories: { wind: ['N', 'S'] },
@@ -24,7 +27,9 @@ it('reports the Surveying phase and includes the survey in the plan', () => {
 
 it("reports survey statistics under the EdgeModel's column and class names", () => {
   const survey = {
-    ...{ nodes: 3, samples: 300, classes: [290, 10] },
+    nodes: 3,
+    samples: 300,
+    classes: [290, 10],
     columns: [
       { count: 300, mean: 0.5, deviation: 0.5, missing: 0 },
       { count: 270, mean: 13.888_889, deviation: 2.000_01, missing: 30, coarseNodes: 1 },
@@ -32,7 +37,8 @@ it("reports survey statistics under the EdgeModel's column and class names", () 
   }
   const { status } = decide(anObservation({ model, hub: aHubState({ survey, current: aRoundState() }) }))
   expect(status?.survey).toEqual({
-    ...{ nodes: 3, samples: 300 },
+    nodes: 3,
+    samples: 300,
     columns: [{ name: 'speed', mean: 13.89, deviation: 2, missing: '10.0 %', coarseNodes: 1 }],
     classes: [
       { name: 'free', samples: 290 },

@@ -26,7 +26,9 @@ export function buildSurveyStatus(
   const [label] = survey.labels?.columns ?? []
   return {
     survey: {
-      ...{ nodes, samples, columns: named },
+      nodes,
+      samples,
+      columns: named,
       ...(label && { label: roundMoments(label) }),
       ...(classCounts.length > 0 && { classes: classCounts }),
     },

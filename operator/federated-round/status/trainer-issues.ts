@@ -12,7 +12,11 @@ const MOUNT_TIMEOUT_MS = 60_000
 
 /** The reported failures that the trainer's log explains. */
 const LOGGED_FAILURES = new Set([
-  ...['TrainerFailed', 'TrainerResultInvalid', 'TrainerUnresponsive', 'TrainerHung', 'TrainerCrashed'],
+  'TrainerFailed',
+  'TrainerResultInvalid',
+  'TrainerUnresponsive',
+  'TrainerHung',
+  'TrainerCrashed',
   'TrainingDiverged',
 ])
 

@@ -110,7 +110,8 @@ const QUIET: [name: string, Case][] = [
       round: {
         metrics: { accuracy: 0.9, macroF1: 0.7 },
         details: EvaluationDetails.fromPartial({
-          ...{ nodes: 1, withheld: { TooFewSamples: 2 } },
+          nodes: 1,
+          withheld: { TooFewSamples: 2 },
           baseline: { type: 'MostFrequentClass', metrics: commonest },
         }),
       },

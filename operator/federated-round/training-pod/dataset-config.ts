@@ -149,7 +149,9 @@ export function buildNodeDataset(
   const cacheBytes = parseQuantity(cacheSize)
   return {
     // Keep the key order: see serializeDataset in profile-config.ts.
-    ...{ ...described, labelColumns, ...model },
+    ...described,
+    labelColumns,
+    ...model,
     // Only Statistics pods get the floor, so editing it replaces no training pod.
     ...(model.otherCategory && minCellCount !== undefined && { minCellCount }),
     ...(later && resolveLabelFile(later, datasets)),

@@ -189,7 +189,8 @@ export function pinToNode(node: string): object {
 }
 
 const campaignVariable = ({ uid }: FederatedRound): EnvironmentVariable => ({
-  ...{ name: 'TRIBUTARY_CAMPAIGN', value: uid },
+  name: 'TRIBUTARY_CAMPAIGN',
+  value: uid,
 })
 
 export function buildCampaignEnv(campaign: FederatedRound, settings: PodSettings): EnvironmentVariable[] {

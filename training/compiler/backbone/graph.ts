@@ -58,7 +58,10 @@ export function isolateBackbone(
     model: { ...whole.model, nodes: [...whole.model.nodes, ...tail.nodes] },
     inputs: listSampleInputs(whole),
     base: whole.base.filter(({ name }) => read.has(name)),
-    ...{ output, nodes, parameters: [], supervision: {} },
+    output,
+    nodes,
+    parameters: [],
+    supervision: {},
   }
   return [prepared, { ...discovered, shapes, types }]
 }

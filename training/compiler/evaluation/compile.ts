@@ -145,12 +145,26 @@ function describe(
   }
   return {
     version: 1,
-    ...{ loss, optimizer, objective, threads, batchSize, evaluationBatchSize: batchSize },
+    loss,
+    optimizer,
+    objective,
+    threads,
+    batchSize,
+    evaluationBatchSize: batchSize,
     ...inputs,
     ...described,
-    ...{ update: 'Host', shards: 1, stepsPerCall: 1, rows: 'rows', training: { loss: UNUSED } },
-    ...{ parameters: [parameter], parameterCount: 1, trainableCount: 1 },
-    ...{ uniforms: [], normals: [], state: [], constants: [] },
+    update: 'Host',
+    shards: 1,
+    stepsPerCall: 1,
+    rows: 'rows',
+    training: { loss: UNUSED },
+    parameters: [parameter],
+    parameterCount: 1,
+    trainableCount: 1,
+    uniforms: [],
+    normals: [],
+    state: [],
+    constants: [],
   }
 }
 

@@ -14,13 +14,20 @@ const integers = (...values: number[]): TensorValue => ({
   data: BigInt64Array.from(values, BigInt),
 })
 const INITIALIZERS = {
-  ...{ w: weight(12, 2), kernel: weight(3, 3, 1, 1), last: weight(2, 2) },
-  ...{ scalar: filled(255), channels: weight(3, 1, 1), elements: weight(3, 2, 2) },
-  ...{ zero: integers(0), rest: integers(-1), image: integers(-1, 3, 2, 2) },
+  w: weight(12, 2),
+  kernel: weight(3, 3, 1, 1),
+  last: weight(2, 2),
+  scalar: filled(255),
+  channels: weight(3, 1, 1),
+  elements: weight(3, 2, 2),
+  zero: integers(0),
+  rest: integers(-1),
+  image: integers(-1, 3, 2, 2),
 }
 const SETTINGS = {
   ...({ loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD' } } as const),
-  ...{ batchSize: 2, evaluationBatchSize: 12 },
+  batchSize: 2,
+  evaluationBatchSize: 12,
 }
 const flatten = (from: string): Node => node('Flatten', [from], 'flat')
 const after = (op: string, operand: string): Node[] => [node(op, ['x', operand], 'h'), flatten('h')]

@@ -53,7 +53,9 @@ describe('a file that records its tensors', () => {
     await trainer.trainEpochs({
       parameters: new Float32Array(compiled.initialParameters.buffer),
       samples: { x: Float32Array.from(RECORDED.x), y: Int32Array.from(RECORDED.y), count: 4 },
-      ...{ epochs: 5, learningRate: 0.5, seed: 1 },
+      epochs: 5,
+      learningRate: 0.5,
+      seed: 1,
       onProgress: ({ loss }) => losses.push(loss),
     })
     await trainer.close()

@@ -143,7 +143,11 @@ function emitLoop(builder: GraphBuilder, body: Body, count: string): string {
 
 function loopBody(builder: GraphBuilder, { graph, perExample }: Body): Graph {
   const [iteration, condition, nextCondition, one, index] = [
-    ...['example', 'example_goes_on', 'example_goes_on.next', 'one', 'example.index'],
+    'example',
+    'example_goes_on',
+    'example_goes_on.next',
+    'one',
+    'example.index',
   ].map((base) => builder.fresh(base)) as [string, string, string, string, string]
   const names = new Map(perExample.map((name) => [name, builder.fresh(`${name}.example`)]))
   const inner = renameValues(graph, names)

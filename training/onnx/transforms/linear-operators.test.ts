@@ -70,7 +70,10 @@ describe('scikit-learn linear models', () => {
   it.each(models)('trains only the weights of $name', async ({ name, outputs, learns, loss }) => {
     const bytes = lowerLinearOperators(readZooModel(name))
     const compiled = await compileTraining(readModel(bytes), {
-      ...{ loss: { type: loss }, optimizer: { type: 'SGD' }, batchSize: COUNT, output: outputs.at(-1)! },
+      loss: { type: loss },
+      optimizer: { type: 'SGD' },
+      batchSize: COUNT,
+      output: outputs.at(-1)!,
     })
     expect(compiled.manifest.trainableCount).toBe(learns)
     const trainer = await LocalTrainer.load(compiled)
@@ -83,7 +86,10 @@ describe('scikit-learn linear models', () => {
         y: loss === 'MeanSquaredError' ? Float32Array.from(labels) : Int32Array.from(labels),
         count: COUNT,
       },
-      ...{ epochs: 50, learningRate: 0.1, seed: 1, onProgress: (progress) => losses.push(progress.loss) },
+      epochs: 50,
+      learningRate: 0.1,
+      seed: 1,
+      onProgress: (progress) => losses.push(progress.loss),
     })
     await trainer.close()
     expect(losses.at(-1)!).toBeLessThan(0.95 * losses[0]!)

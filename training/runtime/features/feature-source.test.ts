@@ -23,8 +23,12 @@ const EPOCHS = 8
 
 async function compile(parts: ModelParts, device?: 'Auto'): Promise<CompiledModel> {
   return await compileTraining(readModel(modelBytes(parts)), {
-    ...{ loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'Adam' }, batchSize: 4 },
-    ...{ frozen: ['backbone.*'], cutBackbone: true, device },
+    loss: { type: 'SoftmaxCrossEntropy' },
+    optimizer: { type: 'Adam' },
+    batchSize: 4,
+    frozen: ['backbone.*'],
+    cutBackbone: true,
+    device,
   })
 }
 
@@ -65,7 +69,8 @@ function createSource({
   const getChange = (draw = 0): number => draw % { None: 1, Flip: 2, Crop: 1000 }[augmentation]
   const getDigest = (index: number) => createHash('sha256').update(String(files[index])).digest()
   const content: SampleContent = {
-    ...{ preprocessing, getDigest },
+    preprocessing,
+    getDigest,
     getVariant: (draw) => (augmentation === 'Crop' ? undefined : getChange(draw)),
     listDigests: () => files.map((_, index) => getDigest(index)),
     fillLabels: (indices, into) => into.set(Array.from(indices, (index) => labels[index] ?? 0)),

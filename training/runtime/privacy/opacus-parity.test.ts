@@ -52,7 +52,12 @@ it.each(runs)('matches Opacus: $name', async ({ model, configuration, count, lea
   const start = new Float32Array(compiled.initialParameters.buffer)
   const trainer = await LocalTrainer.load(compiled)
   const { parameters } = await trainer.trainEpochs({
-    ...{ parameters: start, samples: { x, y, count }, epochs: 1, learningRate, seed: 0, privacy },
+    parameters: start,
+    samples: { x, y, count },
+    epochs: 1,
+    learningRate,
+    seed: 0,
+    privacy,
     ...(objective.type === 'Proximal' && { constants: { reference: start } }),
   })
   await trainer.close()

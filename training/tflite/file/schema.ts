@@ -54,8 +54,16 @@ export const MODEL = {
 }
 export const SUBGRAPH = { tensors: 0, inputs: 1, outputs: 2, operators: 3, name: 4 }
 export const TENSOR = {
-  ...{ shape: 0, type: 1, buffer: 2, name: 3, quantization: 4, isVariable: 5, sparsity: 6 },
-  ...{ signature: 7, hasRank: 8, externalBuffer: 10 },
+  shape: 0,
+  type: 1,
+  buffer: 2,
+  name: 3,
+  quantization: 4,
+  isVariable: 5,
+  sparsity: 6,
+  signature: 7,
+  hasRank: 8,
+  externalBuffer: 10,
 }
 export const QUANTIZATION = { scale: 2 }
 export const BUFFER = { data: 0, offset: 1, size: 2 }

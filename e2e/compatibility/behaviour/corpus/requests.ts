@@ -50,9 +50,15 @@ const PARAMETERS = [
 ]
 
 const PATHS = [
-  ...['/v2/health/live', '/v2/models/dense', '/v2/models/dense/ready'],
-  ...['/v2/models/dense/versions/1', '/v2/models/dense/versions/1/ready', '/v2/models/city.dense'],
-  ...['/v2/models/described', '/v2/models/dense/', '/v2/models/absent'],
+  '/v2/health/live',
+  '/v2/models/dense',
+  '/v2/models/dense/ready',
+  '/v2/models/dense/versions/1',
+  '/v2/models/dense/versions/1/ready',
+  '/v2/models/city.dense',
+  '/v2/models/described',
+  '/v2/models/dense/',
+  '/v2/models/absent',
 ]
 
 export const REQUESTS: Readonly<Record<string, RequestCase>> = {

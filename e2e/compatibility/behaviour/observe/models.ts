@@ -114,7 +114,10 @@ function planTraining({ targets, batchSize = 4, output }: Training, name: string
   const configuration = JSON.stringify({ loss, optimizer: { type: 'SGD' }, batchSize, output })
   const alone = { participants: [name], minimumUpdates: 1, population: 1, deadlineSeconds: 3600 }
   return {
-    ...{ ...plan, uid: deriveUid(`campaign ${name}`), name, modelUid: deriveUid(`model ${name}`) },
+    ...plan,
+    uid: deriveUid(`campaign ${name}`),
+    name,
+    modelUid: deriveUid(`model ${name}`),
     training: training && { ...training, training: configuration },
     participants: [{ node: name, pod: nodePod(name) }],
     round: round && { ...round, ...alone },

@@ -27,9 +27,20 @@ const [WEIGHTS, TFLITE] = [Buffer.from('weights'), Buffer.from('TFL3')]
 const describe = (bytes: Uint8Array) => ({ digest: computeDigest(bytes), size: bytes.length })
 
 const VERSION: Manifests.ModelVersionManifest = {
-  ...{ ...MANIFEST, model: describe(WEIGHTS), format: 'safetensors', tflite: describe(TFLITE) },
-  ...{ parent: FILE.digest, metrics: METRICS, participants: 3, samples: 90, campaign: CAMPAIGN, round: 3 },
-  ...{ origin: ORIGIN, imports: IMPORTS, parameterCount: 12, privacy: PRIVACY },
+  ...MANIFEST,
+  model: describe(WEIGHTS),
+  format: 'safetensors',
+  tflite: describe(TFLITE),
+  parent: FILE.digest,
+  metrics: METRICS,
+  participants: 3,
+  samples: 90,
+  campaign: CAMPAIGN,
+  round: 3,
+  origin: ORIGIN,
+  imports: IMPORTS,
+  parameterCount: 12,
+  privacy: PRIVACY,
 }
 const POINTER = {
   ...MODEL,

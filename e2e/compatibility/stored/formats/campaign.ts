@@ -15,9 +15,21 @@ import type { Formats, Load } from '../format.ts'
 import { blob, METRICS, STATISTICS } from './values.ts'
 
 export const ATTEMPT: AttemptRecord = {
-  ...{ round: 3, attempt: 2, participants: ['a', 'b', 'c'], minimumUpdates: 1, enoughUpdates: 2 },
-  ...{ openedMs: 2000, firstOpenedMs: 1000, deadlineMs: 9000, probing: { nodes: ['c'], waitSeconds: 5 } },
-  ...{ base: blob('base'), state: {}, learningRate: 0.1, clippingNorm: 1.5, population: 4, bestRound: 1 },
+  round: 3,
+  attempt: 2,
+  participants: ['a', 'b', 'c'],
+  minimumUpdates: 1,
+  enoughUpdates: 2,
+  openedMs: 2000,
+  firstOpenedMs: 1000,
+  deadlineMs: 9000,
+  probing: { nodes: ['c'], waitSeconds: 5 },
+  base: blob('base'),
+  state: {},
+  learningRate: 0.1,
+  clippingNorm: 1.5,
+  population: 4,
+  bestRound: 1,
   limits: { rounds: 10, deadlineSeconds: 7 },
 }
 const MEASURED = { digest: 'update', samples: 30, steps: 4, loss: 0.5, norm: 1.25, seconds: 3.5 }
@@ -26,15 +38,26 @@ export const UPDATE = { ...MEASURED, participant: 'a' }
 const OUTLIERS = [{ node: 'c', round: 2, message: 'its loss is high' }]
 const COLUMN = { count: 30, mean: 1.5, deviation: 0.5, missing: 2 }
 const START: StartRecord = {
-  ...{ baseVersion: 1, baseDigest: 'model', parameters: blob('parameters'), trainableCount: 2 },
+  baseVersion: 1,
+  baseDigest: 'model',
+  parameters: blob('parameters'),
+  trainableCount: 2,
   graphs: { manifest: blob('descriptor'), base: blob('frozen') },
-  ...{ tensors: [{ shape: [2], trainable: true }], localRanges: [], podBytes: 2 ** 28, outliers: OUTLIERS },
+  tensors: [{ shape: [2], trainable: true }],
+  localRanges: [],
+  podBytes: 2 ** 28,
+  outliers: OUTLIERS,
   survey: { nodes: 3, samples: 90, columns: [COLUMN], classes: [], labels: { columns: [COLUMN] } },
 }
 
 const EVALUATION: EvaluationRecord = {
-  ...{ participant: 'a', samples: 10, metrics: METRICS, ratios: { iou: { sum: 3, count: 4 } } },
-  ...{ columns: 'c1', stored: { initial: true }, zone: 'east' },
+  participant: 'a',
+  samples: 10,
+  metrics: METRICS,
+  ratios: { iou: { sum: 3, count: 4 } },
+  columns: 'c1',
+  stored: { initial: true },
+  zone: 'east',
   data: { rows: 40, samples: 38, skipped: { unreadableFile: 2 }, notes: ['two files are damaged'] },
 }
 
@@ -42,10 +65,17 @@ const SUMMARY = { evaluations: 2, metrics: METRICS, metricError: 0.01, details: 
 const CLOSED: ClosedRecord = {
   closedMs: 8000,
   results: {
-    ...{ summary: SUMMARY, initial: SUMMARY, noMetrics: 'none', statistics: '{"nodes":2}' },
+    summary: SUMMARY,
+    initial: SUMMARY,
+    noMetrics: 'none',
+    statistics: '{"nodes":2}',
     earlierBest: {
-      ...{ round: 1, parameters: blob('best'), participants: 2, samples: 60 },
-      ...{ isPartlyEvaluated: true, summary: SUMMARY },
+      round: 1,
+      parameters: blob('best'),
+      participants: 2,
+      samples: 60,
+      isPartlyEvaluated: true,
+      summary: SUMMARY,
     },
     outliers: { nodes: OUTLIERS, peaks: { loss: 0.9 } },
   },
@@ -130,8 +160,14 @@ export const CAMPAIGN_FORMATS: Formats = {
       })
       await round.save('commit', { closedMs: 7000, cutOff: ['c'], updates: [UPDATE] })
       await round.save('result', {
-        ...{ parameters: blob('merged'), state: {}, deltas: [], nextClippingNorm: 1.4, mergedMs: 7500 },
-        ...{ evaluationDeadlineMs: 9500, evaluators: ['a'], cutOff: ['c'] },
+        parameters: blob('merged'),
+        state: {},
+        deltas: [],
+        nextClippingNorm: 1.4,
+        mergedMs: 7500,
+        evaluationDeadlineMs: 9500,
+        evaluators: ['a'],
+        cutOff: ['c'],
       })
       await round.addEvaluation(EVALUATION)
       await round.save('closed', CLOSED)

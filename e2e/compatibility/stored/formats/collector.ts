@@ -36,7 +36,10 @@ async function openState(load: Load, folder: string, filter: string) {
   const { findEdits } = await load<typeof Edits>('edge-agent/collector/intake/sensor-edits.ts')
   const [state, rows] = [readState(join(folder, 'road.sqlite')), [] as Row[]]
   return {
-    ...{ state, rows, findEdits, session: new MqttSession(state, SESSION, filter) },
+    state,
+    rows,
+    findEdits,
+    session: new MqttSession(state, SESSION, filter),
     builder: new RowBuilder(makeRoadSensor(1), (row) => rows.push(row), state),
     receipts: new receipts.Receipts(state, LIMITS.maximumBytes),
   }

@@ -68,7 +68,8 @@ export const EARLIER_FORMATS: Formats = {
     write: async (load, folder) => {
       const { RolloutFile } = await load<typeof Rollout>('hub/rollout/rollout-file.ts')
       const progress = {
-        ...{ stable: 2, candidate: { version: 4, step: 1, stepSinceMs: 5000 } },
+        stable: 2,
+        candidate: { version: 4, step: 1, stepSinceMs: 5000 },
         refused: [{ version: 3, reason: 'GateFailed', message: 'accuracy', atMs: 4000 }],
         gates: [{ metric: 'accuracy', verdict: 'Failed', low: 0.2, high: 0.4, total: 300 }],
       }

@@ -41,10 +41,15 @@ export const LINEAR = buildModel([2], [node('y = MatMul x w')])
 const PARTLY_FROZEN = buildModel(
   [1, 4, 4],
   [
-    ...[node('c = Conv x first'), ...POOLED],
-    ...[node('h = MatMul f w'), node('k = MatMul h wide'), node('y = MatMul k last')],
+    node('c = Conv x first'),
+    ...POOLED,
+    node('h = MatMul f w'),
+    node('k = MatMul h wide'),
+    node('y = MatMul k last'),
   ],
-  ...[weight('first', 2, 1, 3, 3), weight('wide', 2, 512), weight('last', 512, 2)],
+  weight('first', 2, 1, 3, 3),
+  weight('wide', 2, 512),
+  weight('last', 512, 2),
 )
 const LARGE_IMAGES = buildModel(
   [1, 128, 128],
@@ -88,7 +93,9 @@ async function trainStep(
   const read = async (name: string): Promise<Buffer> => await readFile(join(folder, name))
   const manifest = readManifest(JSON.parse((await read('descriptor')).toString()))
   const graphs = {
-    ...{ manifest, trainingStep: await read('trainingStep'), evaluation: await read('evaluation') },
+    manifest,
+    trainingStep: await read('trainingStep'),
+    evaluation: await read('evaluation'),
     ...(await openFrozenFile(join(folder, 'frozen'), manifest)),
   }
   const length = manifest.input.shape.slice(1).reduce((product, size) => product * size, ROWS)

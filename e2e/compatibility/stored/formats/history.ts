@@ -29,12 +29,27 @@ const EXPORTED = {
 const BASELINE = { type: 'Mean', metrics: { loss: 1 } }
 
 const ROUND: LoggedRound = {
-  ...{ round: 2, attempts: 2, updates: 3, wanted: 4, samples: 90, evaluations: 3 },
-  ...{ late: { counted: 1, dropped: 2 }, metrics: METRICS, metricError: 0.01, trainingLoss: 0.5 },
-  ...{ clipping: { norm: 1.5, clipped: 1, capped: 2 }, baseline: BASELINE },
+  round: 2,
+  attempts: 2,
+  updates: 3,
+  wanted: 4,
+  samples: 90,
+  evaluations: 3,
+  late: { counted: 1, dropped: 2 },
+  metrics: METRICS,
+  metricError: 0.01,
+  trainingLoss: 0.5,
+  clipping: { norm: 1.5, clipped: 1, capped: 2 },
+  baseline: BASELINE,
   spread: [{ metric: 'loss', worst: 0.4, median: 0.2, best: 0.1 }],
-  ...{ startedAt: '2026-01-01T00:00:20.000Z', completedAt: ENDED, bytesUp: 100, bytesDown: 200 },
-  ...{ totalBytesUp: 300, totalBytesDown: 400, totalSeconds: 20, partialTotals: true },
+  startedAt: '2026-01-01T00:00:20.000Z',
+  completedAt: ENDED,
+  bytesUp: 100,
+  bytesDown: 200,
+  totalBytesUp: 300,
+  totalBytesDown: 400,
+  totalSeconds: 20,
+  partialTotals: true,
 }
 
 const GUARANTEE = {
@@ -46,8 +61,14 @@ const GUARANTEE = {
   noiseMultiplier: 3,
 }
 const RESULT = {
-  ...{ round: 2, metric: '0.250', metricName: 'loss', baseVersion: 1, modelVersion: 'v2', publishedRound: 2 },
-  ...{ best: { round: 2, metricName: 'loss', metrics: METRICS }, privacy: { guarantee: GUARANTEE } },
+  round: 2,
+  metric: '0.250',
+  metricName: 'loss',
+  baseVersion: 1,
+  modelVersion: 'v2',
+  publishedRound: 2,
+  best: { round: 2, metricName: 'loss', metrics: METRICS },
+  privacy: { guarantee: GUARANTEE },
   initial: { evaluations: 3, metrics: { loss: 0.9 } },
 }
 
@@ -57,19 +78,38 @@ const STATUS: Campaigns.FederatedRoundStatus = {
   ...RESULT,
   conditions: [{ ...COMPLETE, lastTransitionTime: ENDED }],
   evaluation: {
-    ...{ round: 2, evaluations: 3, nodes: 3, samples: 30, metrics: METRICS, metricError: 0.01 },
+    round: 2,
+    evaluations: 3,
+    nodes: 3,
+    samples: 30,
+    metrics: METRICS,
+    metricError: 0.01,
     spread: [{ metric: 'loss', worst: onNode(0.4), median: onNode(0.2), best: onNode(0.1) }],
     confusion: [{ label: 'free', predicted: [4, 1] }],
   },
 }
 
 const COLUMN = {
-  ...{ name: 'speed', count: 80, missing: 4, mean: 31.5, deviation: 2, withheldFromMean: 1, histogram: [70] },
-  ...{ below: 3, above: 5, other: 0, suppressed: 2, quantiles: [{ quantile: 0.5, value: 30 }] },
+  name: 'speed',
+  count: 80,
+  missing: 4,
+  mean: 31.5,
+  deviation: 2,
+  withheldFromMean: 1,
+  histogram: [70],
+  below: 3,
+  above: 5,
+  other: 0,
+  suppressed: 2,
+  quantiles: [{ quantile: 0.5, value: 30 }],
 }
 const STATISTICS_STATUS: Campaigns.FederatedRoundStatus = {
   statistics: {
-    ...{ nodes: 3, rows: 90, suppressedRows: 6, suppressedShare: 0.1, omittedZones: 2 },
+    nodes: 3,
+    rows: 90,
+    suppressedRows: 6,
+    suppressedShare: 0.1,
+    omittedZones: 2,
     columns: [{ ...COLUMN, binEdges: [0, 50] }],
     groups: [{ category: 'north', rows: 40, columns: [{ name: 'speed', count: 40, missing: 0 }] }],
   },

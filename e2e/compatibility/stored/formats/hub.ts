@@ -24,27 +24,56 @@ const PROVENANCE = { parentDigest: 'parent', metrics: METRICS, participants: 3, 
 const SOURCE = { storageUri: ORIGIN.uri, digest: FILE.digest, revision: 2, force: true }
 
 const HISTORY: Omit<History.HistoryRecord, 'formatVersion'> = {
-  ...{ uid: MODEL_UID, revision: 7, fingerprint: 'f1', highest: 5, awaited: 4 },
+  uid: MODEL_UID,
+  revision: 7,
+  fingerprint: 'f1',
+  highest: 5,
+  awaited: 4,
   lost: [{ version: 4, digest: 'lost', createdMs: 4000 }],
-  ...{ doubtfulRejections: [2], recovered: [3], imports: IMPORTS },
+  doubtfulRejections: [2],
+  recovered: [3],
+  imports: IMPORTS,
   source: { ...FILE, origin: ORIGIN, parameterCount: 12, provenance: { ...PROVENANCE, privacy: PRIVACY } },
   rejectedSource: { sourceId: 'abcd', message: 'too large', memoryBytes: 1024 },
-  ...{ disputedUid: 'earlier', orphanedAtMs: 6000, isRetired: true },
+  disputedUid: 'earlier',
+  orphanedAtMs: 6000,
+  isRetired: true,
 }
 
 const PRUNED: VersionRecord = {
-  ...{ ...PROVENANCE, ...blob('weights'), version: 1, format: 'safetensors', createdMs: 1000 },
-  ...{ campaign: '', round: 0, manifest: blob('first'), tfliteOmission: 'no form' },
-  ...{ origin: ORIGIN, imports: IMPORTS, parameterCount: 12, warning: 'no scales' },
+  ...PROVENANCE,
+  ...blob('weights'),
+  version: 1,
+  format: 'safetensors',
+  createdMs: 1000,
+  campaign: '',
+  round: 0,
+  manifest: blob('first'),
+  tfliteOmission: 'no form',
+  origin: ORIGIN,
+  imports: IMPORTS,
+  parameterCount: 12,
+  warning: 'no scales',
 }
 const KEPT: VersionRecord = {
-  ...{ ...PROVENANCE, ...blob('model'), version: 2, createdMs: 2000, campaign: CAMPAIGN, round: 3 },
-  ...{ manifest: blob('second'), tflite: blob('tflite'), privacy: PRIVACY },
+  ...PROVENANCE,
+  ...blob('model'),
+  version: 2,
+  createdMs: 2000,
+  campaign: CAMPAIGN,
+  round: 3,
+  manifest: blob('second'),
+  tflite: blob('tflite'),
+  privacy: PRIVACY,
 }
 
 const ROLLOUT: Rollout.RolloutRecord = {
   progress: {
-    ...{ stable: 2, previous: [1], pinnedAway: 3, attempt: 2, handled: [{ key: 'retry', problem: 'none' }] },
+    stable: 2,
+    previous: [1],
+    pinnedAway: 3,
+    attempt: 2,
+    handled: [{ key: 'retry', problem: 'none' }],
     candidate: {
       version: 4,
       step: 1,
@@ -61,8 +90,13 @@ const ROLLOUT: Rollout.RolloutRecord = {
 
 const ROSTER = {
   plan: {
-    ...{ uid: 'profile-1', namespace: 'city', name: 'gateways', digest: 'd1', daemonSet: 'collector' },
-    ...{ datasets: [{ name: 'roads', model: 'traffic' }], nodes: ['edge-a'] },
+    uid: 'profile-1',
+    namespace: 'city',
+    name: 'gateways',
+    digest: 'd1',
+    daemonSet: 'collector',
+    datasets: [{ name: 'roads', model: 'traffic' }],
+    nodes: ['edge-a'],
   },
   roster: [{ node: 'edge-a', dataset: 'roads', devices: ['north', 'south'] }],
 }
@@ -137,9 +171,18 @@ export const HUB_FORMATS: Formats = {
       const model = await (
         await load<typeof Models>('hub/models/stored-model.ts')
       ).Model.create(folder, {
-        ...{ ...MODEL, uid: MODEL_UID, storageUri: '', digest: '', servingNodes: ['edge-a'], data: '' },
-        ...{ sourceRevision: 2, sourceForce: true, promotion: { allowedNamespaces: ['shops'] } },
-        ...{ history: '{"revision":7}', threads: 2, revisionHistoryLimit: 1 },
+        ...MODEL,
+        uid: MODEL_UID,
+        storageUri: '',
+        digest: '',
+        servingNodes: ['edge-a'],
+        data: '',
+        sourceRevision: 2,
+        sourceForce: true,
+        promotion: { allowedNamespaces: ['shops'] },
+        history: '{"revision":7}',
+        threads: 2,
+        revisionHistoryLimit: 1,
       })
       const rejection = { reason: 'ModelTooLarge', message: 'too large', memoryBytes: 1024 }
       await model.saveAdmission({ outcome: 'Refused', parameterCount: 12, ...rejection })

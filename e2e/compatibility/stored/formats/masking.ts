@@ -23,8 +23,17 @@ const [OPERATOR_SECRET, IDENTITY_SECRET] = ['A'.repeat(43), 'E'.repeat(43)]
 
 const VALUES = new Uint8Array(Float32Array.of(0.25, -0.125, 0.0625, 0).buffer)
 const UPDATE = {
-  ...{ round: SCOPE.round, parameters: 'base', key: 'key', training: SCOPE.training, file: '3.update' },
-  ...{ digest: computeDigest(VALUES), size: VALUES.length, samples: 30, steps: 4, loss: 0, state: [] },
+  round: SCOPE.round,
+  parameters: 'base',
+  key: 'key',
+  training: SCOPE.training,
+  file: '3.update',
+  digest: computeDigest(VALUES),
+  size: VALUES.length,
+  samples: 30,
+  steps: 4,
+  loss: 0,
+  state: [],
 }
 
 async function loadProtocol(load: Load) {
@@ -107,8 +116,13 @@ async function writeGroup(load: Load, folder: string): Promise<void> {
   await writeFile(join(folder, 'node', UPDATE.file), VALUES)
   const masked = await maskUpdate(load, folder, member, held)
   await sessions.save({
-    ...{ serial: 1, update: UPDATE, secrets, keys },
-    ...{ joined: { group: id, own, sealed }, masked: { held, ...masked }, survivors: NODES },
+    serial: 1,
+    update: UPDATE,
+    secrets,
+    keys,
+    joined: { group: id, own, sealed },
+    masked: { held, ...masked },
+    survivors: NODES,
   })
   await stored.addResponse('update', 'a', masked)
   await stored.addResponse('unmasking', 'a', { shares: answerUnmasking(member, held, NODES) })
@@ -136,12 +150,11 @@ async function readGroup(load: Load, folder: string): Promise<unknown> {
     hub: { ...stored.record, responses: Object.values(stored.responses).map((step) => [...step]) },
     node: { session, unmaskedRound, masked: await readFile(sessions.maskedPath, 'hex') },
     derived: {
-      ...{
-        id: protocol.getGroupId(group),
-        isAuthentic,
-        seedDigest: protocol.digestSeed(session.secrets.seed),
-      },
-      ...{ held, masked: await maskUpdate(load, folder, member, held) },
+      id: protocol.getGroupId(group),
+      isAuthentic,
+      seedDigest: protocol.digestSeed(session.secrets.seed),
+      held,
+      masked: await maskUpdate(load, folder, member, held),
       answer: protocol.answerUnmasking(member, held, NODES),
     },
   }

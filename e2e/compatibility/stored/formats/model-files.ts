@@ -23,12 +23,10 @@ const IMAGE = { height: 8, width: 8, channels: 3, resize: 10, bitDepth: 16 } as 
 const DESCRIPTION: Description.DataDescription = {
   columns: [{ name: 'spectrum', size: 4 }],
   image: { ...IMAGE, layout: 'ChannelsLast', interpolation: 'Bicubic' },
-  ...{
-    audio: { sampleRate: 8000, samples: 4000 },
-    steps: 2,
-    ignore: [-1, 'none'],
-    anomaly: { threshold: 0.7 },
-  },
+  audio: { sampleRate: 8000, samples: 4000 },
+  steps: 2,
+  ignore: [-1, 'none'],
+  anomaly: { threshold: 0.7 },
 }
 
 async function makeHalfWeights(load: Load, step: number): Promise<Uint8Array> {

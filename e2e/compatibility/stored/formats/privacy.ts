@@ -28,10 +28,20 @@ const PROTECTIONS: Readonly<Record<string, Settings.Protection>> = {
     guarantee: { type: 'Nodes', ...CLAIM, noiseMultiplier: 3.109375 },
   },
   Rows: {
-    ...{ maxSamples: 500, secureAggregation: { minMembers: 3, maxChange: 0.5 } },
+    maxSamples: 500,
+    secureAggregation: { minMembers: 3, maxChange: 0.5 },
     guarantee: {
-      ...{ type: 'Rows', ...CLAIM, noiseMultiplier: 1.5, metricNoiseMultiplier: 9, maximumNorm: 1 },
-      ...{ minRows: 1000, batchSize: 8, epochs: 1, holdoutFraction: 0.2, split: 'Tail', seed: 1 },
+      type: 'Rows',
+      ...CLAIM,
+      noiseMultiplier: 1.5,
+      metricNoiseMultiplier: 9,
+      maximumNorm: 1,
+      minRows: 1000,
+      batchSize: 8,
+      epochs: 1,
+      holdoutFraction: 0.2,
+      split: 'Tail',
+      seed: 1,
     },
   },
 }

@@ -26,7 +26,10 @@ const IMAGE = Buffer.from('an image')
 const IMAGE_DIGEST = createHash('sha256').update(IMAGE).digest()
 
 const PERSONAL: Personal.PersonalParameters = {
-  ...{ modelUid: MODEL_UID, campaign: CAMPAIGN, round: 3, versionDigest: 'model' },
+  modelUid: MODEL_UID,
+  campaign: CAMPAIGN,
+  round: 3,
+  versionDigest: 'model',
   tensors: [
     { name: 'down', shape: [1, 2], optional: true },
     { name: 'up', shape: [1, 1] },
@@ -176,7 +179,9 @@ export const TRAINING_POD_FORMATS: Formats = {
       const store = await openFileStore(load, folder)
       const index = await store.loadIndex('images')
       const files = Array.from(index?.names ?? [], (name, file) => ({
-        ...{ name, stamp: index?.stamps[file], digest: index?.getDigest(file).toString('hex') },
+        name,
+        stamp: index?.stamps[file],
+        digest: index?.getDigest(file).toString('hex'),
         ...index?.getVerdict(file),
       }))
       return { round: index?.header.round, files, trained: [...(await store.loadTrained())] }

@@ -33,13 +33,11 @@ process.stdout.write('started\n')
 await Promise.all(
   indexes.map(async (index) =>
     runSyntheticPod({
-      ...{
-        node: nodeName(index),
-        folder,
-        operatorKey,
-        protection: PROTECTION,
-        signal: new AbortController().signal,
-      },
+      node: nodeName(index),
+      folder,
+      operatorKey,
+      protection: PROTECTION,
+      signal: new AbortController().signal,
       hub: { host: '127.0.0.1', port, authority, readToken: async () => readToken(index) },
       train: (round) => getUpdate(index, round),
     }),

@@ -52,7 +52,9 @@ async function runMutantPlans({ scenario, plans: lines }: Mutant): Promise<Outco
   })
   const outcome: Outcome = { plans: 0 }
   await runPlans(samplePlans(targeted, settings.plans, 1), {
-    ...{ laboratory, golden, ...timeouts },
+    laboratory,
+    golden,
+    ...timeouts,
     onVerdict: ({ plan, failure }) => {
       outcome.plans += 1
       if (failure === undefined || outcome.killedBy !== undefined) return 'continue'

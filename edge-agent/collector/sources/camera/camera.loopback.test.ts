@@ -40,7 +40,11 @@ function watch(address: string, settings: object = {}) {
     sensor,
     { address, secret: 'login', timeoutSeconds: 60, ...settings },
     {
-      ...{ node: 'edge-a', secretsFolder: dir, certificatesFolder: dir, random: () => 0, now: () => 0 },
+      node: 'edge-a',
+      secretsFolder: dir,
+      certificatesFolder: dir,
+      random: () => 0,
+      now: () => 0,
       log: pino({}, { write: (line: string) => log.push(line) }),
       sink: {
         take: ({ payload }) => frames.push(Buffer.from(payload)),

@@ -42,7 +42,10 @@ export function watchCamera(sensor: Sensor, settings: CameraSettings, context: C
   const address = URL.parse(url)?.origin ?? 'camera'
   const connection = new CameraConnection({
     ...toReconnectOptions({ address, secret: settings.secret }, context),
-    ...{ url, sink, now, timeoutSeconds: settings.timeoutSeconds },
+    url,
+    sink,
+    now,
+    timeoutSeconds: settings.timeoutSeconds,
     intervalMs: Math.min(MAX_INTERVAL_MS, 1000 / (sensor.frames?.perSecond ?? 1)),
     maxFrameBytes: getFrameLimit(sensor.maximumBytes),
   })

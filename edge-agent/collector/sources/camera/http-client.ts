@@ -121,7 +121,11 @@ export class CameraHttpClient implements Disposable {
 function createTlsAgent({ authority: ca, certificate: cert, key }: Secret, keepAlive: boolean): Agent {
   const trusted = ca?.replaceAll(/\s/g, '') ?? ''
   return new TlsAgent({
-    ...{ keepAlive, ca, cert, key, allowPartialTrustChain: true },
+    keepAlive,
+    ca,
+    cert,
+    key,
+    allowPartialTrustChain: true,
     checkServerIdentity: (host, peer) =>
       trusted.includes(`-${peer.raw.toString('base64')}-`) ? undefined : checkServerIdentity(host, peer),
   })

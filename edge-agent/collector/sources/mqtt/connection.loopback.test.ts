@@ -49,7 +49,10 @@ function connectTo(port: number, more: Partial<MqttOptions> = {}): MqttConnectio
   const connection = new MqttConnection({
     ...name,
     subscription: {
-      ...{ filter: 'plant/+', wantsRetained: false, expirySeconds: 60, now: Date.now },
+      filter: 'plant/+',
+      wantsRetained: false,
+      expirySeconds: 60,
+      now: Date.now,
       session: new MqttSession(new SensorState(), name, 'plant/+'),
       receipts: new Receipts(new SensorState(), 2 ** 30),
       sink: { take, skip: () => {} },

@@ -123,7 +123,9 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     const { address, clientId, clearedTopic: topic, log } = this.options
     const sessionExpiryInterval = subscription?.expirySeconds ?? 0
     const client = connect({
-      ...{ ...options, clientId, clean: sessionExpiryInterval === 0 },
+      ...options,
+      clientId,
+      clean: sessionExpiryInterval === 0,
       ...(topic !== undefined && { will: { topic, payload: Buffer.alloc(0), qos: 0, retain: true } }),
       properties: {
         maximumPacketSize: MAX_PACKET_BYTES,

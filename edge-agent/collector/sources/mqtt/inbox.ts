@@ -128,7 +128,10 @@ export class MqttInbox {
       sink.skip('oldSubscription', "message matches only the sensor's previous topic")
     else if (!retain || this.#subscription.wantsRetained) {
       sink.take({
-        ...{ topic, arrivedMs: now(), isRetained: retain, queuedSinceMs: this.#queuedSinceMs },
+        topic,
+        arrivedMs: now(),
+        isRetained: retain,
+        queuedSinceMs: this.#queuedSinceMs,
         reply: this.#reply,
         payload: typeof payload === 'string' ? Buffer.from(payload) : payload,
       })

@@ -67,7 +67,11 @@ async function start(
   const connection = brokers.subscribe(
     { address, topic: 'plant/{device}', ...settings },
     {
-      ...{ name: 'counter', maximumBytes: 2 ** 30, state, wantsRetained, now: Date.now },
+      name: 'counter',
+      maximumBytes: 2 ** 30,
+      state,
+      wantsRetained,
+      now: Date.now,
       sink: { take: (message) => messages.push(message), skip: (reason) => skipped.push(reason) },
       persist: async () => {
         await (persist ? persist(commit) : Promise.resolve().then(commit))

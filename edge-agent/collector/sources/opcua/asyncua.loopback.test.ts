@@ -32,8 +32,13 @@ beforeAll(async () => {
 beforeEach(() => {
   controller = new AbortController()
   servers = new OpcUaConnections({
-    ...{ node: 'edge-a', certificatesFolder: join(folder, 'own'), secretsFolder: folder },
-    ...{ log: pino({ level: 'silent' }), random: () => 0.2, signal: controller.signal, retryMs: 200 },
+    node: 'edge-a',
+    certificatesFolder: join(folder, 'own'),
+    secretsFolder: folder,
+    log: pino({ level: 'silent' }),
+    random: () => 0.2,
+    signal: controller.signal,
+    retryMs: 200,
   })
 })
 afterEach(() => {

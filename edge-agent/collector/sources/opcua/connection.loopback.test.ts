@@ -49,8 +49,12 @@ async function writeSecret(keys: Record<string, string>): Promise<void> {
 
 function open(security: OpcUaSettings['security'] = 'SignAndEncrypt') {
   const servers = new OpcUaConnections({
-    ...{ node: 'edge-a', certificatesFolder: join(folder, 'own'), secretsFolder: folder },
-    ...{ log: pino({ level: 'silent' }), random: Math.random, signal: controller.signal },
+    node: 'edge-a',
+    certificatesFolder: join(folder, 'own'),
+    secretsFolder: folder,
+    log: pino({ level: 'silent' }),
+    random: Math.random,
+    signal: controller.signal,
   })
   return { servers, server: { address: plc.address, secret: 'secret', security } }
 }

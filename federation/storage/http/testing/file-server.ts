@@ -30,7 +30,9 @@ export async function startFileServer(tls?: TestCertificate, address = '127.0.0.
   await once(server.listen(0, address), 'listening')
   const { port } = server.address() as AddressInfo
   return {
-    ...{ origin: `https://${address}:${port}`, port, requests },
+    origin: `https://${address}:${port}`,
+    port,
+    requests,
     answer: (...given) => {
       handlers = given
       requests.length = 0
@@ -58,7 +60,9 @@ export function serveFile(file: Uint8Array, behavior: Behavior = {}): Handler {
     const start = isRange ? Number(/\d+/.exec(range)?.[0]) : 0
     if (isRange && start >= file.length) return void response.writeHead(416).end()
     response.writeHead(isRange ? rangeStatus : 200, {
-      ...{ 'content-length': file.length - start, ...(etag !== undefined && { etag }), ...headers },
+      'content-length': file.length - start,
+      ...(etag !== undefined && { etag }),
+      ...headers,
       ...(isRange && { 'content-range': `bytes ${start}-${file.length - 1}/${file.length}` }),
     })
     sendBody(response, file.subarray(start), cutAfter)

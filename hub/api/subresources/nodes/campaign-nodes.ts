@@ -53,7 +53,8 @@ export function listCampaignNodes(
   const describe = (entry: NodeEntry): CampaignNode => {
     const { isConnected, lastSeenMs } = activity.getConnection(entry.name)
     return {
-      ...{ ...entry, connected: isConnected },
+      ...entry,
+      connected: isConnected,
       // What edge controllers reported about their nodes is gone with them.
       ...(!hasEnded && { lastContact: formatTime(lastSeenMs, nowMs) }),
       selected: campaign.current?.isChosen(entry.name) ?? false,
@@ -115,7 +116,9 @@ function listBeforeStart({ uid, roster, nowMs }: NodesRequest): Listing<Campaign
     nodes: entries.length,
     getPage: (parameters) => ({
       ...buildPage(entries, parseParameters(Parameters, parameters), { states: CAMPAIGN_STATES, describe }),
-      ...{ uid, time: new Date(nowMs).toISOString(), round: 0 },
+      uid,
+      time: new Date(nowMs).toISOString(),
+      round: 0,
       notes: [...roster.notes, 'the hub has not started this campaign; its conditions tell why'],
     }),
   }
@@ -168,8 +171,13 @@ function indexControllers(campaign: Campaign, nowMs: number): Map<string, EdgeCo
       ({ name, connected, lastSeenUnixMs, received, wanted, delivered, ...zone }) => [
         name,
         {
-          ...{ node: hosts.get(name) ?? '', connected, lastContact: formatTime(lastSeenUnixMs, nowMs) },
-          ...{ received, wanted, delivered, ...pickProblem(zone) },
+          node: hosts.get(name) ?? '',
+          connected,
+          lastContact: formatTime(lastSeenUnixMs, nowMs),
+          received,
+          wanted,
+          delivered,
+          ...pickProblem(zone),
         },
       ],
     ),

@@ -36,7 +36,8 @@ export function listModelNodes(model: Model, { uid, roster, nowMs }: NodesReques
   const versions = [...Map.groupBy(entries, getVersion)].sort(([one], [other]) => other - one)
   const omitted = versions.length - MAX_VERSIONS
   const header = {
-    ...{ uid, time: new Date(nowMs).toISOString() },
+    uid,
+    time: new Date(nowMs).toISOString(),
     notes: [...roster.notes, ...(omitted > 0 ? [`the totals omit the ${omitted} oldest versions`] : [])],
     versions: versions.slice(0, MAX_VERSIONS).map(([version, { length }]) => ({ version, nodes: length })),
     drifted: entries.filter(({ agent }) => hasDrifted(agent.details?.drift)).length,

@@ -59,8 +59,14 @@ async function list<Plural extends keyof NodePages>(
   const parameters = Object.fromEntries(Object.entries(query).map(([name, value]) => [name, String(value)]))
   const reader = toDetailReader(async () => {
     const { body } = await client.call({
-      ...{ namespace, resource: plural, modelUid, subresource, parameters },
-      ...{ user: 'ada', body: Buffer.alloc(0), roster: JSON.stringify(roster) },
+      namespace,
+      resource: plural,
+      modelUid,
+      subresource,
+      parameters,
+      user: 'ada',
+      body: Buffer.alloc(0),
+      roster: JSON.stringify(roster),
     })
     return JSON.parse(Buffer.from(body).toString()) as unknown
   })
@@ -110,7 +116,8 @@ describe('the nodes of a campaign', () => {
     const detail = 'value 1 is not a finite number; every value must be finite'
     expect((await list('federatedrounds', { name: 'a' })).items).toMatchObject([
       {
-        ...{ reason: 'UpdateRefused', message: `1 update was rejected, in round 1: ${detail}` },
+        reason: 'UpdateRefused',
+        message: `1 update was rejected, in round 1: ${detail}`,
         rejections: { count: 1, round: 1, reason: 'UpdateRefused', message: detail },
       },
     ])
@@ -263,13 +270,11 @@ describe('the nodes of a model', () => {
     report('b', { failureReason: 'DiskFull', failureMessage: 'no space', failedVersion: 1 })
     await expectStates('edgemodels', 'b Failed DiskFull', 'a Serving Drifted')
     expect(await list('edgemodels', { version: 1 })).toMatchObject({
-      ...{
-        drifted: 1,
-        versions: [
-          { version: 1, nodes: 1 },
-          { version: 0, nodes: 1 },
-        ],
-      },
+      drifted: 1,
+      versions: [
+        { version: 1, nodes: 1 },
+        { version: 0, nodes: 1 },
+      ],
       items: [{ name: 'a', version: 1, desiredVersion: 1, drift: { index: 0.5, drifted: true } }],
     })
     a.cancel()

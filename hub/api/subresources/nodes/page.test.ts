@@ -44,7 +44,8 @@ it.each<{ query: Record<string, string>; want: RegExp }>([
 
 it('returns each of 10,000 nodes once, and counts the zones that it omits', () => {
   const entries = Array.from({ length: 10_000 }, (_, index) => ({
-    ...{ name: `node-${index}`, zone: `zone-${index % 600}` },
+    name: `node-${index}`,
+    zone: `zone-${index % 600}`,
     state: index === 599 ? 'Failed' : 'Idle',
   }))
   const names: string[] = []

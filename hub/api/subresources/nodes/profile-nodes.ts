@@ -40,7 +40,9 @@ export function listProfileNodes(collectors: Collectors, request: NodesRequest):
   const reports = [...connected.values()].map(({ report }) => report)
   const sensors = reports.flatMap((report) => report.sensors)
   const header = {
-    ...{ uid, time: new Date(nowMs).toISOString(), notes: roster.notes },
+    uid,
+    time: new Date(nowMs).toISOString(),
+    notes: roster.notes,
     totals: {
       collectors: connected.size,
       devices: sumBy(sensors, ({ devices }) => devices),
@@ -91,13 +93,21 @@ function describe({ collector, ...entry }: Entry, nowMs: number): ProfileNode {
     lastContact: formatTime(collector.lastSeenMs, nowMs),
     softwareVersion,
     sensors: sensors.map((sensor) => ({
-      ...{ name: sensor.name, devices: sensor.devices, rows: sensor.rows, dropped: countDropped(sensor) },
-      ...{ skipped: sensor.skipped, guessed: sensor.guessed, ...pickProblem(sensor) },
+      name: sensor.name,
+      devices: sensor.devices,
+      rows: sensor.rows,
+      dropped: countDropped(sensor),
+      skipped: sensor.skipped,
+      guessed: sensor.guessed,
+      ...pickProblem(sensor),
       lastReading: formatTime(sensor.lastReadingUnixMs, nowMs),
     })),
     actuators: actuators.map((actuator) => ({
-      ...{ name: actuator.name, sent: actuator.sent, failSafeDevices: actuator.failSafe },
-      ...{ ignored: actuator.ignored, ...pickProblem(actuator) },
+      name: actuator.name,
+      sent: actuator.sent,
+      failSafeDevices: actuator.failSafe,
+      ignored: actuator.ignored,
+      ...pickProblem(actuator),
     })),
     offers: (offers?.models ?? []).map((offer) => ({
       name: offer.name,
